@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockOverview, origin} from '../helpers/management.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {management, mockDisabledStatistics, mockOverview, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const [one, two, three] = ['rabbit@one', 'rabbit@two', 'rabbit@three'] as const
@@ -105,8 +105,34 @@ Flag: quorum_queue, state: enabled
 
 const below = (stdout: string, heading: string) => stdout.split(`${heading}\n\n`)[1]?.split('\n\n')[0]
 
+describe('cluster_status with a node that has not reported', () => {
+  const members = [node(one), {name: two, type: 'disc', running: true}]
+  const mockMembers = () => management().get('/api/nodes').query({columns: columns.nodes}).reply(200, members)
+
+  it('waits for its statistics', async () => {
+    useFakeClock()
+    mockOverview('3.10.8')
+    mockMembers()
+    arrange(old, [node(one), node(two, {partitions: [one]})])
+    const {stdout} = await run('cluster_status')
+    expect(below(stdout, 'Network Partitions')).toBe(`Node ${two} cannot communicate with ${one}`)
+  })
+
+  it('reports its partitions and cores as unknown if they never come', async () => {
+    useFakeClock()
+    mockOverview('4.2.5')
+    arrange({...old, rabbitmq_version: '4.2.5'}, members)
+    mockMembers().persist()
+    const {stdout, stderr} = await run('cluster_status')
+    expect(below(stdout, 'Network Partitions')).toBe(`(unknown: node ${two} reports no statistics)`)
+    expect(stdout).toContain('Total CPU cores available cluster-wide: unknown\n')
+    expect(stderr).toContain(`the network partitions of ${two}`)
+  })
+})
+
 describe('cluster_status without statistics', () => {
   function arrangeWithoutStatistics() {
+    mockDisabledStatistics()
     mockOverview('4.2.5')
     arrange({...old, rabbitmq_version: '4.2.5', listeners: undefined}, [{name: one, type: 'disc', running: true}])
     management()

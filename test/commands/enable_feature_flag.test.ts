@@ -1,7 +1,7 @@
-import {describe, expect, it, onTestFinished, vi} from 'vitest'
-
+import {describe, expect, it} from 'vitest'
 import {testAction} from '../helpers/base_commands.js'
-import {management, mockOverview} from '../helpers/management.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {management, mockDisabledStatistics, mockOverview} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const get = () => management().get('/api/feature-flags')
@@ -138,14 +138,10 @@ describe('enable_feature_flag during an upgrade', () => {
     })
 
     it('is refused if the nodes never report their versions', async () => {
-      vi.useFakeTimers({toFake: ['hrtime']})
-      onTestFinished(() => void vi.useRealTimers())
+      useFakeClock()
       getNodes()
-        .times(2)
-        .reply(200, () => {
-          vi.advanceTimersByTime(31_000)
-          return [node('one'), node('two')]
-        })
+        .reply(200, [node('one'), node('two')])
+        .persist()
       expect(await enable()).toEqual(refusal('node rabbit@one reports no version in its statistics'))
     })
 
@@ -162,6 +158,7 @@ describe('enable_feature_flag during an upgrade', () => {
     })
 
     it('needs no version on a single node', async () => {
+      mockDisabledStatistics()
       getNodes().reply(200, [node('one')])
       put('khepri_db').reply(204)
       expect(await enable()).toEqual({exitCode: 0, stdout: '', stderr: ''})

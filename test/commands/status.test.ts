@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockOverview, notFound, origin} from '../helpers/management.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {management, mockDisabledStatistics, mockOverview, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const [one, two] = ['rabbit@one', 'rabbit@two'] as const
@@ -57,7 +57,7 @@ const node = (more: object = {}) => ({
   fd_total: 20_000,
   sockets_used: 3,
   sockets_total: 17_910,
-  applications: ['rabbit', 'rabbitmq_shovel', 'cowlib', 'ranch'].map(application),
+  applications: ['rabbit', 'rabbitmq_management_agent', 'cowlib', 'ranch'].map(application),
   ...more,
 })
 const connection = (more: object = {}) => ({node: one, protocol: 'AMQP 0-9-1', type: 'network', ...more})
@@ -70,12 +70,15 @@ const connections = [
 const environment =
   '[{ra,[{data_dir,"/raft"}]},\n {rabbit,[{enabled_plugins_file,"/etc/enabled"},{vm_memory_high_watermark,0.5}]}]\n'
 
+const mockNode = (body: {name: string}) =>
+  management()
+    .get(`/api/nodes/${body.name.replace('@', '%40')}`)
+    .query({memory: 'true', columns: columns.node})
+    .reply(200, body)
+
 function arrange(answer = cluster('3.10.8'), its: {name: string} = node(), effective: number | string = 404) {
   management().get('/api/overview').query({columns: columns.overview}).reply(200, answer)
-  management()
-    .get(`/api/nodes/${its.name.replace('@', '%40')}`)
-    .query({memory: 'true', columns: columns.node})
-    .reply(200, its)
+  mockNode(its)
   management()
     .get('/api/vhosts')
     .query({columns: 'name', disable_stats: 'true'})
@@ -109,7 +112,7 @@ Enabled plugin file:
 Enabled plugins:
 
  * cowlib
- * rabbitmq_shovel
+ * rabbitmq_management_agent
 
 Data directory
 
@@ -211,7 +214,7 @@ describe('status', () => {
     const address = (host: string, port: number, protocol: string, purpose: string) =>
       `{"interface":"${host}","node":"${one}","port":${port},"protocol":"${protocol}","purpose":"${purpose}"}`
     expect(stdout).toBe(
-      `{"active_plugins":["cowlib","rabbitmq_shovel"],"alarms":[],"config_files":["/etc/rabbitmq.conf"],"crypto_lib_version":"","data_directory":"/var/lib/rabbit","disk_free":82008887296,"disk_free_limit":50000000,"enabled_plugin_file":"","erlang_version":"Erlang/OTP 25","file_descriptors":{"sockets_limit":17910,"sockets_used":3,"total_limit":19903,"total_used":""},"is_under_maintenance":false,"listeners":[${address('127.0.0.1', 15672, 'http', 'HTTP API')},${address('[::]', 5672, 'amqp', 'AMQP 0-9-1 and AMQP 1.0')}],"log_files":["/var/log/rabbit.log","<stdout>"],"memory":{"binary":0,"code":35721486,"queue_procs":0,"strategy":"rss","total":{"erlang":75868128,"rss":139829248,"allocated":49934336}},"net_ticktime":60,"os":"","pid":4321,"processes":{"limit":1048576,"used":399},"product_name":"","product_version":"","rabbitmq_version":"3.10.8","raft_data_directory":"","release_series_support_status":"supported","run_queue":1,"totals":{"virtual_host_count":2,"connection_count":1,"queue_count":4},"uptime":27,"vm_memory_calculation_strategy":"rss","vm_memory_high_watermark_limit":10110605721,"vm_memory_high_watermark_setting":""}\n`,
+      `{"active_plugins":["cowlib","rabbitmq_management_agent"],"alarms":[],"config_files":["/etc/rabbitmq.conf"],"crypto_lib_version":"","data_directory":"/var/lib/rabbit","disk_free":82008887296,"disk_free_limit":50000000,"enabled_plugin_file":"","erlang_version":"Erlang/OTP 25","file_descriptors":{"sockets_limit":17910,"sockets_used":3,"total_limit":19903,"total_used":""},"is_under_maintenance":false,"listeners":[${address('127.0.0.1', 15672, 'http', 'HTTP API')},${address('[::]', 5672, 'amqp', 'AMQP 0-9-1 and AMQP 1.0')}],"log_files":["/var/log/rabbit.log","<stdout>"],"memory":{"binary":0,"code":35721486,"queue_procs":0,"strategy":"rss","total":{"erlang":75868128,"rss":139829248,"allocated":49934336}},"net_ticktime":60,"os":"","pid":4321,"processes":{"limit":1048576,"used":399},"product_name":"","product_version":"","rabbitmq_version":"3.10.8","raft_data_directory":"","release_series_support_status":"supported","run_queue":1,"totals":{"virtual_host_count":2,"connection_count":1,"queue_count":4},"uptime":27,"vm_memory_calculation_strategy":"rss","vm_memory_high_watermark_limit":10110605721,"vm_memory_high_watermark_setting":""}\n`,
     )
   })
 
@@ -219,10 +222,10 @@ describe('status', () => {
     mockOverview('3.10.8')
     arrange(supported())
     const {stdout} = await run('status', '-q', '--formatter', 'erlang')
-    expect(stdout).toMatch(/^\[\{pid,4321\},\n \{running_applications,\[\{rabbit,"It is rabbit","3\.10\.8"\},\n/)
-    expect(stdout).toContain('{release_series_support_status,<<"supported">>},\n {memory,[{queue_procs,0},\n')
+    expect(stdout).toMatch(/^\[\{pid,4321\},\n \{running_applications,\n {5}\[\{rabbit,"It is rabbit","3\.10\.8"\},\n/)
+    expect(stdout).toContain('{release_series_support_status,<<"supported">>},\n {memory,\n     [{queue_procs,0},\n')
     expect(stdout).toContain('{total,[{erlang,75868128},{rss,139829248},{allocated,49934336}]}')
-    expect(stdout).toContain('{kernel,{net_ticktime,60}},\n {active_plugins,[cowlib,rabbitmq_shovel]},\n')
+    expect(stdout).toContain('{kernel,{net_ticktime,60}},\n {active_plugins,[cowlib,rabbitmq_management_agent]},\n')
     expect(stdout).toContain('{listener,rabbit@one,amqp,[],')
     expect(stdout).not.toMatch(/crypto|raft|\{os,|vm_memory_high_watermark/)
   })
@@ -313,7 +316,10 @@ describe('status', () => {
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
       .reply(200, [{name: two, running: true}])
-    arrange(supported(), node({name: two, applications: [{name: 'rabbit', version: '3.10.7'}]}))
+    arrange(
+      supported(),
+      node({name: two, applications: [{name: 'rabbit', version: '3.10.7'}, application('rabbitmq_management_agent')]}),
+    )
     const {exitCode, stdout, stderr} = await run('--url', origin, '-n', two, 'status')
     expect(exitCode).toBe(0)
     expect(stdout).toContain(`RabbitMQ version: 3.10.7\n`)
@@ -326,18 +332,31 @@ describe('status', () => {
     )
   })
 
-  it('says that a node that has just started has no statistics', async () => {
+  it('waits for all statistics of a node that has just started', async () => {
+    useFakeClock()
+    mockOverview('3.10.8')
+    const booting = [{uptime: undefined}, {proc_used: undefined}, {applications: [application('rabbit')]}]
+    for (const fields of booting) mockNode(node(fields))
+    arrange(supported())
+    expect(await run('status', '-q')).toMatchObject({exitCode: 0, stdout: old})
+  })
+
+  it('says that a node reports no statistics', async () => {
+    useFakeClock()
     mockOverview('4.3.6')
-    arrange(cluster('4.3.6'), {name: one})
+    const silentNode = {name: one, running: true}
+    arrange(cluster('4.3.6'), silentNode)
+    mockNode(silentNode).persist()
     const {exitCode, stdout, stderr} = await run('status')
     expect(exitCode).toBe(0)
     expect(stdout).toContain('Uptime (seconds): \n')
     expect(stdout).toContain('Total memory used: (not available)\n')
     expect(stdout).toContain('Free disk space: (not available)\n')
-    expect(stderr).toContain('does not tell its statistics, which a node that has just started does not have yet')
+    expect(stderr).toContain('its statistics (check that rabbitmq_management_agent runs on the node)')
   })
 
   it('prints the alarms without statistics, and names the setting that hides the rest', async () => {
+    mockDisabledStatistics()
     mockOverview('4.3.6')
     management()
       .get('/api/overview')

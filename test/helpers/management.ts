@@ -14,6 +14,10 @@ export const mockOverview = (version = '4.3.6', times = 1) =>
     .times(times)
     .reply(200, {node: 'rabbit@one', rabbitmq_version: version})
 
+/** Mocks the request with which a command finds out that statistics are disabled. */
+export const mockDisabledStatistics = (times = 1) =>
+  management().get('/api/overview').query({columns: 'disable_stats'}).times(times).reply(200, {disable_stats: true})
+
 /** Mocks the request for the current user's tags. */
 export const mockWhoami = (tags: readonly string[] | string) =>
   management().get('/api/whoami').reply(200, {name: 'guest', tags})

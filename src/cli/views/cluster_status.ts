@@ -34,12 +34,14 @@ export class ClusterReport {
   get unreported(): string[] {
     const withoutErlang = getNames(this.#runningNodes.filter(({versions}) => versions.erlang_version === ''))
     const withoutStatus = getNames(this.#runningNodes.filter(({maintenance}) => maintenance === unknownStatus))
+    const silentNodes = this.#nodesWithoutStatistics
     const verb = selectPlural(withoutStatus, 'is', 'are')
     return [
       ...(withoutErlang.length > 0 ? [`the Erlang version of ${withoutErlang.join(', ')}`] : []),
       ...(withoutStatus.length > 0 ? [`whether ${withoutStatus.join(', ')} ${verb} under maintenance`] : []),
       ...(this.status.feature_flags ? [] : ['the feature flags']),
       ...(this.#hasStatistics ? [] : [`network partitions and listeners (${statisticsDisabledReason})`]),
+      ...(silentNodes.length > 0 ? [`the network partitions of ${silentNodes.join(', ')}`] : []),
     ]
   }
 
@@ -47,13 +49,14 @@ export class ClusterReport {
     const {cluster_name, cluster_tags, feature_flags = []} = this.status
     const {disc, ram, running} = this.#nodeNames
     const nodes = this.#runningNodes
-    const totalCores = nodes.reduce((sum, {processors = 0}) => sum + processors, 0)
+    const totalCores = nodes.reduce((sum, {processors}) => sum + Number(processors), 0)
     const tags = Object.entries(cluster_tags ?? {}).map(([name, value]) => `${name}: ${value}`)
     const cores = nodes.map(({name, processors}) => `Node: ${name}, available CPU cores: ${processors ?? ''}`)
     const statuses = nodes.map(({name, maintenance}) => `Node: ${name}, status: ${maintenance}`)
-    const partitions = this.#partitions.map(
-      ([name, peers]) => `Node ${name} cannot communicate with ${peers.join(', ')}`,
-    )
+    const partitions = [
+      ...this.#partitions.map(([name, peers]) => `Node ${name} cannot communicate with ${peers.join(', ')}`),
+      ...this.#nodesWithoutStatistics.map((name) => `(unknown: node ${name} reports no statistics)`),
+    ]
     const orUnknown = (lines: string[]) =>
       this.#hasStatistics ? orNone(lines) : [`(unknown: ${statisticsDisabledReason})`]
     const flags = feature_flags.map(({name, state}) => `Flag: ${name}, state: ${state}`)
@@ -61,7 +64,7 @@ export class ClusterReport {
       section('Basics', [
         `Cluster name: ${cluster_name}`,
         ...(this.#reportsCpuCores
-          ? [`Total CPU cores available cluster-wide: ${this.#hasStatistics ? totalCores : 'unknown'}`]
+          ? [`Total CPU cores available cluster-wide: ${Number.isNaN(totalCores) ? 'unknown' : totalCores}`]
           : []),
       ]),
       ...(cluster_tags ? [section('Cluster Tags', orNone(tags))] : []),
@@ -122,6 +125,11 @@ export class ClusterReport {
         atomPairs(Object.entries(flag).map(([key, value]) => [key, toFeatureFlagTerm(key, value)])),
       ),
     })
+  }
+
+  /** The running nodes that report no statistics although they are enabled. */
+  get #nodesWithoutStatistics(): string[] {
+    return this.#hasStatistics ? getNames(this.#runningNodes.filter(({processors}) => processors === undefined)) : []
   }
 
   get #partitions(): [string, string[]][] {

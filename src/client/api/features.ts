@@ -76,7 +76,7 @@ export async function enableAllFlags(client: HttpClient): Promise<string[]> {
 }
 
 async function assertSameVersion(client: HttpClient, subject: string): Promise<void> {
-  const mismatch = nodeVersions.findMismatch(await nodeVersions.listWhenReported(client))
+  const mismatch = nodeVersions.findMismatch(await nodeVersions.listRequired(client))
   if (mismatch === undefined) return
   throw new ToolError(
     `cannot enable ${subject} while ${mismatch}: all nodes must be running and report the same version.`,

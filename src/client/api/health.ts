@@ -117,7 +117,7 @@ export async function withAlarms<T extends nodes.ClusterNode>(client: HttpClient
 }
 
 async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
-  const statuses = await nodes.list(client, ['name', 'mem_alarm', 'disk_free_alarm'])
+  const statuses = await nodes.list(client, ['name', 'running', 'mem_alarm', 'disk_free_alarm'])
   return statuses.flatMap(nodes.toAlarms)
 }
 

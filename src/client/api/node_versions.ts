@@ -1,4 +1,3 @@
-import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import {assertStatistics} from './statistics.js'
@@ -9,10 +8,6 @@ export interface NodeVersion {
   /** Such as `4.2.5`; `undefined` if the node is down or has no statistics. */
   version: string | undefined
 }
-
-/** A node reports its version with its statistics, 5 to 10 seconds after it has booted (seen on 4.2.5). */
-const statisticsTimeoutMs = 30_000
-const pollIntervalMs = 500
 
 /**
  * Lists the RabbitMQ version of each cluster member, from the application `rabbit` in `GET /api/nodes`. The field
@@ -30,20 +25,17 @@ export async function list(client: HttpClient): Promise<NodeVersion[]> {
 }
 
 /**
- * Like `list`, but polls `GET /api/nodes` for up to 30 seconds while all nodes of a cluster are running and one has not
- * reported its version. After that, the version remains `undefined`.
+ * Like `list`, for a decision that needs the versions of all nodes.
+ *
+ * @throws StatisticsDisabled (69) in a cluster without statistics
  */
-export async function listWhenReported(client: HttpClient): Promise<NodeVersion[]> {
-  const until = (members: NodeVersion[]) => !isAwaitingStatistics(members)
-  const initial = await list(client)
-  if (!until(initial)) await assertStatistics(client, 'the versions of other nodes')
-  return client.waitFor('all nodes to report their versions', () =>
-    poll(() => list(client), {initial, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs}),
-  )
+export async function listRequired(client: HttpClient): Promise<NodeVersion[]> {
+  const members = await list(client)
+  const isAllRunning = members.every(({running}) => running)
+  if (members.length > 1 && isAllRunning && members.some(({version}) => version === undefined))
+    await assertStatistics(client, 'the versions of other nodes')
+  return members
 }
-
-const isAwaitingStatistics = (members: readonly NodeVersion[]) =>
-  members.length > 1 && members.every(({running}) => running) && members.some(({version}) => version === undefined)
 
 /**
  * Explains why the nodes are not known to run the same version.

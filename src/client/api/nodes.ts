@@ -1,8 +1,9 @@
 import {ignoreStatus, ToolError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
 import {NodeNotRunning} from './broker_errors.js'
 import * as overview from './overview.js'
-import {assertStatistics, noStatistics} from './statistics.js'
+import {assertStatistics, hasStatistics, noStatistics} from './statistics.js'
 import * as vhosts from './vhosts.js'
 
 /** A node that is stopped or has just started has only a name, a type and `running`. */
@@ -22,6 +23,7 @@ export interface ClusterNode {
   uptime?: number
   log_files?: string[]
   applications?: ErlangApplication[]
+  enabled_plugins?: string[]
 }
 
 export interface NodeAlarm {
@@ -35,7 +37,7 @@ export const toAlarms = ({name, disk_free_alarm, mem_alarm}: Omit<ClusterNode, '
   ...(mem_alarm ? [{node: name, resource: 'memory'} as const] : []),
 ]
 
-export interface ErlangApplication {
+interface ErlangApplication {
   name: string
   version: string
   description?: string
@@ -44,17 +46,60 @@ export interface ErlangApplication {
 /** Fields that the broker returns without statistics. */
 const liveFields = ['name', 'type', 'running', 'being_drained']
 
-/**
- * Lists the cluster members: `GET /api/nodes`. Statistics are skipped if none of the fields needs them.
- *
- * @param fields the response fields to request
- */
-export const list = (client: HttpClient, fields: string[]) =>
-  client.list<ClusterNode>(
-    '/nodes',
-    {columns: fields.join(','), ...(fields.every((field) => liveFields.includes(field)) && noStatistics)},
-    {name: 'string', partitions: 'list?', applications: 'list?'},
+const shape = {partitions: 'list?', applications: 'list?', enabled_plugins: 'list?'} as const
+
+/** A node reports its first statistics 5 to 10 seconds after it has booted (seen on 4.2.5). */
+const statisticsTimeoutMs = 15_000
+const pollIntervalMs = 500
+
+/** Whether a node is running but has none of the requested fields that come from its statistics. */
+export const lacksStatistics = (node: Partial<ClusterNode>): boolean =>
+  node.running === true &&
+  Object.entries(node).every(([field, value]) => value === undefined || liveFields.includes(field))
+
+/** Repeats a request until the nodes have reported. Returns the last response even if they have not. */
+async function awaitStatistics<T>(client: HttpClient, request: () => Promise<T>, until: (response: T) => boolean) {
+  const initial = await request()
+  if (until(initial) || !(await hasStatistics(client))) return initial
+  return client.waitFor('the first statistics of a node', () =>
+    poll(request, {initial, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs}),
   )
+}
+
+/**
+ * Lists the cluster members: `GET /api/nodes`. Statistics are skipped if none of the fields needs them. Otherwise it
+ * waits up to 15 seconds for those of nodes that have just started; `lacksStatistics` tells which have not reported.
+ *
+ * @param fields the response fields to request, including `running` if any needs statistics
+ */
+export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpClient, fields: string[]): Promise<T[]> {
+  const isLive = fields.every((field) => liveFields.includes(field))
+  const query = {columns: fields.join(), ...(isLive && noStatistics)}
+  const request = () => client.list<ClusterNode>('/nodes', query, {name: 'string', ...shape}) as Promise<T[]>
+  return isLive ? request() : awaitStatistics(client, request, (members) => !members.some(lacksStatistics))
+}
+
+/** The first statistics of a node are from the moment at which the management agent starts, before other plugins. */
+const isBooting = ({applications}: ClusterNode): boolean =>
+  applications?.every(({name}) => name !== 'rabbitmq_management_agent') ?? false
+
+/**
+ * Fetches one cluster member: `GET /api/nodes/{name}`. If it has just started, waits up to 15 seconds for its
+ * statistics.
+ *
+ * @param query its `columns` must include `running`
+ * @param requiredFields the fields to wait for. Several collectors supply them, so they need not appear together.
+ */
+export function get<T extends ClusterNode = ClusterNode>(
+  client: HttpClient,
+  name: string,
+  query: Record<string, string>,
+  requiredFields: readonly (keyof T)[],
+): Promise<T> {
+  const request = () => client.get<ClusterNode>(path`/nodes/${name}`, query, shape) as Promise<T>
+  const hasReported = (node: T) => requiredFields.every((field) => node[field] !== undefined) && !isBooting(node)
+  return awaitStatistics(client, request, (node) => !node.running || hasReported(node))
+}
 
 /** Lists whether each node is running or drained: `GET /api/nodes`. `undefined` if the user lacks the monitoring tag. */
 export const listStates = (client: HttpClient): Promise<ClusterNode[] | undefined> =>
@@ -104,11 +149,13 @@ export async function assertMember(client: HttpClient, name: string): Promise<vo
  * Lists the log destinations of a node, which are file paths or names such as `<stdout>`: `GET /api/nodes/{name}`.
  *
  * @throws StatisticsDisabled (69)
+ * @throws ToolError (69) if the node does not report them
  */
 export async function listLogFiles(client: HttpClient, name: string): Promise<string[]> {
-  const node = await client.get<Partial<ClusterNode>>(path`/nodes/${name}`, {columns: 'log_files,log_file'})
-  if (!node.log_files) await assertStatistics(client, 'log files')
-  return node.log_files ?? []
+  const {log_files: files} = await get(client, name, {columns: 'running,log_files,log_file'}, ['log_files'])
+  if (files) return files
+  await assertStatistics(client, 'log files')
+  throw new ToolError(`node ${name} does not report its log files: check that it is running.`, 'unavailable')
 }
 
 /** Memory in bytes by category. Use the largest of the totals, not their sum. */

@@ -1,22 +1,11 @@
 import {compareBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
-import {poll} from '../../lib/poll.js'
-import {type HttpClient, path} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import * as environment from './environment.js'
 import {isCoreApplication} from './erlang_applications.js'
-import type {ErlangApplication} from './nodes.js'
+import * as nodes from './nodes.js'
 import * as overview from './overview.js'
 import {assertStatistics} from './statistics.js'
-
-const pollIntervalMs = 500
-/** A node that has just started may take this long to report, because it emits statistics every 5 seconds. */
-const statisticsTimeoutMs = 10_000
-
-interface NodeResponse {
-  running: boolean
-  enabled_plugins?: string[]
-  applications?: ErlangApplication[]
-}
 
 export interface Plugin {
   name: string
@@ -56,24 +45,11 @@ export async function listActive(client: HttpClient, node: string): Promise<Plug
 export const listRunning = async (client: HttpClient, node: string): Promise<string[]> =>
   (await listActive(client, node)).filter(({version}) => version !== undefined).map(({name}) => name)
 
-const nodeShape = {enabled_plugins: 'list?', applications: 'list?'} as const
-
-/** The first statistics of a node are from the moment at which the management agent starts, before other plugins. */
-const hasBooted = ({enabled_plugins, applications}: NodeResponse): boolean =>
-  Boolean(enabled_plugins && applications?.some(({name}) => name === 'rabbitmq_management_agent'))
-
-async function getStatistics(client: HttpClient, node: string): Promise<Required<NodeResponse>> {
-  const columns = 'running,enabled_plugins,applications'
-  const fetchNode = () => client.get<NodeResponse>(path`/nodes/${node}`, {columns}, nodeShape)
-  const initial = await fetchNode()
-  if (!initial.applications) await assertStatistics(client, 'plugins')
-  const {running, enabled_plugins, applications} = await poll(fetchNode, {
-    initial,
-    until: (response) => !response.running || hasBooted(response),
-    intervalMs: pollIntervalMs,
-    timeoutMs: statisticsTimeoutMs,
-  })
-  if (enabled_plugins && applications) return {running, enabled_plugins, applications}
+async function getStatistics(client: HttpClient, node: string) {
+  const query = {columns: 'running,enabled_plugins,applications'}
+  const {enabled_plugins, applications} = await nodes.get(client, node, query, ['enabled_plugins', 'applications'])
+  if (enabled_plugins && applications) return {enabled_plugins, applications}
+  await assertStatistics(client, 'plugins')
   throw new ToolError(`node ${node} does not report its plugins: check that it is running.`, 'unavailable')
 }
 
@@ -99,6 +75,6 @@ export async function isRunning(client: HttpClient, plugin: RequiredPlugin): Pro
   if (settings !== undefined) return settings.includes(`{${plugin},`)
   const {node} = await overview.get(client)
   if (!node) return undefined
-  const response = await client.get<NodeResponse>(path`/nodes/${node}`, {columns: 'applications.name'}, nodeShape)
+  const response = await nodes.get(client, node, {columns: 'running,applications.name'}, ['applications'])
   return response.applications?.some(({name}) => name === plugin)
 }

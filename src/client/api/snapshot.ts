@@ -13,6 +13,7 @@ import * as history from './history.js'
 import {type ChannelSnapshot, type QueueSnapshot, type RateStats, recentRatesQuery} from './history.js'
 import {listUnsynchronised} from './mirrors.js'
 import type {MonitoredNode} from './monitor.js'
+import {list as listNodes} from './nodes.js'
 import * as overview from './overview.js'
 import type {NamedPolicy} from './policies.js'
 import type {Queue} from './queue.js'
@@ -117,7 +118,7 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
     ifVisible('queues', listQueues(client, toPath('queues'), hasStats && !session.isAdministrator(caller))),
     listClusterWide<ChannelSnapshot>('channels'),
     listClusterWide<Connection>('connections'),
-    listClusterWide<MonitoredNode>('nodes'),
+    ifVisible('nodes', listNodes<MonitoredNode>(client, columns.nodes.split(','))),
     listInVhost<ExchangeSnapshot>('exchanges', {columns: columns.exchanges, ...recentRatesQuery}),
     listInVhost<NamedPolicy>('policies'),
     listInVhost<NamedPolicy>('operator-policies'),

@@ -1,9 +1,9 @@
-import {type HttpClient, path} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import type {Listener} from './cluster.js'
 import * as connections from './connections.js'
 import * as environment from './environment.js'
 import * as health from './health.js'
-import type * as nodes from './nodes.js'
+import * as nodes from './nodes.js'
 import * as vhosts from './vhosts.js'
 
 /** Some fields describe the cluster, others the serving node. */
@@ -24,7 +24,7 @@ interface StatusOverview {
   disable_stats?: boolean
 }
 
-/** A node that has just started has no statistics for a few seconds. */
+/** All fields but `memory` come from the statistics of the node. */
 export interface NodeDetails extends nodes.ClusterNode {
   memory?: nodes.MemoryBreakdown
   run_queue?: number
@@ -107,7 +107,8 @@ const nodeFields = [
  */
 export async function get(client: HttpClient, name: string): Promise<NodeStatus> {
   const overview = await client.get<StatusOverview>('/overview', {columns: overviewFields.join()})
-  const node = await client.get<NodeDetails>(path`/nodes/${name}`, {memory: 'true', columns: nodeFields.join()})
+  const query = {memory: 'true', columns: nodeFields.join()}
+  const node = await nodes.get<NodeDetails>(client, name, query, ['uptime', 'proc_used'])
   const [nodeWithAlarms = node] = await health.withAlarms(client, [node])
   return {
     overview,

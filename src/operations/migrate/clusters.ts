@@ -98,7 +98,7 @@ export class OldCluster {
 async function fetchClusterIdentity(client: HttpClient) {
   const [globalParameters, members] = await Promise.all([
     parameters.listGlobal(client),
-    nodes.list(client, ['name', 'os_pid', 'uptime']),
+    nodes.list(client, ['name', 'running', 'os_pid', 'uptime']),
   ])
   return {id: globalParameters.find(({name}) => name === 'internal_cluster_id')?.value ?? null, nodes: members}
 }

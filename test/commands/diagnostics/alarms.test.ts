@@ -38,7 +38,7 @@ describe('alarms', () => {
     get().reply(404, notFound)
     management()
       .get('/api/nodes')
-      .query({columns: 'name,mem_alarm,disk_free_alarm'})
+      .query({columns: 'name,running,mem_alarm,disk_free_alarm'})
       .reply(200, [{name: 'rabbit@one', mem_alarm: true, disk_free_alarm: false}])
     const stdout = 'Memory alarm on node rabbit@one\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})

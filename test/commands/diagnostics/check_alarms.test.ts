@@ -37,7 +37,7 @@ describe('check_alarms', () => {
     get().reply(404, notFound)
     management()
       .get('/api/nodes')
-      .query({columns: 'name,mem_alarm,disk_free_alarm'})
+      .query({columns: 'name,running,mem_alarm,disk_free_alarm'})
       .reply(200, [{name: 'rabbit@one', mem_alarm: false, disk_free_alarm: true}, {name: 'rabbit@two'}])
     expect(await run('diagnostics', 'check_alarms', '-q')).toEqual({
       exitCode: 69,

@@ -44,7 +44,7 @@ describe('check_local_alarms', () => {
     mockOverview('3.8.9')
     get().reply(404, notFound)
     const all = ['rabbit@one', 'rabbit@two'].map((name) => ({name, disk_free_alarm: name === 'rabbit@two'}))
-    management().get('/api/nodes').query({columns: 'name,mem_alarm,disk_free_alarm'}).reply(200, all)
+    management().get('/api/nodes').query({columns: 'name,running,mem_alarm,disk_free_alarm'}).reply(200, all)
     const stdout = 'Node rabbit@one reported no local alarms\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
   })

@@ -1,17 +1,17 @@
 import {describe, expect, it} from 'vitest'
-
 import {testNodeInfo} from '../../helpers/base_commands.js'
+import {useFakeClock} from '../../helpers/clock.js'
 import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'log_location']
 const banner = 'Log file location(s) on node rabbit@one ...'
 const logs = ['<stdout>', '/var/log/rabbit@one.log', '/var/log/rabbit@one_upgrade.log']
-const get = (log_files: string[], node = 'rabbit@one') =>
+const get = (log_files: string[] | undefined, node = 'rabbit@one') =>
   management()
     .get(`/api/nodes/${encodeURIComponent(node)}`)
-    .query({columns: 'log_files,log_file'})
-    .reply(200, {log_files})
+    .query({columns: 'running,log_files,log_file'})
+    .reply(200, {running: true, log_files})
 
 describe('log_location', () => {
   const [stdout, main = '', upgrade] = logs
@@ -36,6 +36,22 @@ describe('log_location', () => {
     mockOverview()
     get([])
     const stderr = 'Error:\nNo log files configured on the node\n'
+    expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
+  })
+
+  it('waits for a node that has just started', async () => {
+    useFakeClock()
+    mockOverview()
+    get(undefined)
+    get(logs)
+    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: `${main}\n`, stderr: ''})
+  })
+
+  it('does not claim that a node without statistics has no log', async () => {
+    useFakeClock()
+    mockOverview()
+    get(undefined).persist()
+    const stderr = 'Error: node rabbit@one does not report its log files: check that it is running.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 

@@ -105,7 +105,7 @@ describe('migrate start', () => {
     mockClusters({
       blue: {
         '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
-        '/api/nodes': [{name: 'rabbit@staging', running: true}],
+        '/api/nodes': [{name: 'rabbit@staging', running: true, uptime: 5000}],
       },
       green: {
         '/api/global-parameters': [{name: 'rmqctl-migrate-from', value}],

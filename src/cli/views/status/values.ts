@@ -70,7 +70,7 @@ export function listUnreported(values: StatusValues): string[] {
   const openFiles = `how many files RabbitMQ itself counts as open (the system: ${fd_used ?? ''} of ${fd_total ?? ''})`
   const statistics = values.overview.disable_stats
     ? `its statistics, plugins and listeners (${statisticsDisabledReason})`
-    : 'its statistics, which a node that has just started does not have yet'
+    : 'its statistics (check that rabbitmq_management_agent runs on the node)'
   const valuesByDescription = Object.entries({
     [statistics]: uptime,
     'the operating system': undefined,

@@ -1,5 +1,6 @@
 import type {Alarm} from '../../../client/api/health.js'
 import type {MonitoredNode} from '../../../client/api/monitor.js'
+import {lacksStatistics} from '../../../client/api/nodes.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {formatSize} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster_view.js'
@@ -72,8 +73,15 @@ export const noStatisticsRule: DiagnosticRule<ClusterView> = {
   name: 'no-statistics',
   level: 'unknown',
   find({snapshot}) {
-    const message = `Consumers, clients, rates and network partitions were not checked: ${statisticsDisabledReason}`
-    return snapshot.lacksStatistics ? [{objects: [], message}] : []
+    if (snapshot.lacksStatistics) {
+      const message = `Consumers, clients, rates and network partitions were not checked: ${statisticsDisabledReason}`
+      return [{objects: [], message}]
+    }
+    return snapshot.nodes.filter(lacksStatistics).map(({name}) => ({
+      objects: [{kind: 'node', name}],
+      message:
+        'reports no statistics, so its version, clients and network partitions were not checked: make sure that rabbitmq_management_agent runs on it',
+    }))
   },
 }
 

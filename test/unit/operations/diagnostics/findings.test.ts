@@ -64,7 +64,7 @@ describe('the rules of doctor', () => {
   })
 
   it.each<[string, Partial<Snapshot>, RegExp]>([
-    ['a drained node', {nodes: [{name: 'n1', running: true, being_drained: true}]}, /^node n1 is drained/],
+    ['a drained node', {nodes: [{...node('n1', '4.2.5'), being_drained: true}]}, /^node n1 is drained/],
     ['mixed versions', {nodes: [node('n1', '3.13.7'), node('n2', '4.2.5')]}, /\(3\.13\.7 on n1, 4\.2\.5 on n2\)/],
     [
       'only the outage of a stopped node',
@@ -72,6 +72,7 @@ describe('the rules of doctor', () => {
       /^node n2 does not run$/,
     ],
     ['disabled statistics', {lacksStatistics: true}, /not checked: .* management_agent\.disable_metrics_collector/],
+    ['a node without statistics', {nodes: [{name: 'n1', running: true}]}, /^node n1 reports no statistics/],
     ['an unsynchronised mirror', {unsynchronisedQueues: [queue('a')]}, /^queue "a" has a mirror that lacks messages/],
   ])('find %s', (_, facts, sentence) => {
     expect(say(facts)).toEqual([expect.stringMatching(sentence)])
