@@ -29,7 +29,7 @@ interface Binding {
 }
 
 /** Runs before the broker handles a request. A returned reply replaces the broker's response. */
-type Hook = ((body: Fields) => Reply | undefined) | ((body: Fields) => void)
+type Hook = ((body: Fields) => Reply | Promise<Reply> | undefined) | ((body: Fields) => void)
 
 /** Creates messages with the payloads `m1`, `m2` and so on. */
 export const createMessages = (count: number, headers?: Fields): FakeMessage[] =>
@@ -109,7 +109,7 @@ export class FakeBroker {
     this.#hooks.push([request, hook])
   }
 
-  #handle(method: string, url: URL, body: Fields): Reply {
+  #handle(method: string, url: URL, body: Fields): Reply | Promise<Reply> {
     const path = url.pathname.replace(/^\/api|\/%2F(?=\/|$)/g, '')
     const request = `${method} ${path}`
     this.requests.push(request)

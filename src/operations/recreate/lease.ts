@@ -4,13 +4,19 @@ import {isAvailable} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {HttpError, isTimeoutOrRateLimit, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {LeaseLostError} from './rollback.js'
 
 /** How long a lease remains valid after its last renewal. */
 const leaseTtlMs = 5000
+
+/**
+ * The timeouts of the first and last attempt of a renewal, in seconds. The broker takes minutes to respond to the
+ * declaration of a queue whose node was killed (seen on 4.2.5), and users stay blocked meanwhile.
+ */
+const renewalTimeouts = {first: 2, last: 64}
 
 /** Returns the owner that last wrote the journal, or `undefined` if the run is finished. */
 type FindOwner = () => Promise<number | undefined>
@@ -76,14 +82,24 @@ export class Lease {
   async #redeclare(): Promise<void> {
     if (this.#isLost) return
     const sentAt = Date.now()
-    const isHeld = await this.#declare().catch(async (error) => {
-      const leaseQueues = await listQueues(this.client, this.ref)
-      if (!leaseQueues.some((queue) => queue.name === this.#queueName && !isAvailable(queue))) throw error
-      return this.#claim(leaseQueues)
-    })
+    const isHeld = await this.#declareOrMove(renewalTimeouts.first)
     const mayHaveExpired = Date.now() - this.#renewedAt > leaseTtlMs
     this.#isLost = !isHeld || (mayHaveExpired && ((await this.findOwner()) !== this.owner || (await this.#hasRival())))
     this.#renewedAt = sentAt
+  }
+
+  /** Moves the lease if its node is down. Otherwise retries with twice the timeout if there was no response. */
+  async #declareOrMove(timeout: number): Promise<boolean> {
+    try {
+      return await this.#declare(this.client.withTimeout(timeout))
+    } catch (error) {
+      const leaseQueues = await listQueues(this.client, this.ref)
+      if (leaseQueues.some((queue) => queue.name === this.#queueName && !isAvailable(queue)))
+        return this.#claim(leaseQueues)
+      const isRetryable = isTimeoutOrRateLimit(error) || error instanceof UnknownOutcome
+      if (!isRetryable || timeout >= renewalTimeouts.last) throw error
+      return this.#declareOrMove(2 * timeout)
+    }
   }
 
   /** Declares the first queue that is not down. Two runs that see different nodes down notice each other afterwards. */
@@ -100,11 +116,11 @@ export class Lease {
     (await listQueues(this.client, this.ref)).some((queue) => queue.name !== this.#queueName && isAvailable(queue))
 
   /** @returns false if the queue belongs to another run */
-  async #declare(): Promise<boolean> {
+  async #declare(client = this.client): Promise<boolean> {
     const queueArguments = {'x-queue-type': 'classic', 'x-expires': leaseTtlMs, 'x-max-length': this.owner}
     const declaration = {durable: true, auto_delete: false, arguments: queueArguments}
     try {
-      await queues.declare(this.client, this.ref.vhost, this.#queueName, declaration)
+      await queues.declare(client, this.ref.vhost, this.#queueName, declaration)
       return true
     } catch (error) {
       if (HttpError.is(error, 400) && error.reason.includes('inequivalent')) return false

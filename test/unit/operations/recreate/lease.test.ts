@@ -31,6 +31,17 @@ async function takeLease(otherOwner?: number): Promise<Lease> {
   return lease
 }
 
+/** Never responds to the next renewal, and lets its timeout expire. */
+function ignoreNextRenewal(): void {
+  let isIgnored = false
+  broker.on(/^PUT \/queues\/lease$/, () => {
+    if (isIgnored) return undefined
+    isIgnored = true
+    vi.advanceTimersByTime(2000)
+    return new Promise(() => {})
+  })
+}
+
 describe('a lease', () => {
   it('is a queue that expires, which only its owner can declare again', async () => {
     const lease = await takeLease()
@@ -79,6 +90,14 @@ describe('a lease', () => {
     expect(broker.writes).not.toContain(deletion)
   })
 
+  it('is renewed again if the broker does not respond', async () => {
+    const lease = await takeLease()
+    ignoreNextRenewal()
+    suspend(5001)
+    await lease.assertHeld()
+    expect(broker.writes).toEqual([renewal, renewal, renewal])
+  })
+
   it('is not trusted if its renewal fails', async () => {
     const lease = await takeLease()
     broker.on(/^PUT /, () => [503])
@@ -116,6 +135,15 @@ describe('a lease whose node is down', () => {
     suspend(5001)
     await lease.assertHeld()
     expect(broker.queues.get('lease-1')?.arguments).toMatchObject({'x-max-length': lease.owner})
+  })
+
+  it('is moved although the broker does not respond to the renewal', async () => {
+    const lease = await takeLease()
+    ignoreNextRenewal()
+    stopNode()
+    suspend(5001)
+    await lease.assertHeld()
+    expect(broker.writes).toEqual([renewal, renewal, 'PUT /queues/lease-1'])
   })
 
   it('is taken over by another run, but only after the holder must have noticed', async () => {
