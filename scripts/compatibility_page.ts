@@ -30,6 +30,11 @@ const featureTable = () =>
     ]),
   )
 
+const externalUserRow = {
+  works: 'Everything. `migrate start` needs `--make-user`.',
+  refused: '`--disconnect` of a client that is not an internal user',
+}
+
 const statisticsRow = {
   works:
     'Definitions, users, policies, message counts, messages, moves, health checks, `status` and `cluster_status` in part',
@@ -59,11 +64,8 @@ const configurations: Record<string, {title: string; works: string; refused: str
   },
   'no-collector': {title: '`management_agent.disable_metrics_collector = true`', ...statisticsRow},
   'no-statistics': {title: '`management.disable_stats = true`', ...statisticsRow},
-  oauth: {
-    title: 'The administrator logs in by OAuth 2',
-    works: 'Everything. `migrate start` needs `--make-user`.',
-    refused: '`--disconnect` of a client that is not an internal user',
-  },
+  oauth: {title: 'The administrator logs in by OAuth 2', ...externalUserRow},
+  'http-backend': {title: 'The administrator logs in by the HTTP backend', ...externalUserRow},
   monitoring: {
     title: 'The user has only the `monitoring` tag',
     works: 'Status, health checks, connections and channels',
@@ -95,8 +97,8 @@ export const compatibilityPage = () => `# Compatibility
   \`--allow-data-loss\`.
 - **A newer version** is treated like the newest one below. \`doctor\` says that it is untested.
 
-Every command is tested on ${testedVersions.join(', ')}. No test runs on the series that are marked as untested, nor with LDAP or
-the HTTP backend, whose users rmqctl treats like those of OAuth 2.
+Every command is tested on ${testedVersions.join(', ')}. No test runs on the series that are marked as untested, nor with LDAP,
+whose users rmqctl treats like those of the HTTP backend.
 
 ## Features
 

@@ -1,13 +1,12 @@
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-
 import amqp from 'amqplib'
 import {expect, vi} from 'vitest'
-
 import {callApi} from '../helpers/broker/api.js'
-import {type Broker, type Cluster, startBroker, startCluster} from '../helpers/broker/index.js'
+import {type Broker, type Cluster, type StartOptions, startBroker, startCluster} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
+import {startAuthServer} from '../helpers/live/http_auth.js'
 import {createTokenIssuer} from '../helpers/live/oauth.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
@@ -22,15 +21,30 @@ export const messageIds = Array.from({length: 10}, (_, index) => String(index))
 
 const allPermissions = {configure: '.*', write: '.*', read: '.*'}
 
+interface Login {
+  credentials: {token: string} | {username: string; password: string}
+  /** What the broker needs to accept the credentials. */
+  startOptions?: StartOptions
+  close?: () => void
+}
+
+async function prepareLogin(user: State['user']): Promise<Login> {
+  if (user === 'monitoring') return {credentials: {username: 'watcher', password: 's3cret'}}
+  if (user === 'http-backend') return startAuthServer()
+  if (user !== 'oauth') return {credentials: {username: 'guest', password: 'guest'}}
+  const issuer = createTokenIssuer()
+  return {...issuer, credentials: {token: issuer.issue('operator', 'administrator')}}
+}
+
 /**
  * Starts the broker of a state. Its virtual host `shop` has the queue `orders` with messages, the queue `busy` with a
  * consumer, the quorum queue `replicated`, and in a cluster the queue `stranded` with messages on the last node.
  */
 export async function startFixture(state: State) {
   const {version, incident, statisticsSetting, user} = state
-  const issuer = user === 'oauth' ? createTokenIssuer() : undefined
+  const login = await prepareLogin(user)
   const options = {version, hasDefaultIntervals: true, config: statisticsSetting ? [`${statisticsSetting} = true`] : []}
-  const cluster = await startCluster({...options, ...issuer?.startOptions, size: incident ? 3 : 1})
+  const cluster = await startCluster({...options, ...login.startOptions, size: incident ? 3 : 1})
   const [first] = cluster.nodes
   const last = cluster.nodes.at(-1) as Broker
   const directory = mkdtempSync(join(tmpdir(), 'compatibility-'))
@@ -41,12 +55,7 @@ export async function startFixture(state: State) {
   const broker = incident === 'upgraded' ? last : first
   const consumer = await consume(first, sharedVhost, 'busy')
   if (!statisticsSetting) await awaitStatistics(broker, incident === 'upgraded' ? 3 : 1)
-  const token = issuer?.issue('operator', 'administrator')
-  const credentials = token
-    ? {token}
-    : user
-      ? {username: 'watcher', password: 's3cret'}
-      : {username: 'guest', password: 'guest'}
+  const {credentials} = login
   let target: ReturnType<typeof startBroker> | undefined
 
   return {
@@ -79,7 +88,7 @@ export async function startFixture(state: State) {
     async stop() {
       await consumer.close().catch(() => {})
       await Promise.all([cluster.stop(), (await target)?.stop()])
-      issuer?.close()
+      login.close?.()
       rmSync(directory, {recursive: true})
     },
   }

@@ -10,7 +10,7 @@ export interface State {
   /** The setting that disables the statistics. */
   statisticsSetting?: string
   /** Who runs the commands. By default, an internal administrator. */
-  user?: 'oauth' | 'monitoring'
+  user?: 'oauth' | 'http-backend' | 'monitoring'
 }
 
 const onVersions = (versions: BrokerVersion[], state: Omit<State, 'version'>): State[] =>
@@ -33,6 +33,7 @@ export const states: readonly State[] = [
   }),
   ...onVersions(['4.2.5'], {name: 'no-statistics', statisticsSetting: 'management.disable_stats'}),
   ...onVersions(['4.2.5'], {name: 'oauth', user: 'oauth'}),
+  ...onVersions(['3.13.7'], {name: 'http-backend', user: 'http-backend'}),
   ...onVersions(['4.2.5'], {name: 'monitoring', user: 'monitoring'}),
 ]
 
