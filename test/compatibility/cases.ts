@@ -247,6 +247,7 @@ const topology: Record<string, Case | Case[]> = {
   ],
   list_queues: [
     {shows: /^orders\t10$/m},
+    {args: 'name mirror_pids', shows: /^orders\t$/m},
     {args: '--where type=classic name', shows: /^orders$/m},
     {args: 'name consumers', ...statistics, shows: /^busy\t1$/m},
     {when: hasDownNode, shows: ({lastNode}) => new RegExp(`^stranded\\t$[^]*is \\w+ on node ${lastNode}`, 'm')},
@@ -453,7 +454,15 @@ const definitions: Record<string, Case | Case[]> = {
       leaves: ['/vhosts/{vhost}-new', {description: 'd'}],
     },
   ],
-  diff: {args: '{file}', file: newQueue, shows: /\+ queue +new/},
+  diff: [
+    {args: '{file}', file: newQueue, shows: /\+ queue +new/},
+    {
+      args: '{file}',
+      file: {queues: [{name: 'busy', arguments: {'x-max-length': 99}}]},
+      when: ({statisticsSetting}) => statisticsSetting !== undefined,
+      shows: /queue +busy.*consumers, which are unknown because statistics are disabled/s,
+    },
+  ],
   apply: [
     {
       args: '{file}',

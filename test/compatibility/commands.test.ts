@@ -8,7 +8,7 @@ import {callApi} from '../helpers/broker/api.js'
 import type {CommandOutcome} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {asRmqctl, createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {root} from '../helpers/paths.js'
 import {type Case, cases, hasDownNode, type Scene} from './cases.js'
 import {createScratchVhost, drainVhost, type Fixture, messageIds, sharedVhost, startFixture} from './fixture.js'
@@ -160,6 +160,12 @@ describe('a command', () => {
     for (const testCase of [ownCases ?? []].flat().filter(({when}) => when?.(state) ?? true))
       it(`${id} ${testCase.args ?? ''}`, () => runCase(command, testCase))
   }
+})
+
+it.runIf(hasDownNode(state))('rabbitmqadmin lists the queue of a node that is down, without a count', async () => {
+  const args = ['-U', fixture.broker.url, '-V', sharedVhost, '-f', 'tsv', 'list', 'queues', 'name', 'messages']
+  const {stdout} = await runRmqctl(fixture.broker, args, {link: createToolLink('rabbitmqadmin')})
+  expect(stdout).toMatch(/^stranded\t$/m)
 })
 
 it(`migrate moves every message to ${targetVersion}, where the users can log in`, async () => {

@@ -37,6 +37,7 @@ export const queueColumns = {
   ...extension(paths('idle_since')),
   ...unavailable({pid: 'node', owner_pid: 'exclusive', exclusive_consumer_pid: 'exclusive_consumer_tag'}),
   ...unavailable({slave_pids: 'slave_nodes', synchronised_slave_pids: 'synchronised_slave_nodes'}),
+  ...unavailable({mirror_pids: 'slave_nodes', synchronised_mirror_pids: 'synchronised_slave_nodes'}),
   arguments: column<Queue>(['arguments'], (queue) => amqpTable(queue.arguments)),
   disk_reads: column<Queue>(['message_stats.disk_reads'], (queue) => queue.message_stats?.disk_reads ?? null),
   disk_writes: column<Queue>(['message_stats.disk_writes'], (queue) => queue.message_stats?.disk_writes ?? null),
