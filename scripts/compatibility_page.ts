@@ -116,6 +116,7 @@ Without statistics or the \`monitoring\` tag, rmqctl sees only the version of th
 ## Preflight checks
 
 \`apply\`, \`convert_queues\`, \`move_messages\`, \`requeue_messages\` and \`migrate\` check what they need before their first change:
-features, the user's tag and permissions, plugins, statistics, a majority of nodes of one version, no resource alarm, and that the users to
-disconnect are internal ones. \`--dry-run\` and \`migrate plan\` run the same checks, and fail in the same way.
+features, the user's tag and permissions, plugins, statistics, a majority of nodes of one version, no resource alarm, room below
+\`max-queues\`, and that the users to disconnect are internal ones. \`--dry-run\` and \`migrate plan\` run the same checks, and fail in the
+same way. A plan that only lacks a flag, such as \`--allow-data-loss\`, names it and passes the dry run.
 `

@@ -1,14 +1,16 @@
 import * as health from '../client/api/health.js'
+import * as limits from '../client/api/limits.js'
 import * as nodes from '../client/api/nodes.js'
 import * as permissions from '../client/api/permissions.js'
 import * as plugins from '../client/api/plugins.js'
+import * as queues from '../client/api/queues.js'
 import * as session from '../client/api/session.js'
 import {hasStatistics} from '../client/api/statistics.js'
 import * as users from '../client/api/users.js'
 import * as versions from '../client/api/versions.js'
 import {describeMissing, type FeatureName, seriesOf} from '../client/capabilities.js'
 import type {HttpClient} from '../client/http/client.js'
-import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason} from '../lib/errors.js'
+import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
 import {shellQuote} from '../lib/shell_quote.js'
 /** The user tag that an operation needs. A higher one is accepted too. */
 export type AccessLevel = 'administrator' | 'policymaker' | 'management'
@@ -39,6 +41,8 @@ export interface Requirements {
   needsOneVersion?: boolean
   /** Whether it publishes messages, which a resource alarm would block. */
   publishes?: boolean
+  /** How many queues it adds at most, by virtual host. */
+  additionalQueues?: ReadonlyMap<string, number>
   /** The users whose connections it closes and blocks. */
   blockedUsers?: readonly string[]
 }
@@ -53,10 +57,26 @@ type Check = (client: HttpClient, requirements: Requirements) => Promise<string 
  * @throws NothingChanged (77) for a missing tag or permission, (69) for anything else
  */
 export async function preflight(client: HttpClient, requirements: Requirements, cluster?: string): Promise<void> {
+  const unmet = await findUnmet(client, requirements)
+  if (unmet) throw new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${unmet.reason}.`, unmet.exit)
+}
+
+/**
+ * Like `preflight`, for an operation that has begun, and is about to be resumed or rolled back.
+ *
+ * @throws ToolError (77) for a missing tag or permission, (69) for anything else
+ */
+export async function assertRequirements(client: HttpClient, requirements: Requirements): Promise<void> {
+  const unmet = await findUnmet(client, requirements)
+  if (unmet) throw new ToolError(`${unmet.reason}.`, unmet.exit)
+}
+
+async function findUnmet(client: HttpClient, requirements: Requirements) {
   for (const [check, exit] of checks) {
     const reason = await check(client, requirements)
-    if (reason) throw new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${reason}.`, exit)
+    if (reason) return {reason, exit}
   }
+  return undefined
 }
 
 const checkFeatures: Check = async (client, {purpose, features = [], blockedUsers = []}) => {
@@ -141,11 +161,24 @@ const checkAlarms: Check = async (client, {purpose, publishes}) => {
   )
 }
 
+/** @see https://www.rabbitmq.com/docs/vhosts#limits */
+const checkQueueLimits: Check = async (client, {purpose, additionalQueues}) => {
+  const vhostLimits = (additionalQueues && (await limits.listForVhosts(client).catch(ignoreStatus(401, 403)))) ?? []
+  for (const {vhost, limits: values} of vhostLimits) {
+    const [limit, additionalCount] = [Number(values['max-queues'] ?? -1), additionalQueues?.get(vhost)]
+    if (limit < 0 || additionalCount === undefined) continue
+    const neededCount = (await queues.list(client, vhost, ['name'])).length + additionalCount
+    if (neededCount > limit)
+      return `vhost '${vhost}' is limited to ${limit} queues, but needs ${neededCount} to ${purpose}: raise max-queues with set_vhost_limits`
+  }
+  return undefined
+}
+
 /** A connection limit can be set only for a user in the internal database. */
 const checkBlockedUsers: Check = async (client, {blockedUsers = []}) => {
   for (const name of blockedUsers)
     if (!(await users.exists(client, name)))
-      return `the clients of user '${name}' cannot be blocked, because it logs in by OAuth 2, LDAP or another external backend: stop them first`
+      return `the clients of user '${name}' cannot be blocked, because it is not an internal user: stop clients that log in by OAuth 2, LDAP or another backend first`
   return undefined
 }
 
@@ -159,5 +192,6 @@ const checks: readonly (readonly [Check, ExitName])[] = [
   [checkNodes, 'unavailable'],
   [checkVersions, 'unavailable'],
   [checkAlarms, 'unavailable'],
+  [checkQueueLimits, 'unavailable'],
   [checkBlockedUsers, 'unavailable'],
 ]

@@ -77,6 +77,7 @@ const healthyBroker: [path: string, query: Record<string, string>, body: object]
   ['/overview', {columns: 'disable_stats'}, {disable_stats: false}],
   ['/nodes', {columns: 'running,applications.name,applications.version'}, []],
   ['/nodes', {columns: 'name,running,being_drained', disable_stats: 'true'}, []],
+  ['/vhost-limits', {}, []],
   ['/extensions', {}, [{javascript: 'shovel.js'}]],
   ['/health/checks/alarms', {}, {status: 'ok'}],
 ]

@@ -39,12 +39,12 @@ async function createOrders(vhost: string): Promise<void> {
 }
 
 /** Expects a command to be refused for a reason, also in a dry run, and to change nothing. */
-async function expectRefusal(args: string[], reason: string | RegExp): Promise<void> {
+async function expectRefusal(args: string[], reason: string | RegExp, expectedCode = 69): Promise<void> {
   const before = await exportDefinitions()
   for (const flags of [['--dry-run'], []]) {
     const {exitCode, stderr} = await rmqctl(...args, ...flags)
     expect(stderr).toMatch(reason)
-    expect(exitCode).toBe(69)
+    expect(exitCode).toBe(expectedCode)
   }
   expect(await exportDefinitions()).toEqual(before)
 }
@@ -65,6 +65,23 @@ describe('the preflight check', () => {
     await expect.poll(async () => (await rmqctl('diagnostics', 'check_alarms')).exitCode).toBe(69)
     for (const args of [['move_messages', 'orders', 'spare'], ['requeue_messages', 'orders'], ['convert_queues']])
       await expectRefusal([...args, '-p', 'alarm'], `node ${broker.node} has a disk alarm`)
+  })
+
+  it('needs room for the lease and the temporary queues below the limit of the virtual host', async () => {
+    await createOrders('crowded')
+    const setLimit = (value: number) => sendRequest(broker, 'PUT', '/vhost-limits/crowded/max-queues', {value})
+    await setLimit(4)
+    await expectRefusal(convert('crowded'), "vhost 'crowded' is limited to 4 queues, but needs 5")
+    await setLimit(5)
+    expect(await rmqctl(...convert('crowded'))).toMatchObject({exitCode: 0})
+  })
+
+  it('needs the permission to restore the bindings', async () => {
+    await createOrders('narrow')
+    await sendRequest(broker, 'POST', '/bindings/narrow/e/amq.direct/q/orders', {routing_key: 'paid'})
+    const pattern = '^(orders|rmqctl-.*)$'
+    await sendRequest(broker, 'PUT', '/permissions/narrow/guest', {configure: pattern, write: pattern, read: pattern})
+    await expectRefusal([...convert('narrow'), 'orders'], 'set_permissions -p narrow', 77)
   })
 
   it('finds a missing shovel plugin, and the same cluster on both sides, before a migration changes anything', async () => {
@@ -149,6 +166,29 @@ describe('an unfinished conversion', () => {
     ])
     expect(await sendRequest(broker, 'GET', `/bindings/${vhost}/e/amq.topic/q/orders`)).toHaveLength(1)
     expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+  })
+
+  it('loses nothing to a shorter queue that an application has declared meanwhile', async () => {
+    await createOrders('usurped')
+    await runUntil(broker, [...convert('usurped'), 'orders'], /^PUT \/api\/queues\/usurped\/orders/, (kill) => kill())
+    await sendRequest(broker, 'PUT', '/queues/usurped/orders', {durable: true, arguments: {'x-max-length': 10}})
+    const abort = () => rmqctl('convert_queues', '-p', 'usurped', '--abort')
+    expect(await rmqctl(...convert('usurped'), 'orders')).toMatchObject({exitCode: 3})
+    expect(await abort()).toMatchObject({exitCode: 3, stdout: expect.stringContaining('keeps at most 10 messages')})
+    await sendRequest(broker, 'DELETE', '/queues/usurped/orders')
+    expect(await abort()).toMatchObject({exitCode: 0, stdout: expect.stringContaining('is as before: 100 messages')})
+    expect(await drainQueue(broker, 'usurped', 'orders')).toEqual(ids)
+  })
+
+  it('survives a policymaker of another virtual host', async () => {
+    await createOrders('private')
+    await sendRequest(broker, 'PUT', '/users/planner', {password: 's3cret', tags: 'policymaker'})
+    await createVhost(broker, 'team', ['planner'])
+    await runUntil(broker, [...convert('private'), 'orders'], /^PUT \/api\/queues\/private\/orders/, (kill) => kill())
+    const env = {RMQCTL_USERNAME: 'planner', RMQCTL_PASSWORD: 's3cret'}
+    expect(await runRmqctl(broker, ['apply', '--abort'], {...asRmqctl, env})).toMatchObject({exitCode: 77})
+    expect(await rmqctl(...convert('private'), 'orders')).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, 'private', 'orders')).toEqual(ids)
   })
 
   it('that can never be finished, as 1.0.0-rc.2 left it for an OAuth 2 consumer, names --abort', async () => {

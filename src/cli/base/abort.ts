@@ -53,7 +53,12 @@ export async function abortAndReport(
     )
 }
 
-const resultTexts = {'rolled back': 'is as before', replaced: 'was already replaced', unfinished: 'is unfinished'}
+const resultTexts = {
+  'rolled back': 'is as before',
+  replaced: 'was already replaced',
+  changed: 'was deleted or declared by another client, so it is not as before',
+  unfinished: 'is unfinished',
+}
 
 /** Such as `queue 'orders' in vhost '/' is as before: 200 messages in 'orders'`. */
 function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): string {

@@ -14,9 +14,11 @@ import type {Change, RequiredFlag} from '../../operations/definitions/plan/plan.
 import {preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../../operations/definitions/report/report.js'
+import {preflight} from '../../operations/preflight.js'
 import {recoverInterruptedRuns} from '../../operations/recreate/index.js'
 import type {JournalFilter} from '../../operations/recreate/journal.js'
 import {describeJournal, type Journal, listJournals} from '../../operations/recreate/journal.js'
+import {toResumeRequirements} from '../../operations/recreate/requirements.js'
 import {writeDefinitionsText} from '../flags/definition_files.js'
 import type {ApiCommand} from './api.js'
 
@@ -65,6 +67,8 @@ interface PlanSteps {
  */
 export class PlanRunner {
   #comparison: Comparison | undefined
+  /** The runs that the last plan has left unfinished. */
+  #unfinished: readonly Journal[] = []
 
   constructor(
     private readonly command: ApiCommand<typeof Command>,
@@ -86,6 +90,9 @@ export class PlanRunner {
   async preview(): Promise<void> {
     const comparison = await this.plan({isReadOnly: true})
     await this.print(comparison)
+    for (const journal of this.#unfinished)
+      if (!journal.isAborted && (this.steps.isNamed?.(journal) || comparison.dependsOn(journal)))
+        await preflight(this.command.client, toResumeRequirements(journal))
     await preflightPlan(this.command.client, comparison.plan.changes)
     const objection = comparison.plan.changes.find((change) => change.objection !== undefined)?.objection
     if (objection !== undefined) throw new NothingChanged(`${objection}.`)
@@ -93,21 +100,33 @@ export class PlanRunner {
 
   /** Computes the plan. Unless it is read-only or recorded, the interrupted runs that it concerns are finished first. */
   async plan({isReadOnly = this.command.recording !== undefined} = {}): Promise<Comparison> {
-    const {isNamed, compare} = this.steps
-    if (!isReadOnly && isNamed) await this.#recover(isNamed)
-    this.#comparison = await compare()
-    const {dependsOn} = this.#comparison
-    const journals = (await listJournals(this.command.client)).map(({journal}) => journal)
-    const isRecovered = (journal: Journal) => !isReadOnly && dependsOn(journal)
-    if (journals.some(isRecovered)) {
-      await this.#recover(dependsOn)
-      this.#comparison = await compare()
-    }
-    const unfinished = journals
-      .filter((journal) => !isRecovered(journal))
-      .map((journal) => `${describeJournal(journal)} is unfinished`)
-    for (const note of [...unfinished, ...this.#comparison.notes]) this.command.io.warn(`Note: ${note}.`)
+    this.#comparison = isReadOnly ? await this.#compareOnly() : await this.#recoverAndCompare()
+    for (const note of this.#comparison.notes) this.command.io.warn(`Note: ${note}.`)
     return this.#comparison
+  }
+
+  /** The notes come first, because an unfinished run may be why the comparison fails. */
+  async #compareOnly(): Promise<Comparison> {
+    this.#noteUnfinished(await this.#listJournals())
+    return this.steps.compare()
+  }
+
+  async #recoverAndCompare(): Promise<Comparison> {
+    const {isNamed, compare} = this.steps
+    if (isNamed) await this.#recover(isNamed)
+    const comparison = await compare()
+    const journals = await this.#listJournals()
+    this.#noteUnfinished(journals.filter((journal) => !comparison.dependsOn(journal)))
+    if (!journals.some(comparison.dependsOn)) return comparison
+    await this.#recover(comparison.dependsOn)
+    return compare()
+  }
+
+  #listJournals = async () => (await listJournals(this.command.client)).map(({journal}) => journal)
+
+  #noteUnfinished(journals: readonly Journal[]): void {
+    this.#unfinished = journals
+    for (const journal of journals) this.command.io.warn(`Note: ${describeJournal(journal)} is unfinished.`)
   }
 
   /** @throws ToolError (2) if nothing was changed, (3) if only some changes were made */

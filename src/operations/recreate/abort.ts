@@ -5,18 +5,22 @@ import type {HttpClient} from '../../client/http/client.js'
 import {isTimeoutOrRateLimit, ToolError} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
 import {fetchCountIfKnown, type ResourceRef} from '../messages/move/counts.js'
+import {assertRequirements} from '../preflight.js'
 import {unblockClients, usesItem} from './block_clients.js'
 import {abortExchange} from './exchange.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
 import {describeJournal, type Journal, type JournalFilter, listJournals, ReplacementRun} from './journal.js'
 import {abortQueue} from './queue.js'
-import {IncompleteReplacementError, LeaseLostError} from './rollback.js'
+import {ForeignRunError, IncompleteReplacementError, LeaseLostError} from './rollback.js'
 
 /** The state in which an abort leaves one queue or exchange. */
 export interface AbortedItem extends ResourceRef {
   kind: ReplacementItem['kind']
-  /** `replaced` if the new object existed already, `unfinished` if the rollback failed. */
-  result: 'rolled back' | 'replaced' | 'unfinished'
+  /**
+   * `replaced` if the new object existed already, `changed` if another client has deleted or declared it, `unfinished`
+   * if the rollback failed.
+   */
+  result: 'rolled back' | 'replaced' | 'changed' | 'unfinished'
   /** Why it is unfinished. */
   error?: string
   /** The queues that hold its messages: the queue itself and its temporary queue, as far as they exist. */
@@ -50,7 +54,7 @@ export async function abortRuns(
     }
     await ReplacementRun.recover(client, stored, abort).catch(async (error) => {
       if (!(error instanceof ToolError)) throw error
-      if (hasLease || isTimeoutOrRateLimit(error)) result.errors.push(error)
+      if (hasLease || isTimeoutOrRateLimit(error) || error instanceof ForeignRunError) result.errors.push(error)
       else await unblockWithoutLease(client, stored.journal, error, result)
     })
   }
@@ -80,8 +84,7 @@ async function unblockWithoutLease(
   cause: ToolError,
   result: AbortResult,
 ) {
-  await unblockClients(client, {keptOut, shovels: []})
-  result.unblockedUsers.push(...keptOut.map(({user}) => user))
+  result.unblockedUsers.push(...(await unblockClients(client, {keptOut, shovels: []})))
   for (const item of items)
     result.items.push(await toAbortedItem(client, item, {result: 'unfinished', error: cause.message}))
 }
@@ -108,8 +111,7 @@ async function abortRun(run: ReplacementRun, result: AbortResult, signal?: Abort
     if (defaultType !== undefined && items.every((item) => outcomes.get(item) === 'replaced'))
       await vhosts.update(client, journal.vhost, {default_queue_type: defaultType})
   } finally {
-    await unblockClients(client, {keptOut, shovels: []})
-    result.unblockedUsers.push(...keptOut.map(({user}) => user))
+    result.unblockedUsers.push(...(await unblockClients(client, {keptOut, shovels: []})))
   }
   const unfinished = items.filter((item) => outcomes.get(item) === 'unfinished')
   // A shovel would declare a missing queue with its own settings.
@@ -134,8 +136,14 @@ async function abortItem(
   options: Parameters<typeof abortQueue>[2],
 ): Promise<ItemOutcome> {
   try {
-    const isReplaced = await (item.kind === 'queue' ? abortQueue(client, item, options) : abortExchange(client, item))
-    return {result: isReplaced ? 'replaced' : 'rolled back'}
+    if (item.kind === 'exchange') return {result: (await abortExchange(client, item)) ? 'replaced' : 'rolled back'}
+    if (await queues.exists(client, item.vhost, temporaryObjectName(item)))
+      await assertRequirements(client, {
+        purpose: 'move the messages back',
+        plugins: ['rabbitmq_shovel'],
+        publishes: true,
+      })
+    return {result: await abortQueue(client, item, options)}
   } catch (error) {
     if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
     return {result: 'unfinished', error: error.message}

@@ -102,8 +102,13 @@ export async function blockClients(
 /**
  * Restores the connection limits and shovels that `blockClients` recorded. Changes that others made in the meantime are
  * preserved.
+ *
+ * @returns the names of the users that were still blocked
  */
-export async function unblockClients(client: HttpClient, journal: Pick<Journal, 'keptOut' | 'shovels'>): Promise<void> {
+export async function unblockClients(
+  client: HttpClient,
+  journal: Pick<Journal, 'keptOut' | 'shovels'>,
+): Promise<string[]> {
   const getLimit = await fetchConnectionLimits(client, journal)
   const blockedUsers = journal.keptOut.filter(({user, limit}) => limit !== undefined && isBlockingLimit(getLimit(user)))
   for (const {user, limit: previousLimit = null} of blockedUsers)
@@ -112,11 +117,11 @@ export async function unblockClients(client: HttpClient, journal: Pick<Journal, 
         ? limits.clearForUser(client, user, connectionLimitName)
         : limits.setForUser(client, user, {[connectionLimitName]: previousLimit}),
     )
-  if (journal.shovels.length === 0) return
-  const liveShovels = await listShovels(client)
+  const liveShovels = journal.shovels.length > 0 ? await listShovels(client) : []
   const missingShovels = journal.shovels.filter((shovel) => !liveShovels.some(isSameShovel(shovel)))
   // An administrator can import a shovel without permissions in its virtual host.
   if (missingShovels.length > 0) await bulk.create(client, 'parameters', missingShovels as unknown as JsonObject[])
+  return blockedUsers.map(({user}) => user)
 }
 
 const isBlockingLimit = (value: Json): boolean => value !== null && Number(value) === 0

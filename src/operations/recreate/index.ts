@@ -6,12 +6,14 @@ import {InvalidName, isPartialFailure, ToolError} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
 import type {Io} from '../../output/io.js'
 import {isTemporary} from '../messages/move/temporary.js'
+import {assertRequirements} from '../preflight.js'
 import {resumeAbort} from './abort.js'
 import {areConflicting, blockClients, listShovelsToStop, unblockClients} from './block_clients.js'
 import {replaceExchange} from './exchange.js'
 import type {ReplacementItem} from './item.js'
 import {describeJournal, type JournalFilter, ReplacementRun} from './journal.js'
 import {replaceQueue} from './queue.js'
+import {toResumeRequirements} from './requirements.js'
 import {IncompleteReplacementError, LeaseLostError, LeftoverMessagesError} from './rollback.js'
 
 export interface ReplaceOptions {
@@ -63,6 +65,8 @@ export async function replaceAll(
   const run = await ReplacementRun.start(client, journal, (other) => areConflicting(journal, other), recover)
   const isComplete = await run.execute(async () => {
     const error = await blockOrRollBack(run)
+    // Connections that were closed cannot be rolled back.
+    if (!error && keptOut.length > 0) isRolledBack = false
     if (!error) return replaceItems(run, {...options, onItemDone})
     for (const item of items) onItemDone(item, error)
     return false
@@ -128,6 +132,7 @@ async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessages
     else if (error && !(error instanceof IncompleteReplacementError))
       io.warn(`Warning: '${name}' stays as it was: ${error.message}`)
   }
+  await assertRequirements(run.client, toResumeRequirements(run.journal))
   await blockClients(run.client, run.journal, run.saveJournal)
   await replaceItems(run, {onItemDone})
   await deletionMarks.clear(run.client, ({vhost, name}) => vhost === run.journal.vhost && isTemporary(name))

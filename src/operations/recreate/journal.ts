@@ -1,4 +1,5 @@
 import * as parameters from '../../client/api/parameters.js'
+import * as session from '../../client/api/session.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
@@ -9,7 +10,7 @@ import {formatList} from '../../lib/text.js'
 import {generateTemporaryName} from '../messages/move/temporary.js'
 import type {ReplacementItem} from './item.js'
 import {Lease, waitForLeaseRelease} from './lease.js'
-import {LeaseLostError} from './rollback.js'
+import {ForeignRunError, LeaseLostError} from './rollback.js'
 
 /**
  * The state that another run needs to finish this one. It is stored on the broker as a global parameter before the
@@ -169,9 +170,21 @@ const acquireLease = (client: HttpClient, vhost: string, name: string): Promise<
 const findJournal = async (client: HttpClient, name: string) =>
   (await listJournals(client)).find((storedJournal) => storedJournal.name === name)?.journal
 
-/** Drops the items and shovels of virtual hosts that have been deleted. */
+/**
+ * Drops the items and shovels of virtual hosts that have been deleted.
+ *
+ * @throws ForeignRunError (77) if one is not listed and the user is not an administrator, for whom it may merely be hidden
+ */
 async function withoutMissingVhosts(client: HttpClient, journal: Journal): Promise<Journal> {
   const vhostNames = (await vhosts.list(client, ['name'])).map(({name}) => name)
+  const missing = [journal, ...journal.shovels].find(({vhost}) => !vhostNames.includes(vhost))
+  if (!missing) return journal
+  const caller = await session.whoami(client)
+  if (!session.isAdministrator(caller))
+    throw new ForeignRunError(
+      `${describeJournal(journal)} needs vhost '${missing.vhost}', to which user '${caller.name}' has no access: ask an administrator.`,
+      'noPermission',
+    )
   const shovels = journal.shovels.filter(({vhost}) => vhostNames.includes(vhost))
   if (vhostNames.includes(journal.vhost)) return {...journal, shovels}
   return {vhost: vhostNames[0] ?? journal.vhost, items: [], shovels, keptOut: journal.keptOut}

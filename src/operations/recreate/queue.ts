@@ -13,7 +13,13 @@ import {isPartialFailure, ToolError} from '../../lib/errors.js'
 import {toCanonicalJson} from '../../lib/json.js'
 import {poll} from '../../lib/poll.js'
 import {shellQuote} from '../../lib/shell_quote.js'
-import {emptyVolume, fetchQueueLimits, findDropReason, type QueueLimits} from '../messages/move/capacity.js'
+import {
+  emptyVolume,
+  fetchQueueLimits,
+  findDropReason,
+  findLossReason,
+  type QueueLimits,
+} from '../messages/move/capacity.js'
 import type {QueueDepth} from '../messages/move/counts.js'
 import {fetchDepth, fetchFreshDepth, fetchMessageBytes, findQueue, type ResourceRef} from '../messages/move/counts.js'
 import {TemporaryRoute, withRouteCleanup} from '../messages/move/route.js'
@@ -69,8 +75,10 @@ export async function replaceQueue(client: HttpClient, item: ReplacementItem, op
     async replace() {
       await recoverPendingRequest(replacement)
       const queue = await findDefinition(client, item)
-      if (queue && !matchesDefinition(queue, item.to) && !(await discardIfUnavailable(replacement)))
+      if (queue && !matchesDefinition(queue, item.to) && !(await discardIfUnavailable(replacement))) {
+        await assertAsPlanned(replacement, queue)
         await drainAndDelete(replacement, queue)
+      }
       if (!item.allowsLoss && !(await isReplaced())) await assertCapacity(replacement)
       await recreateAndRestore(replacement, item.to)
     },
@@ -85,13 +93,20 @@ export async function replaceQueue(client: HttpClient, item: ReplacementItem, op
  * Ends an interrupted replacement, and moves the messages and bindings back to the queue. A missing queue is recreated
  * as it was. If the new queue exists already, it stays.
  *
- * @returns whether the queue is the new one
+ * @returns `changed` if another client has deleted the queue or its temporary queue, or declared a different one
  * @throws ToolError if a queue is unavailable or does not accept the messages; they stay where they are
  */
-export async function abortQueue(client: HttpClient, item: ReplacementItem, options: QueueOptions): Promise<boolean> {
-  await rollBack(toReplacement(client, item, options))
+export async function abortQueue(
+  client: HttpClient,
+  item: ReplacementItem,
+  options: QueueOptions,
+): Promise<'rolled back' | 'replaced' | 'changed'> {
+  const replacement = toReplacement(client, item, options)
+  const isGone = !(await findDefinition(client, item)) && !(await findDefinition(client, replacement.tempQueue))
+  await rollBack(replacement)
   const queue = await findDefinition(client, item)
-  return queue !== undefined && matchesDefinition(queue, item.to)
+  if (queue && matchesDefinition(queue, item.to)) return 'replaced'
+  return queue && matchesDefinition(queue, item.from) && (!isGone || item.bindings) ? 'rolled back' : 'changed'
 }
 
 type QueueOptions = Pick<QueueReplacement, 'signal' | 'saveJournal'>
@@ -119,6 +134,13 @@ function matchesDefinition(queue: Queue, definition: ResourceDefinition): boolea
   const {'x-queue-type': _, ...liveArgs} = queue.arguments
   const hasSameFlags = queue.durable === definition.durable && queue.auto_delete === definition.auto_delete
   return hasSameFlags && queue.type === type && toCanonicalJson(liveArgs) === toCanonicalJson(desiredArgs)
+}
+
+/** What the plan allowed does not hold for a queue that another client has declared since, such as a stream. */
+async function assertAsPlanned({client, item}: QueueReplacement, queue: Queue): Promise<void> {
+  if (matchesDefinition(queue, item.from)) return
+  await assertAvailable(client, item.vhost, [item.name])
+  throw new ToolError(`another client has declared '${item.name}' with other properties since the plan.`, 'differs')
 }
 
 /**
@@ -162,18 +184,46 @@ async function drainAndDelete(replacement: QueueReplacement, queue: Queue): Prom
  * Checks the limits again before the new queue is created: messages may have arrived since the plan, especially after
  * an interruption.
  */
-async function assertCapacity({client, item, tempQueue}: QueueReplacement): Promise<void> {
-  const oldAndNewQueue = [item.from, item.to].map(({arguments: args}) => {
+async function assertCapacity(replacement: QueueReplacement): Promise<void> {
+  const reason = await findCapacityProblem(replacement)
+  if (reason) throw new ToolError(`the new ${reason}. To replace it anyway, add --allow-data-loss.`, 'differs')
+}
+
+/**
+ * Returns, as a clause, why a queue would drop messages of the temporary queue that the old queue retained.
+ *
+ * @param liveQueue the queue if it exists; by default, the planned one is checked
+ */
+async function findCapacityProblem({client, item, tempQueue}: QueueReplacement, liveQueue?: Queue) {
+  const toQueue = ({arguments: args}: ResourceDefinition) => {
     return {name: item.name, type: String(args['x-queue-type'] ?? 'classic'), arguments: args}
-  })
+  }
+  const oldAndNewQueue = [toQueue(item.from), liveQueue ?? toQueue(item.to)]
   const [before, after] = (await fetchQueueLimits(client, item.vhost, oldAndNewQueue)) as [QueueLimits, QueueLimits]
   if (after.retention.listDroppingLimits(before.retention).length === 0 || !(await findDefinition(client, tempQueue)))
-    return
-  const messages = await countReady(client, tempQueue)
-  const reason =
-    messages > 0 &&
-    (await findDropReason(after, {messages, bytes: () => fetchMessageBytes(client, tempQueue)}, emptyVolume))
-  if (reason) throw new ToolError(`the new ${reason}. To replace it all the same, add --allow-data-loss.`, 'differs')
+    return undefined
+  const incoming = {messages: await countReady(client, tempQueue), bytes: () => fetchMessageBytes(client, tempQueue)}
+  if (incoming.messages === 0) return undefined
+  if (!liveQueue) return findDropReason(after, incoming, emptyVolume)
+  const current = {messages: (await fetchDepth(client, item)).messages, bytes: () => fetchMessageBytes(client, item)}
+  // The plan has shown the TTL of the new queue, but not that of a queue that another client has declared.
+  return matchesDefinition(liveQueue, item.to)
+    ? findDropReason(after, incoming, current)
+    : findLossReason(client, after, incoming, {...current, isIdle: true})
+}
+
+/**
+ * Checks a queue that this step has not created, because its arguments or policies may have changed since the plan.
+ *
+ * @throws LeftoverMessagesError (3) if it would drop messages. It gets the bindings, but no message.
+ */
+async function assertRetainsMessages(replacement: QueueReplacement, queue: Queue): Promise<void> {
+  const {client, item, tempQueue} = replacement
+  if (item.allowsLoss && matchesDefinition(queue, item.to)) return
+  const reason = await findCapacityProblem(replacement, queue)
+  if (!reason) return
+  await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name)
+  throw createLeftoverError(item, tempQueue, reason, await countReady(client, tempQueue))
 }
 
 /**
@@ -183,10 +233,12 @@ async function assertCapacity({client, item, tempQueue}: QueueReplacement): Prom
 async function recreateAndRestore(replacement: QueueReplacement, definition: ResourceDefinition): Promise<void> {
   const {client, item, tempQueue} = replacement
   const {vhost, name} = item
-  if (!(await findDefinition(client, item))) await createQueue(replacement, name, definition)
+  const existingQueue = await findDefinition(client, item)
+  if (!existingQueue) await createQueue(replacement, name, definition)
   for (const binding of item.bindings ?? []) await bindings.create(client, binding)
   if (await findDefinition(client, tempQueue)) {
     await assertAvailable(client, vhost, [name, tempQueue.name])
+    if (existingQueue) await assertRetainsMessages(replacement, existingQueue)
     const route = await TemporaryRoute.toQueue(client, tempQueue, item, `${tempQueue.name}-back`)
     await withRouteCleanup(route, async () => {
       await moveMessages(replacement, {name: tempQueue.name, type: 'quorum'}, route)
@@ -208,16 +260,27 @@ async function moveRemainingMessages(replacement: QueueReplacement, route: Tempo
   for (let previousCount = Number.POSITIVE_INFINITY; ; ) {
     const remainingCount = await countReady(client, tempQueue)
     if (remainingCount === 0) return
-    if (remainingCount >= previousCount) throw createLeftoverError(item, tempQueue, remainingCount)
+    if (remainingCount >= previousCount)
+      throw createLeftoverError(
+        item,
+        tempQueue,
+        `'${item.name}' was replaced, but it takes no more messages`,
+        remainingCount,
+      )
     previousCount = remainingCount
     await moveMessages(replacement, {name: tempQueue.name, type: 'quorum'}, route)
   }
 }
 
-function createLeftoverError({vhost, name}: ResourceRef, tempQueue: ResourceRef, remainingCount: number) {
+function createLeftoverError(
+  {vhost, name}: ResourceRef,
+  tempQueue: ResourceRef,
+  reason: string,
+  remainingCount: number,
+) {
   const command = ['move_messages', '--vhost', shellQuote(vhost), tempQueue.name, shellQuote(name)].join(' ')
   return new LeftoverMessagesError(
-    `'${name}' was replaced, but it takes no more messages: ${remainingCount} are still in '${tempQueue.name}'. Move them later with ${command}`,
+    `${reason}: ${remainingCount} are still in '${tempQueue.name}'. Move them later with ${command}`,
     'partial',
   )
 }

@@ -7,6 +7,9 @@ export class IncompleteReplacementError extends ToolError {}
 /** The new queue exists but did not accept all messages. The remaining ones are in the temporary queue. */
 export class LeftoverMessagesError extends ToolError {}
 
+/** A run concerns a virtual host that the user cannot see, so the user may neither finish nor abort it. */
+export class ForeignRunError extends ToolError {}
+
 /** Another run considers this one dead and has taken over its work. */
 export class LeaseLostError extends ToolError {
   constructor() {

@@ -1,10 +1,13 @@
 import type {Grant} from '../../../client/api/permissions.js'
 import * as session from '../../../client/api/session.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {countBy} from '../../../lib/collections.js'
+import type {JsonObject} from '../../../lib/json.js'
 import type {Requirements, ResourceAccess} from '../../preflight.js'
 import {preflight} from '../../preflight.js'
 import {listShovelsToStop} from '../../recreate/block_clients.js'
 import {temporaryObjectName} from '../../recreate/item.js'
+import {countAdditionalQueues, queueReplacementRequirements} from '../../recreate/requirements.js'
 import {binding, exchange, parameter, permission, queue} from '../kinds/index.js'
 import type {Change} from './plan.js'
 
@@ -29,6 +32,13 @@ function listRequirements(changes: readonly Change[], username: string): Require
     ({kind, action, item}) => kind === permission && action !== 'delete' && item.user === username,
   )
   const replacements = changes.filter(({action}) => action === 'replace')
+  const replacedQueueCounts = countBy(
+    replacements.filter(({kind}) => kind === queue),
+    ({item}) => String(item.vhost),
+  )
+  const additionalQueues = new Map(
+    [...replacedQueueCounts].map(([vhost, count]) => [vhost, countAdditionalQueues(count)]),
+  )
   const blockedUsers = [...new Set(replacements.flatMap((change) => change.blockedUsers ?? []))]
   const hasShovel = changes.some(
     ({kind, action, item}) => kind === parameter && action !== 'delete' && item.component === 'shovel',
@@ -38,7 +48,7 @@ function listRequirements(changes: readonly Change[], username: string): Require
       purpose: `change ${plural}`,
       tag: access,
     })),
-    replacements.some(({kind}) => kind === queue) && queueReplacementRequirements,
+    additionalQueues.size > 0 && {...queueReplacementRequirements, additionalQueues},
     // The temporary exchange holds the topic permissions of other users.
     replacements.some(({kind}) => kind === exchange) && {
       purpose: 'replace exchanges',
@@ -58,32 +68,24 @@ function listRequirements(changes: readonly Change[], username: string): Require
   return requirements.filter((each) => each !== false)
 }
 
-/** The messages wait in a quorum queue, and shovels move them. */
-const queueReplacementRequirements: Requirements = {
-  purpose: 'replace queues',
-  features: ['quorumQueues', 'currentCounts'],
-  tag: 'policymaker',
-  plugins: ['rabbitmq_shovel'],
-  needsStatistics: true,
-  needsMajority: true,
-  needsOneVersion: true,
-  publishes: true,
-}
-
 /** The API deletes queues, exchanges and bindings as a client would. */
-function listResourceAccess({kind, action, item}: Change): ResourceAccess[] {
+function listResourceAccess({kind, action, item, bindings = []}: Change): ResourceAccess[] {
   const vhost = String(item.vhost)
   if (action === 'replace') {
     const name = String(item.name)
     const names = [name, temporaryObjectName({kind: kind === queue ? 'queue' : 'exchange', name})]
-    return names.flatMap((each) =>
-      (['configure', 'write', 'read'] as const).map((access) => ({vhost, access, name: each})),
-    )
+    return [
+      ...names.flatMap((each) =>
+        (['configure', 'write', 'read'] as const).map((access) => ({vhost, access, name: each})),
+      ),
+      ...bindings.flatMap((each) => listBindingAccess(vhost, each)),
+    ]
   }
   if (kind === queue || kind === exchange) return [{vhost, access: 'configure', name: String(item.name)}]
-  if (kind !== binding) return []
-  return [
-    {vhost, access: 'write', name: String(item.destination)},
-    {vhost, access: 'read', name: String(item.source)},
-  ]
+  return kind === binding ? listBindingAccess(vhost, item) : []
 }
+
+const listBindingAccess = (vhost: string, {source, destination}: JsonObject): ResourceAccess[] => [
+  {vhost, access: 'write', name: String(destination)},
+  {vhost, access: 'read', name: String(source)},
+]

@@ -115,7 +115,7 @@ describe('with an interrupted run', () => {
   })
 
   /** Puts the messages and the binding into the temporary queue. @param args those of `orders`, if it exists */
-  function interrupt(args?: Record<string, string>): void {
+  function interrupt(args?: Record<string, string | number>): void {
     if (args) broker.addQueue('orders', [], args)
     broker.addQueue(temporary, createMessages(3), quorum)
     broker.bind('events', temporary, 'paid')
@@ -239,6 +239,97 @@ describe('with an interrupted run', () => {
       stdout: expect.stringContaining(`is unfinished: 3 messages in '${temporary}'`),
     })
     expect([connectionLimit, broker.getPayloads(temporary)]).toEqual([5, payloads])
+  })
+
+  describe('whose broker has changed since', () => {
+    const rerun = (...args: string[]) =>
+      run('apply', writeDefinitionsFile('queues: [{name: orders, type: quorum}]'), ...args)
+    const raiseAlarm = () =>
+      broker.on(/^GET \/health\/checks\/alarms/, () => [
+        503,
+        {status: 'failed', reason: 'There are alarms', alarms: [{node: 'rabbit@one', resource: 'memory'}]},
+      ])
+
+    it.each([
+      [{'x-max-length': 2}, "'orders' keeps at most 2 messages and would drop 1 of 3"],
+      [{'x-message-ttl': 0}, "'orders' has no consumer and deletes messages after"],
+    ])('moves no messages into a queue that another client has declared with %j', async (args, reason) => {
+      interrupt({...classic, ...args})
+      expect(await rerun()).toMatchObject({exitCode: 3, stderr: expect.stringContaining('another client has declared')})
+      expect(await run('apply', '--abort')).toMatchObject({exitCode: 3, stdout: expect.stringContaining(reason)})
+      expect([connectionLimit, broker.getPayloads(temporary)]).toEqual([5, payloads])
+    })
+
+    it('moves no messages into the new queue if a policy now limits it', async () => {
+      interrupt(quorum)
+      const definition = {'max-length': 2}
+      broker.policies.set('short', {
+        name: 'short',
+        pattern: '^orders$',
+        'apply-to': 'quorum_queues',
+        priority: 0,
+        definition,
+      })
+      expect(await rerun()).toMatchObject({
+        exitCode: 3,
+        stderr: expect.stringContaining(`3 are still in '${temporary}'`),
+      })
+      expect([connectionLimit, broker.getPayloads(temporary)]).toEqual([5, payloads])
+      expect(broker.bindings).toMatchObject([{source: 'events', destination: 'orders'}])
+    })
+
+    it('does not delete a stream that has taken the place of the queue', async () => {
+      broker.addQueue('orders', createMessages(3), {'x-queue-type': 'stream'})
+      expect((await rerun()).stderr).toMatch(/'orders' stays as it was.*it needs --replace and --allow-data-loss/s)
+      expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual(['stream', payloads])
+    })
+
+    it.each([
+      ['declared a different queue', () => interrupt({...classic, 'x-max-length': 100}), '3 messages'],
+      ['deleted the messages', () => {}, '0 messages'],
+    ])('--abort does not claim that all is as before if another client has %s', async (_, arrange, count) => {
+      arrange()
+      expect((await run('apply', '--abort')).stdout).toContain(`another client, so it is not as before: ${count}`)
+    })
+
+    it.each([[[]], [['--dry-run']]])('names an alarm before it goes on with %j', async (args) => {
+      interrupt()
+      raiseAlarm()
+      expect((await rerun(...args)).stderr).toContain('node rabbit@one has a memory alarm')
+      expect([...broker.queues.keys()]).toEqual([temporary])
+    })
+
+    it('--abort names an alarm, and unblocks the users', async () => {
+      interrupt()
+      raiseAlarm()
+      expect(await run('apply', '--abort')).toMatchObject({
+        exitCode: 3,
+        stdout: expect.stringContaining('memory alarm'),
+      })
+      expect([connectionLimit, broker.getPayloads(temporary)]).toEqual([5, payloads])
+    })
+
+    it('--abort names only the users that it has unblocked', async () => {
+      interrupt()
+      connectionLimit = 9
+      expect((await run('apply', '--abort')).stdout).not.toContain('Unblocked')
+    })
+  })
+
+  it('a user who cannot see its virtual host may not abort it', async () => {
+    interrupt()
+    broker.on(/^GET \/whoami/, () => [200, {name: 'planner', tags: ['policymaker']}])
+    broker.on(/^GET \/vhosts$/, () => [200, [{name: 'team'}]])
+    expect(await run('apply', '--abort')).toMatchObject({
+      exitCode: 77,
+      stderr: expect.stringContaining("needs vhost '/', to which user 'planner' has no access"),
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('a dry run names it even if it cannot plan', async () => {
+    interrupt()
+    expect((await run('convert_queues', 'orders', '--dry-run')).stderr).toMatch(/^Note: .* is unfinished/)
   })
 
   it('apply does not touch the run if --only leaves its objects out', async () => {
