@@ -11,7 +11,8 @@ export const noUpgradePathRule: UpgradeRule = {
   find({from, to, path}) {
     if (path) return []
     if (isAtLeast(from, to)) return clusterFinding(`RabbitMQ cannot go back from ${from} to ${to}`)
-    return clusterFinding(`rmqctl knows no way from ${from} to ${to}: upgrade to ${oldestSeries} first`)
+    const advice = `move to a new cluster with rmqctl migrate, or follow RabbitMQ's upgrade guide up to ${oldestSeries} and check again`
+    return clusterFinding(`rmqctl knows no in-place upgrade from ${from} to ${to}: ${advice}`)
   },
 }
 

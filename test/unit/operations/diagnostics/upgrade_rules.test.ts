@@ -126,7 +126,7 @@ const found: Record<string, Case[]> = {
   ],
   'no-way': [
     {from: '4.0.5', to: '3.13', says: /^RabbitMQ cannot go back from 4\.0\.5 to 3\.13$/},
-    {from: '3.8.9', to: '4.0', says: /upgrade to 3\.10 first/},
+    {from: '3.8.9', to: '4.0', says: /with rmqctl migrate, or .* up to 3\.10 and check again$/},
   ],
   'early-khepri': [
     {
