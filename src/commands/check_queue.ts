@@ -22,6 +22,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override examples = [
     '<%= config.bin %> <%= command.id %> -p orders invoices state=running --max messages=1000',
   ]
+  static override limitation = 'counts can be a few seconds old; with await, they must hold for six seconds'
   static override ignoresDryRun = true
   static override guides = ['queues']
   static override access = 'the management tag and access to the virtual host'

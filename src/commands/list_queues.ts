@@ -2,10 +2,9 @@ import * as Flags from '@oclif/core/flags'
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
-import {describeOutage, isAvailable} from '../client/api/queue_counts.js'
+import {describeUnknownCounts, isAvailable} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
 import type {Row} from '../lib/erlang/term.js'
-import {pluralize} from '../lib/text.js'
 
 export default class ListQueues extends ListCommand<typeof ListQueues, queues.Queue> {
   static override summary = 'List queues and their properties'
@@ -37,11 +36,9 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
 
   protected override async items(requiredFields: string[]) {
     const listed = await this.listFiltered(requiredFields)
-    const [first, ...others] = listed.filter((queue) => !isAvailable(queue))
-    const more = others.length > 0 ? `, and so are those of ${pluralize(others.length, 'other queue')}` : ''
+    const warning = describeUnknownCounts(listed, this.flags.vhost)
     const hasCounts = requiredFields.some((field) => /^(message|consumer|memory)/.test(field))
-    if (first && hasCounts && !requiredFields.includes('state'))
-      this.warn(`${describeOutage({...first, vhost: this.flags.vhost})}, so its counts are unknown${more}.`)
+    if (warning && hasCounts && !requiredFields.includes('state')) this.warn(warning)
     return queues.withLeaders(this.client, listed, requiredFields)
   }
 

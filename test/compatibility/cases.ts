@@ -239,6 +239,12 @@ const topology: Record<string, Case | Case[]> = {
   delete_queue: [
     {args: 'target --if-empty', leaves: ['/queues/{vhost}/target', null]},
     {args: '--where messages=0 --yes', since: '3.8', leaves: ['/queues/{vhost}/target', null]},
+    {
+      isGlobal: true,
+      args: '-p shop --where messages=1 --yes',
+      when: hasDownNode,
+      shows: /'stranded' .* counts are unknown/,
+    },
     {isGlobal: true, args: '-p shop stranded --if-empty', when: hasDownNode, needs: ['all nodes']},
   ],
   purge_queue: [
@@ -511,7 +517,10 @@ const definitions: Record<string, Case | Case[]> = {
     },
     {args: '--abort', shows: /nothing to abort/},
   ],
-  convert_queues: {args: 'source', ...replacement, leaves: ['/queues/{vhost}/source', {type: 'quorum'}]},
+  convert_queues: [
+    {args: 'source', ...replacement, leaves: ['/queues/{vhost}/source', {type: 'quorum'}]},
+    {isGlobal: true, args: '-p shop stranded --dry-run', when: hasDownNode, shows: /if you can, start the node first/},
+  ],
 }
 
 /** The cases by command ID. A command without one runs without arguments, or else as its first example shows. */

@@ -61,6 +61,11 @@ interface PlanSteps {
   isNamed?: JournalFilter
 }
 
+function formatOutageAdvice({plan: {changes, losses}}: Comparison): string | undefined {
+  const outage = [...changes, ...losses].find((each) => each.outage)?.outage
+  return outage && `${outage}, so its message count is unknown: if you can, start the node first.`
+}
+
 /**
  * Plans changes, prints them, and applies them if the flags allow all of them: for `apply`, `convert_queues` and `migrate`.
  * It first finishes the interrupted runs that concern its objects, and reports an interruption itself.
@@ -96,6 +101,8 @@ export class PlanRunner {
     await preflightPlan(this.command.client, comparison.plan.changes)
     const objection = comparison.plan.changes.find((change) => change.objection !== undefined)?.objection
     if (objection !== undefined) throw new NothingChanged(`${objection}.`)
+    const advice = formatOutageAdvice(comparison)
+    if (advice) this.command.io.warn(`Note: ${advice}`)
   }
 
   /** Computes the plan. Unless it is read-only or recorded, the interrupted runs that it concerns are finished first. */
@@ -194,7 +201,7 @@ export class PlanRunner {
 
   /** @throws ToolError (2) before anything is changed */
   async #assertAllowed(comparison: Comparison): Promise<void> {
-    const {changes, losses} = comparison.plan
+    const {changes} = comparison.plan
     const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
     const objection = changes.find((change) => change.objection !== undefined)?.objection
     if (objection === undefined && missingFlags.length === 0) return
@@ -202,9 +209,8 @@ export class PlanRunner {
     // No flag would help if the broker cannot do it.
     await preflightPlan(this.command.client, changes)
     const reason = objection ?? `it needs ${missingFlags.join(' and ')}`
-    const outage = [...changes, ...losses].find((each) => each.outage)?.outage
-    const note = outage ? ` The ${outage}, so its message count is unknown: if you can, start the node first.` : ''
-    throw new NothingChanged(`${reason}.${note}`)
+    const advice = formatOutageAdvice(comparison)
+    throw new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
   }
 
   #assertDone(changes: readonly Change[]): void {

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import * as consumers from '../../client/api/consumers.js'
-import {countOf, describeMessages} from '../../client/api/queue_counts.js'
+import {countOf, describeMessages, describeUnknownCounts} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {countsFromStatistics} from '../../client/old_responses.js'
@@ -20,9 +20,25 @@ export const queueRemovalFlags = {
   }),
 }
 
+const countColumns = /^(?:message(?:s|_bytes)|consumers)/
+
 /** Whether a condition excludes queues that are in use, such as messages=0 or consumers<2. */
 const excludesUsedQueues = ({column, findViolation}: Condition): boolean =>
-  /^(?:message(?:s|_bytes)|consumers)/.test(column) && findViolation(0) === undefined
+  countColumns.test(column) && findViolation(0) === undefined
+
+/** Returns a function that lists queues, and warns once if there are some whose counts the conditions cannot test. */
+function createLister(client: HttpClient, vhost: string, selection: Selection | undefined) {
+  let shouldWarn = selection?.conditions.some(({column}) => countColumns.test(column))
+  return async (fields: string[]) => {
+    const listed = await consumers.listQueuesWithCounts(client, vhost, ['type', 'exclusive', ...fields])
+    const warning = shouldWarn && describeUnknownCounts(listed, vhost)
+    if (warning) {
+      client.warn(warning)
+      shouldWarn = false
+    }
+    return listed
+  }
+}
 
 /** Selects queues by conditions, which may refer to message and consumer counts. */
 export const createQueueTargets = (
@@ -30,7 +46,7 @@ export const createQueueTargets = (
   {vhost, 'allow-data-loss': isLossAllowed}: {vhost: string; 'allow-data-loss'?: boolean},
   selection: Selection | undefined,
 ): Pick<RemovalTargets<Queue>, 'list' | 'isProtected' | 'describeLoss' | 'findBlocker'> => ({
-  list: (fields) => consumers.listQueuesWithCounts(client, vhost, ['type', 'exclusive', ...fields]),
+  list: createLister(client, vhost, selection),
   /** Only the owning connection can delete or purge an exclusive queue. */
   isProtected: ({exclusive}) => exclusive === true,
   describeLoss(items) {

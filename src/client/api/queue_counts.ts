@@ -57,6 +57,13 @@ export const describeMessages = (count: Count): string =>
 export const describeOutage = (queue: Pick<Queue, 'vhost' | 'name'> & Availability): string =>
   `queue '${queue.name}' in vhost '${queue.vhost}' ${describeState(queue)}`
 
+/** Returns a sentence that names the first of the queues that is unavailable and counts the others, if there are any. */
+export function describeUnknownCounts(queues: readonly Queue[], vhost: string): string | undefined {
+  const [first, ...others] = queues.filter((queue) => !isAvailable(queue))
+  const more = others.length > 0 ? `, and so are those of ${pluralize(others.length, 'other queue')}` : ''
+  return first && `${describeOutage({...first, vhost})}, so its counts are unknown${more}.`
+}
+
 /** The predicate of `describeOutage`, such as `is down on node rabbit@three`. */
 export function describeState(queue: Availability): string {
   const {state, node, members = [], online = []} = queue
