@@ -158,7 +158,7 @@ describe('messages that come between two runs', () => {
     await interrupt(['apply', '--replace', file])
     await publishLate(10)
     expect(await runRmqctl(broker, ['apply', '--replace', file], asRmqctl)).toMatchObject({
-      exitCode: 2,
+      exitCode: 3,
       stderr: expect.stringContaining("the new 'jobs' keeps at most 55 messages and would drop 5 of 60"),
     })
     expect(await readState()).toEqual(before)

@@ -132,6 +132,10 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
 
   it('touches no node while another one is drained', async () => {
     expect(await mq3.tool('rabbitmq-upgrade', ['drain'])).toMatchObject({exitCode: 0})
-    expect(await runUpgradeScript(cluster, '4.2.5', ['mq1'])).toMatchObject({exitCode: 75, remoteCommands: []})
+    expect(await runUpgradeScript(cluster, '4.2.5', ['mq1'])).toMatchObject({
+      exitCode: 69,
+      output: expect.stringContaining('is drained'),
+      remoteCommands: [],
+    })
   })
 })
