@@ -8,7 +8,7 @@ const [one, two] = ['rabbit@one', 'rabbit@two'] as const
 const columns = {
   overview:
     'node,rabbitmq_version,product_name,product_version,erlang_full_version,crypto_lib_version,release_series_support_status,node_tags,disable_stats,object_totals.queues,listeners.node,listeners.protocol,listeners.ip_address,listeners.port',
-  node: 'name,type,running,being_drained,memory,os_pid,uptime,run_queue,proc_used,proc_total,net_ticktime,config_files,log_files,log_file,db_dir,disk_free,disk_free_limit,mem_limit,mem_calculation_strategy,mem_alarm,disk_free_alarm,fd_used,fd_total,sockets_used,sockets_total,applications.name,applications.version,applications.description',
+  node: 'name,type,running,being_drained,memory,os_pid,uptime,run_queue,proc_used,proc_total,net_ticktime,config_files,log_files,log_file,db_dir,disk_free,disk_free_limit,mem_limit,mem_calculation_strategy,mem_alarm,disk_free_alarm,fd_used,fd_total,sockets_used,sockets_total,enabled_plugins,applications.name,applications.version,applications.description',
 }
 const listener = (node: string, protocol: string, port: number, ip_address = '::') => ({
   node,
@@ -335,7 +335,12 @@ describe('status', () => {
   it('waits for all statistics of a node that has just started', async () => {
     useFakeClock()
     mockOverview('3.10.8')
-    const booting = [{uptime: undefined}, {proc_used: undefined}, {applications: [application('rabbit')]}]
+    const booting = [
+      {uptime: undefined},
+      {proc_used: undefined},
+      {applications: [application('rabbit')]},
+      {uptime: 1000, enabled_plugins: ['rabbitmq_shovel']},
+    ]
     for (const fields of booting) mockNode(node(fields))
     arrange(supported())
     expect(await run('status', '-q')).toMatchObject({exitCode: 0, stdout: old})

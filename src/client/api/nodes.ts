@@ -79,9 +79,14 @@ export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpC
   return isLive ? request() : awaitStatistics(client, request, (members) => !members.some(lacksStatistics))
 }
 
-/** The first statistics of a node are from the moment at which the management agent starts, before other plugins. */
-const isBooting = ({applications}: ClusterNode): boolean =>
-  applications?.every(({name}) => name !== 'rabbitmq_management_agent') ?? false
+/** After this uptime, an enabled plugin that is not running is taken to have been enabled offline. */
+const maxBootMs = 120_000
+
+/** The first statistics of a node are from the start of the management agent. Other plugins may start much later. */
+function isBooting({applications, enabled_plugins: plugins = [], uptime = maxBootMs}: ClusterNode): boolean {
+  const expected = ['rabbitmq_management_agent', ...(uptime < maxBootMs ? plugins : [])]
+  return applications !== undefined && expected.some((plugin) => applications.every(({name}) => name !== plugin))
+}
 
 /**
  * Fetches one cluster member: `GET /api/nodes/{name}`. If it has just started, waits up to 15 seconds for its

@@ -46,7 +46,7 @@ export const listRunning = async (client: HttpClient, node: string): Promise<str
   (await listActive(client, node)).filter(({version}) => version !== undefined).map(({name}) => name)
 
 async function getStatistics(client: HttpClient, node: string) {
-  const query = {columns: 'running,enabled_plugins,applications'}
+  const query = {columns: 'running,uptime,enabled_plugins,applications'}
   const {enabled_plugins, applications} = await nodes.get(client, node, query, ['enabled_plugins', 'applications'])
   if (enabled_plugins && applications) return {enabled_plugins, applications}
   await assertStatistics(client, 'plugins')
@@ -75,6 +75,8 @@ export async function isRunning(client: HttpClient, plugin: RequiredPlugin): Pro
   if (settings !== undefined) return settings.includes(`{${plugin},`)
   const {node} = await overview.get(client)
   if (!node) return undefined
-  const response = await nodes.get(client, node, {columns: 'running,applications.name'}, ['applications'])
+  const response = await nodes.get(client, node, {columns: 'running,uptime,enabled_plugins,applications.name'}, [
+    'applications',
+  ])
   return response.applications?.some(({name}) => name === plugin)
 }

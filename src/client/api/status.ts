@@ -96,6 +96,7 @@ const nodeFields = [
   'fd_total',
   'sockets_used',
   'sockets_total',
+  'enabled_plugins',
   'applications.name',
   'applications.version',
   'applications.description',

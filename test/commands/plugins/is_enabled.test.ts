@@ -4,7 +4,7 @@ import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const getNode = (node = 'rabbit%40one') =>
-  management().get(`/api/nodes/${node}`).query({columns: 'running,enabled_plugins,applications'})
+  management().get(`/api/nodes/${node}`).query({columns: 'running,uptime,enabled_plugins,applications'})
 const applications = ['rabbit', 'kernel', 'cowboy', 'rabbitmq_shovel', 'rabbitmq_management_agent'].map((name) => ({
   name,
   version: '4.3.6',

@@ -10,7 +10,7 @@ const plugins = {running: true, enabled_plugins: ['rabbitmq_shovel', 'delayed'],
 
 function arrange() {
   mockOverview()
-  const columns = 'running,enabled_plugins,applications'
+  const columns = 'running,uptime,enabled_plugins,applications'
   management().get('/api/nodes/rabbit%40one').query({columns}).reply(200, plugins)
 }
 
