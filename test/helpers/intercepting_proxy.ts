@@ -90,7 +90,13 @@ export class InterceptingProxy {
       this.requestCount++
       // The client may close the connection before it has received the whole response.
       response.on('error', () => {})
-      await handler(incoming, response, this)
+      const {socket} = incoming
+      try {
+        await handler(incoming, response, this)
+      } catch (error) {
+        // A request cannot be forwarded once the client has timed out and closed the connection.
+        if (!socket.destroyed || (error as NodeJS.ErrnoException).code !== 'ECONNRESET') throw error
+      }
     }
 }
 
