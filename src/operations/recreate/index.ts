@@ -65,11 +65,13 @@ export async function replaceAll(
   const run = await ReplacementRun.start(client, journal, (other) => areConflicting(journal, other), recover)
   const isComplete = await run.execute(async () => {
     const error = await blockOrRollBack(run)
+    if (error) {
+      for (const item of items) onItemDone(item, error)
+      return false
+    }
     // Connections that were closed cannot be rolled back.
-    if (!error && keptOut.length > 0) isRolledBack = false
-    if (!error) return replaceItems(run, {...options, onItemDone})
-    for (const item of items) onItemDone(item, error)
-    return false
+    if (keptOut.length > 0) isRolledBack = false
+    return replaceItems(run, {...options, onItemDone})
   })
   if (isRolledBack) client.changes.effectiveCount = effectiveCount
   return isComplete && items.length === requestedItems.length
