@@ -76,15 +76,15 @@ const mockNode = (body: {name: string}) =>
     .query({memory: 'true', columns: columns.node})
     .reply(200, body)
 
-function arrange(answer = cluster('3.10.8'), its: {name: string} = node(), effective: number | string = 404) {
-  management().get('/api/overview').query({columns: columns.overview}).reply(200, answer)
-  mockNode(its)
+function arrange(overview = cluster('3.10.8'), member: {name: string} = node(), effective: number | string = 404) {
+  management().get('/api/overview').query({columns: columns.overview}).reply(200, overview)
+  mockNode(member)
   management()
     .get('/api/vhosts')
     .query({columns: 'name', disable_stats: 'true'})
     .reply(200, [{name: '/'}, {name: 'b'}])
   management().get('/api/connections').query({columns: 'node,protocol,type'}).reply(200, connections)
-  if (its.name !== one) return
+  if (member.name !== one) return
   const asked = management().get('/api/config/effective')
   if (typeof effective === 'number') asked.reply(effective, notFound)
   else asked.reply(200, effective, {'content-type': 'text/plain'})
