@@ -9,11 +9,19 @@ interface World {
   queues?: object[]
   consumers?: [queue: string, product: string][]
   policies?: object[]
+  channels?: object[]
   settings?: string
 }
 
 /** A broker with one virtual host, whatever a plan asks it and how often. */
-function broker({release = '4.0.5', queues = [], consumers = [], policies = [], settings = '[]'}: World) {
+function broker({
+  release = '4.0.5',
+  queues = [],
+  consumers = [],
+  policies = [],
+  channels = [],
+  settings = '[]',
+}: World) {
   const answer = (path: string | RegExp, body: object | string) =>
     management().persist().get(path).query(true).optionally().reply(200, body)
   const connection = (at: number) => `10.0.0.1:${at} -> 10.0.0.9:5672`
@@ -32,7 +40,7 @@ function broker({release = '4.0.5', queues = [], consumers = [], policies = [], 
   answer('/api/parameters', [])
   answer('/api/exchanges/%2F', [{name: ''}])
   answer('/api/exchanges/%2F/amq.default', {name: ''})
-  answer('/api/channels', [])
+  answer('/api/channels', channels)
   answer('/api/bindings/%2F', [])
   management().persist().get('/api/config/effective').optionally().reply(200, settings, {'content-type': 'text/plain'})
   answer(
@@ -94,6 +102,15 @@ describe('convert_queues', () => {
       exitCode: 2,
       stderr: expect.stringMatching(/^Error: nothing was changed: "celery" stays classic: .* Add --ignore-clients/),
     })
+  })
+
+  it('counts a worker that polls with basic.get as a client', async () => {
+    const polled = {message_stats: {get_empty: 7}}
+    const channels = [{vhost: '/', name: 'c (1)', user: 'web', connection_details: {name: 'c'}, ...polled}]
+    broker({queues: [createClassicQueue('polled', polled), createClassicQueue('idle')], channels})
+    const {stdout} = await run('convert_queues', '--dry-run')
+    expect(stdout).toMatch(/± queue +polled .*\n +keeps out clients of web/)
+    expect(stdout.match(/keeps out/g)).toHaveLength(1)
   })
 
   it('goes by the prefetch itself where the broker shows it', async () => {

@@ -42,6 +42,7 @@ export function mockQueueUsage(queues: object[]) {
     .query({columns: 'name', disable_stats: 'true'})
     .reply(200, [{name: ''}])
   management().get('/api/consumers/%2F').query({columns: 'queue.name,channel_details'}).optionally().reply(200, [])
+  management().get('/api/channels').query(true).optionally().reply(200, [])
   management().get('/api/global-parameters').optionally().reply(200, [])
   management().get('/api/exchanges/%2F/amq.default').optionally().reply(200, {name: ''})
   for (const kind of ['policies', 'operator-policies'])

@@ -1,5 +1,6 @@
 import type {HttpClient} from '../http/client.js'
 import {markDuplicateNames} from './connections.js'
+import type {PollCounters} from './polling.js'
 
 export interface Channel {
   /** Such as `10.0.0.5:50123 -> 10.0.0.1:5672 (1)`. */
@@ -20,7 +21,7 @@ export interface Channel {
   /** Only up to 3.x. */
   global_prefetch_count?: number
   idle_since?: string
-  message_stats?: {publish?: number}
+  message_stats?: PollCounters & {publish?: number}
   connection_details?: {name: string}
   /** Added by `connections.withClientNames`. */
   user_provided_name?: string

@@ -5,8 +5,10 @@ import * as channels from './channels.js'
 import {type Connection, listAllProtocols} from './connections.js'
 import * as consumers from './consumers.js'
 import * as exchanges from './exchanges.js'
+import {countPolls, findPollingChannels, pollFields} from './polling.js'
+import * as queues from './queues.js'
 
-/** A client that consumes from a queue or may publish to it. */
+/** A client that consumes from a queue, or may poll it or publish to it. */
 export interface QueueClient {
   user: string
   /** The connection name, such as `10.0.0.5:50123 -> 10.0.0.1:5672`. */
@@ -101,6 +103,36 @@ export async function listConsumersByQueue(client: HttpClient, vhost: string): P
 }
 
 /**
+ * Lists the clients that receive messages from each queue of a virtual host, keyed by queue name: its consumers, and
+ * those that may poll it. Requests `GET /api/consumers/{vhost}`, `GET /api/channels`, and `GET /api/queues/{vhost}` if
+ * a channel polls.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function listReceiversByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
+  const [receivers, allChannels] = await Promise.all([
+    listConsumersByQueue(client, vhost),
+    channels.list(client, [...channelFields, ...pollFields]),
+  ])
+  const pollingChannels = allChannels.filter(
+    (channel) => channel.vhost === vhost && countPolls(channel) > 0 && isRealUser(channel.user),
+  )
+  if (pollingChannels.length === 0) return receivers
+  for (const queue of await queues.list(client, vhost, ['name', ...pollFields])) {
+    const pollers = findPollingChannels({...queue, vhost}, pollingChannels).map(toQueueClient)
+    if (pollers.length > 0) receivers.set(queue.name, [...(receivers.get(queue.name) ?? []), ...pollers])
+  }
+  return receivers
+}
+
+const channelFields = ['vhost', 'name', 'user', 'connection_details.name']
+
+const toQueueClient = ({user, name, connection_details: connection}: Channel): QueueClient => ({
+  user,
+  connection: connection?.name ?? name,
+})
+
+/**
  * Lists the clients that may be publishing to the default exchange of a virtual host:
  * `GET /api/exchanges/{vhost}/amq.default` and `GET /api/channels`. The API does not report the target queue. Returns
  * an empty array if the exchange has not been used.
@@ -108,8 +140,7 @@ export async function listConsumersByQueue(client: HttpClient, vhost: string): P
 export async function listDefaultExchangePublishers(client: HttpClient, vhost: string): Promise<QueueClient[]> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}
   if (!stats?.publish_in) return []
-  const fields = ['vhost', 'name', 'user', 'connection_details.name', 'message_stats.publish']
-  return (await channels.list(client, fields))
+  return (await channels.list(client, [...channelFields, 'message_stats.publish']))
     .filter((channel) => channel.vhost === vhost && channel.message_stats?.publish && isRealUser(channel.user))
-    .map(({user, name, connection_details: connection}) => ({user, connection: connection?.name ?? name}))
+    .map(toQueueClient)
 }

@@ -1,5 +1,6 @@
 import type {JsonObject} from '../../lib/json.js'
 import {countsFromStatistics} from '../old_responses.js'
+import type {PollCounters} from './polling.js'
 
 export interface Queue {
   name: string
@@ -41,5 +42,5 @@ export interface Queue {
   online?: string[]
   slave_nodes?: string[]
   synchronised_slave_nodes?: string[]
-  message_stats?: {publish?: number; redeliver?: number; disk_reads?: number; disk_writes?: number}
+  message_stats?: PollCounters & {publish?: number; redeliver?: number; disk_reads?: number; disk_writes?: number}
 }

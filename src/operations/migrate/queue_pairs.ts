@@ -1,4 +1,4 @@
-import {listConsumersByQueue} from '../../client/api/clients.js'
+import {listReceiversByQueue} from '../../client/api/clients.js'
 import {countByQueue} from '../../client/api/consumers.js'
 import {countOf, describeOutage, isAvailable} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
@@ -27,7 +27,7 @@ interface PairedQueue extends QueueLimits {
 async function fetchPairedQueues(client: HttpClient, vhost: string): Promise<Map<string, PairedQueue>> {
   const [allQueues, consumingClients, consumerCounts] = await Promise.all([
     queues.listWithCounts(client, vhost, ['arguments', 'auto_delete', 'exclusive']),
-    listConsumersByQueue(client, vhost),
+    listReceiversByQueue(client, vhost),
     countByQueue(client, vhost),
   ])
   const longLivedQueues = allQueues.filter(({auto_delete, exclusive}) => !auto_delete && !exclusive)

@@ -91,13 +91,13 @@ async function addOutageObjections(client: HttpClient, vhost: string, changes: r
  * messages that it publishes directly to the queue.
  */
 async function addBlockedUsers(client: HttpClient, vhostName: string, changes: readonly Change[]): Promise<void> {
-  const [consumersByQueue, directPublishers, absentUsers] = await Promise.all([
-    clients.listConsumersByQueue(client, vhostName),
+  const [receiversByQueue, directPublishers, absentUsers] = await Promise.all([
+    clients.listReceiversByQueue(client, vhostName),
     clients.listDefaultExchangePublishers(client, vhostName),
     listUsersBlockedByOtherRuns(client, vhostName),
   ])
   for (const change of changes) {
-    const users = [...(consumersByQueue.get(String(change.item.name)) ?? []), ...directPublishers, ...absentUsers].map(
+    const users = [...(receiversByQueue.get(String(change.item.name)) ?? []), ...directPublishers, ...absentUsers].map(
       ({user}) => user,
     )
     if (users.length === 0) continue

@@ -10,7 +10,7 @@ import type {JsonObject} from '../../../lib/json.js'
 /** Determines which consumers in a virtual host would stop working if their queues became quorum queues. */
 export async function fetchConsumerCompatibility(client: HttpClient, vhost: string, version: string) {
   const [consumersByQueue, connections, liveChannels, settings] = await Promise.all([
-    clients.listConsumersByQueue(client, vhost),
+    clients.listReceiversByQueue(client, vhost),
     clients.listConnections(client),
     channels.list(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
     findText(client),
