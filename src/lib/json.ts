@@ -129,3 +129,11 @@ export function toCanonicalJson(value: Json | undefined): string {
   const names = Object.keys(value).sort(compareBytes)
   return `{${names.map((name) => `${JSON.stringify(name)}:${toCanonicalJson(value[name])}`).join()}}`
 }
+
+/** Returns a copy of an object without its `undefined` fields. */
+export const omitUndefined = (fields: Record<string, Json | undefined>): JsonObject =>
+  Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, Json] => entry[1] !== undefined))
+
+/** Returns a copy of an object without the named fields. */
+export const omitFields = (fields: JsonObject, names: readonly string[]): JsonObject =>
+  Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)))

@@ -1,6 +1,5 @@
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
-import {type Json, type JsonObject, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
-import {omitFields} from '../kinds/values.js'
+import {type Json, type JsonObject, omitFields, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
 import type {Comparison} from '../plan/comparison.js'
 import {toPlanJson} from '../report/report.js'
 

@@ -1,9 +1,10 @@
 import {listRejectedArguments, unsupportedArguments} from '../../../client/api/queue_arguments.js'
 import * as queues from '../../../client/api/queues.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {omitUndefined} from '../../../lib/json.js'
 import {findQueue} from '../../messages/move/counts.js'
 import {type FindableKind, itemSchema, listAcrossVhosts, toDefinition} from './kind.js'
-import {omitUndefined, toMap} from './values.js'
+import {toMap} from './values.js'
 
 const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments']
 

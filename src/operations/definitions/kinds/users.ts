@@ -4,10 +4,10 @@ import * as session from '../../../client/api/session.js'
 import * as users from '../../../client/api/users.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {HttpError} from '../../../lib/errors.js'
-import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 import {itemSchema} from './kind.js'
-import {omitUndefined, toMap} from './values.js'
+import {toMap} from './values.js'
 
 const hashAlgorithms: Readonly<Record<string, string>> = {
   rabbit_password_hashing_sha256: 'sha256',

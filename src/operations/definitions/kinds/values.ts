@@ -21,14 +21,6 @@ export function toMap(value: Json | undefined): JsonObject {
   return isObject(map) ? map : {}
 }
 
-/** Returns a copy of an object without its `undefined` fields. */
-export const omitUndefined = (fields: Record<string, Json | undefined>): JsonObject =>
-  Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, Json] => entry[1] !== undefined))
-
-/** Returns a copy of an object without the named fields. */
-export const omitFields = (fields: JsonObject, names: readonly string[]): JsonObject =>
-  Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)))
-
 /** A field whose live value (`from`) differs from its desired value (`to`). */
 export interface Difference {
   /** Such as `arguments.x-max-length`. */

@@ -2,10 +2,9 @@ import {listVhostFeatures} from '../../../client/api/required_features.js'
 import * as session from '../../../client/api/session.js'
 import * as vhosts from '../../../client/api/vhosts.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
-import {toCanonicalJson} from '../../../lib/json.js'
+import {omitUndefined, toCanonicalJson} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 import {itemSchema} from './kind.js'
-import {omitUndefined} from './values.js'
 
 const metadataSchemas = {
   description: {type: 'string'},

@@ -4,8 +4,8 @@ import type {Queue} from '../../../client/api/queue.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
 import {hasStaleCounts} from '../../../client/api/queues.js'
 import {Retention, type RetentionLimit} from '../../../client/api/retention.js'
-import {toCanonicalJson} from '../../../lib/json.js'
-import {type Difference, omitUndefined} from '../kinds/values.js'
+import {omitUndefined, toCanonicalJson} from '../../../lib/json.js'
+import type {Difference} from '../kinds/values.js'
 
 /**
  * The data that a queue may lose when its policies or arguments change. Serialized as is in the JSON output of a plan.
