@@ -16,6 +16,8 @@ const suites: Record<string, readonly BrokerVersion[]> = {
 
 /** The files that run on fewer versions than their suite, because their subject is the same on all or exists only on some. */
 const onlyOn: Record<string, readonly BrokerVersion[]> = {
+  'safety/behaviour': ['3.13.7', '4.2.5', '4.3'],
+  'safety/migration_behaviour': ['3.13.7'],
   'safety/interrupted_requests': ['4.2.5'],
   'safety/failed_operations': ['3.13.7', '4.2.5'],
   'safety/faults': ['4.2.5'],

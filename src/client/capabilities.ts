@@ -269,6 +269,12 @@ const capabilities = {
   decimalSizeUnits: {since: '3.13', source: 'rabbit_resource_monitor_misc.erl'},
   /** Quorum queues have a delivery limit of 20 unless another is set, and -1 means none. */
   defaultDeliveryLimit: {since: '4.0', source: 'release notes of 4.0.1'},
+  /** Quorum queues deliver messages with a priority above 4 first. */
+  quorumPriorities: {since: '4.0', source: 'rabbit_fifo.erl'},
+  /** A quorum queue takes the lower of `x-expires` and the `expires` of its policy, instead of the policy's. */
+  lowerQuorumExpiry: {since: '4.0', source: 'rabbit_quorum_queue.erl'},
+  /** The default of `max_message_size` is 16 MiB instead of 128 MiB. */
+  smallDefaultMessageSize: {since: '4.0', source: 'release notes of 4.0.1'},
   /** Channels report their global prefetch limit. */
   globalPrefetchReport: {before: '4.0', source: 'seen on 3.13.7 and 4.0.5'},
   /** A policy with `queue-leader-locator` applies to classic queues. */
@@ -283,6 +289,10 @@ const capabilities = {
   strictQueueArguments: {since: '4.3', source: 'seen on 4.3.6'},
   /** Quorum queues accept consumers that have set a global prefetch limit. */
   globalPrefetchOnQuorumQueues: {since: '4.3', source: 'seen on 4.3.6'},
+  /** Quorum queues have 32 priorities, which they follow strictly. */
+  strictQuorumPriorities: {since: '4.3', source: 'release notes of 4.3.0'},
+  /** The consumer timeout also applies to classic queues. */
+  classicConsumerTimeout: {before: '4.3', source: 'release notes of 4.3.0'},
   /** Connections are listed without statistics too. */
   trackedConnections: {before: '4.3', source: 'rabbit_mgmt_wm_connections.erl'},
   /** Requeueing a message does not count toward its delivery limit. */

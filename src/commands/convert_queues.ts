@@ -39,9 +39,6 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     }),
     ...planFlags,
     ...abortFlag,
-    'ignore-clients': Flags.boolean({
-      summary: 'Convert also queues whose consumers could not use them any more, since you change these clients too',
-    }),
   }
   static override verifyWith = 'list_queues'
   static override isExtension = true
@@ -65,7 +62,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
 
   protected override validate() {
     parseMatchFlag(this.flags.match)
-    if (this.flags.abort) assertAbortIsAlone(this, [...Object.keys(planFlags), 'ignore-clients'])
+    if (this.flags.abort) assertAbortIsAlone(this, Object.keys(planFlags))
     if (this.flags['all-vhosts'] && this.explicitVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts exclude each other')
     if (this.flags['all-vhosts'] && this.args.queue)

@@ -61,7 +61,7 @@ function broker({
 
 const plan = async (...words: string[]) => {
   const {exitCode, stdout, stderr} = await run('convert_queues', '--dry-run', ...words)
-  return {exitCode, stderr, lines: stdout.split('\n').filter((line) => /^ {2}\S/.test(line))}
+  return {exitCode, stderr, stdout, lines: stdout.split('\n').filter((line) => /^ {2}[±~]/.test(line))}
 }
 
 describe('convert_queues', () => {
@@ -73,10 +73,11 @@ describe('convert_queues', () => {
       createClassicQueue('d', {arguments: {'x-max-priority': 5, 'x-message-ttl': 9}}),
     ]
     broker({queues})
-    const {exitCode, stderr, lines} = await plan()
+    const {exitCode, stdout, stderr, lines} = await plan()
     expect(exitCode).toBe(0)
     expect(stderr).toContain('Note: "b" stays classic, since it is not durable.')
-    expect(stderr).toContain('Note: clients must no longer declare "d" with x-max-priority.')
+    expect(stdout).toMatch(/\* queue +d +declarations with x-max-priority fail with 406/)
+    expect(stdout).toMatch(/\* queues +a and d +declarations with x-queue-type: classic fail with 406/)
     expect(lines).toEqual([
       expect.stringMatching(/± queue +a +type: classic → quorum/),
       expect.stringMatching(/± queue +d +type: classic → quorum; arguments\.x-max-priority: 5 → none/),
@@ -93,14 +94,14 @@ describe('convert_queues', () => {
     broker({queues, consumers})
     const {stderr, lines} = await plan()
     expect(lines).toEqual([expect.stringMatching(/± queue +idle/)])
-    expect(stderr).toContain('"celery" stays classic: app-celery (py-amqp, user web, 10.0.0.1:0) has a prefetch for a')
+    expect(stderr).toContain('"celery" stays classic: app-celery (py-amqp, user web, 10.0.0.1:0) may use global QoS')
     expect(stderr).toContain(
-      '"used" stays classic: app-used (pika, user web, 10.0.0.1:1) would have to declare it with',
+      '"used" stays classic: declarations without x-queue-type: quorum fail with 406, which may affect app-used (pika, user web, 10.0.0.1:1)',
     )
     expect((await plan('--ignore-clients')).lines).toHaveLength(4)
     expect(await plan('celery')).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringMatching(/^Error: nothing was changed: "celery" stays classic: .* Add --ignore-clients/),
+      stderr: expect.stringMatching(/^Error: nothing was changed: "celery" stays classic: .* add --ignore-clients/),
     })
   })
 
@@ -111,6 +112,17 @@ describe('convert_queues', () => {
     const {stdout} = await run('convert_queues', '--dry-run')
     expect(stdout).toMatch(/± queue +polled .*\n +keeps out clients of web/)
     expect(stdout.match(/keeps out/g)).toHaveLength(1)
+  })
+
+  it('lists the changes of behaviour in JSON, and changes nothing if one loses messages', async () => {
+    broker({release: '3.13.7', queues: [createClassicQueue('delay', {arguments: {'x-expires': 9000}})]})
+    const {exitCode, stdout, stderr} = await run('convert_queues', '--formatter', 'json')
+    expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('it needs --allow-data-loss')})
+    expect(JSON.parse(stdout).changes.find(({kind}: {kind: string}) => kind === 'queue').behaviour).toContainEqual({
+      feature: 'expiry-renewal',
+      impact: 'loss',
+      message: expect.stringContaining('a declaration no longer renews expires'),
+    })
   })
 
   it('goes by the prefetch itself where the broker shows it', async () => {
@@ -126,6 +138,13 @@ describe('convert_queues', () => {
     expect(lines).toEqual([expect.stringMatching(/± queue +used/)])
   })
 
+  it('keeps the default type if the relaxed checks need it', async () => {
+    const settings = '[{rabbit,[{quorum_relaxed_checks_on_redeclaration,true}]}]'
+    const queues = [createClassicQueue('used', {arguments: {'x-max-priority': 5}})]
+    broker({queues, consumers: [['used', 'pika']], settings})
+    expect((await plan()).lines).toEqual([expect.stringMatching(/± queue +used/)])
+  })
+
   it.each([
     ['4.0.5', {'queue-mode': 'lazy'}, {'apply-to': 'quorum_queues', priority: 3}],
     ['3.10.8', {'ha-mode': 'all', 'ha-sync-batch-size': 5}, {'apply-to': 'queues', priority: 2}],
@@ -135,9 +154,9 @@ describe('convert_queues', () => {
       const definition = {...foreign, 'max-length': 7}
       const policies = [{vhost: '/', name: 'lazy', pattern: '^a', 'apply-to': 'queues', priority: 3, definition}]
       broker({release, queues: [createClassicQueue('a')], policies})
-      const {lines} = await plan()
-      expect(lines[0]).toMatch(/\+ policy +lazy-quorum +pattern: \^a/)
-      expect(lines[0]).toContain(`apply-to: ${own['apply-to']}; definition.max-length: 7; priority: ${own.priority};`)
+      const {stdout} = await plan()
+      expect(stdout).toMatch(new RegExp(`\\+ policy +lazy-quorum +pattern: \\^a; apply-to: ${own['apply-to']};`))
+      expect(stdout).toContain(`definition.max-length: 7; priority: ${own.priority};`)
     },
   )
 

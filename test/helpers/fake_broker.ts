@@ -1,4 +1,6 @@
+import {listMatching} from '../../src/client/api/effective_policy.js'
 import type {ReceivedMessage} from '../../src/client/api/messages.js'
+import type {NamedPolicy} from '../../src/client/api/policies.js'
 import {management, notFound} from './management.js'
 
 type Fields = Record<string, unknown>
@@ -130,6 +132,8 @@ export class FakeBroker {
     switch (kind) {
       case 'overview':
         return {node: 'rabbit@one', cluster_name: 'mq', rabbitmq_version: this.version}
+      case 'config':
+        return undefined
       case 'extensions':
         return [{javascript: 'shovel.js'}]
       case 'whoami':
@@ -177,7 +181,9 @@ export class FakeBroker {
   }
 
   #describe({name, type, arguments: args, messages, publishCount, overrides}: FakeQueue): Fields {
+    const policies = [...this.policies.values()] as unknown as NamedPolicy[]
     return {
+      policy: listMatching(policies, {queue: name, type}, this.version)[0]?.name,
       ...{name, vhost: '/', type, durable: true, auto_delete: false, exclusive: false, arguments: args},
       ...{state: 'running', node: 'rabbit@one', consumers: this.consumedQueues.has(name) ? 1 : 0},
       ...{messages: messages.length, messages_ready: messages.length, messages_unacknowledged: 0},

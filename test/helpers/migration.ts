@@ -43,6 +43,7 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
       .optionally()
       .reply((request: string | {url: string}) => {
         const {pathname} = new URL(typeof request === 'string' ? request : request.url, 'http://host')
+        if (pathname === '/api/config/effective') return [200, bodies[pathname] ?? '[]', {'content-type': 'text/plain'}]
         return [200, bodies[pathname] ?? []]
       })
       .put(/^\/api\/(operator-policies|global-parameters)\//)

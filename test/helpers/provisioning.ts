@@ -30,31 +30,20 @@ export function mockLiveState(queues: object[] | undefined, times = 1, vhosts: o
     .reply(200, queues)
 }
 
-/** Mocks the requests that a command sends before it replaces or deletes a queue. */
+/** Mocks the requests that a command sends, any number of times, before it replaces or deletes a queue. */
 export function mockQueueUsage(queues: object[]) {
-  management()
-    .get('/api/queues/%2F')
-    .query(({columns}) => String(columns).startsWith('name,type,messages'))
-    .reply(200, queues)
-  management().get('/api/consumers/%2F').query({columns: 'queue.name'}).reply(200, [])
-  management()
-    .get('/api/exchanges/%2F')
-    .query({columns: 'name', disable_stats: 'true'})
-    .reply(200, [{name: ''}])
-  management().get('/api/consumers/%2F').query({columns: 'queue.name,channel_details'}).optionally().reply(200, [])
-  management().get('/api/channels').query(true).optionally().reply(200, [])
-  management().get('/api/global-parameters').optionally().reply(200, [])
-  management().get('/api/exchanges/%2F/amq.default').optionally().reply(200, {name: ''})
-  for (const kind of ['policies', 'operator-policies'])
-    management().get(`/api/${kind}/%2F`).times(2).optionally().reply(200, [])
-  management()
-    .get('/api/queues/%2F')
-    .query(({columns}) => String(columns).startsWith('name,type,arguments'))
-    .times(2)
-    .optionally()
-    .reply(200, queues)
-  const fullPermissions = {vhost: '/', configure: '.*', write: '.*', read: '.*'}
-  management().get('/api/users/guest/permissions').reply(200, [fullPermissions])
+  const responses: Record<string, object> = {
+    '/queues/%2F': queues,
+    '/exchanges/%2F': [{name: ''}],
+    '/exchanges/%2F/amq.default': {name: ''},
+    '/vhosts': [{name: '/'}],
+    '/users/guest/permissions': [{vhost: '/', configure: '.*', write: '.*', read: '.*'}],
+  }
+  const emptyLists = ['consumers/%2F', 'policies/%2F', 'operator-policies/%2F', 'connections', 'channels']
+  for (const path of [...emptyLists, 'global-parameters']) responses[`/${path}`] = []
+  for (const [path, body] of Object.entries(responses))
+    management().persist().get(`/api${path}`).query(true).optionally().reply(200, body)
+  management().get('/api/config/effective').optionally().reply(200, '[]', {'content-type': 'text/plain'})
 }
 
 export const createClassicQueue = (name: string, overrides = {}) => ({

@@ -92,10 +92,10 @@ describe('convert_queues', {timeout: 600_000}, () => {
     expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('it needs --disconnect.')})
     expect(first.stdout).toContain('keeps out clients of worker meanwhile')
     if (isOld)
-      expect(first.stderr).toMatch(/"jobs" stays classic: worker \(.*\) would have to declare it with x-queue-type/)
+      expect(first.stderr).toMatch(/"jobs" stays classic: declarations without x-queue-type: quorum fail .* worker \(/)
     // 4.0 to 4.2 do not tell who has a prefetch for a whole channel. Celery has one, and looks like any program with kombu.
     const isSuspect = isVersionAtLeast('4.0') && !isVersionAtLeast('4.3')
-    if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) has a prefetch/)
+    if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) may use global QoS/)
     const done = await convert(vhost, '--disconnect', ...(isSuspect ? ['--ignore-clients'] : []))
     expect(done.exitCode, done.stdout + done.stderr).toBe(0)
     for (const client of clients) {

@@ -119,7 +119,7 @@ describe('if the API does not list password hashes', () => {
     const {password_hash: hash} = await getAlice()
     const target = await fetchMigrationTarget(client)
     expect(target.users.get('alice')).toBe(hash)
-    const {definitions} = await translateDefinitions(client, {...target, users: new Map()})
+    const {definitions} = await translateDefinitions({old: client, new: client}, {...target, users: new Map()})
     expect(definitions.users).toContainEqual(expect.objectContaining({name: 'alice', password_hash: hash}))
   })
 })

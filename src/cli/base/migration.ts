@@ -1,13 +1,15 @@
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
+import {keyOf} from '../../client/api/snapshot.js'
 import {resolveCluster} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
 import {UsageError} from '../../lib/errors.js'
 import {formatList} from '../../lib/text.js'
-import {vhost as vhosts} from '../../operations/definitions/kinds/index.js'
+import {queue, vhost as vhosts} from '../../operations/definitions/kinds/index.js'
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
+import {recordBehaviour} from '../../operations/definitions/plan/behaviour.js'
 import {Comparison} from '../../operations/definitions/plan/comparison.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 import {fetchMigrationTarget, OldCluster} from '../../operations/migrate/clusters.js'
@@ -110,11 +112,16 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected async compare() {
     const {'queue-type': type} = this.migrationFlags
     const target = await fetchMigrationTarget(this.client, type)
-    const {definitions, notes} = await translateDefinitions(this.old.client, target, this.explicitVhost)
+    const clusters = {old: this.old.client, new: this.client}
+    const {definitions, notes, queues} = await translateDefinitions(clusters, target, this.explicitVhost)
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const isExcluded = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
     const comparison = await Comparison.fromDesiredState(this.client, {...desired, notes}, {isExcluded})
     for (const change of comparison.excludedChanges) notes.push(formatExclusionNote(change))
+    for (const change of comparison.plan.changes.filter(({kind}) => kind === queue)) {
+      const migrated = queues.get(keyOf({vhost: String(change.item.vhost), name: String(change.item.name)}))
+      if (migrated) recordBehaviour(change, migrated.after, migrated.behaviour)
+    }
     return comparison
   }
 }

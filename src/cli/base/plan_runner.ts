@@ -29,6 +29,7 @@ export const planFlags = {
     summary: 'Close the connections of clients that use a replaced queue, and keep them out until it is there',
   }),
   'allow-data-loss': Flags.boolean({summary: 'Allow changes that lose messages'}),
+  'ignore-clients': Flags.boolean({summary: 'Allow changes that break connected clients, because you change them too'}),
   'undo-file': Flags.string({
     helpValue: '<file>',
     summary: 'Before the first change, write a file that restores the old state, but not the messages',

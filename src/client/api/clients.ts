@@ -13,6 +13,8 @@ export interface QueueClient {
   user: string
   /** The connection name, such as `10.0.0.5:50123 -> 10.0.0.1:5672`. */
   connection: string
+  /** Absent for a client that only polls or publishes. */
+  consumer?: {exclusive: boolean}
 }
 
 /**
@@ -92,11 +94,12 @@ export const listWithGlobalPrefetch = (
  */
 export async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
   const clientsByQueue = new Map<string, QueueClient[]>()
-  for (const {queue, channel_details} of await consumers.list(client, vhost, ['queue.name', 'channel_details'])) {
+  const fields = ['queue.name', 'channel_details', 'exclusive']
+  for (const {queue, channel_details, exclusive} of await consumers.list(client, vhost, fields)) {
     const {user = '', name, connection_name: connection = name} = channel_details
     if (!isRealUser(user)) continue
     const clients = clientsByQueue.get(queue.name) ?? []
-    clients.push({user, connection})
+    clients.push({user, connection, consumer: {exclusive}})
     clientsByQueue.set(queue.name, clients)
   }
   return clientsByQueue

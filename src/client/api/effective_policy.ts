@@ -154,10 +154,10 @@ const applyToByQueueType: Partial<Record<string, string>> = {
 }
 
 /**
- * If both set a limit, the stricter one applies, and for `target-group-size` the larger value. For other settings, the
- * operator policy takes precedence.
+ * Merges the definitions of a policy and an operator policy. If both set a limit, the stricter one applies, and for
+ * `target-group-size` the larger value. For other settings, the operator policy takes precedence.
  */
-function mergeDefinitions(policyDefinition: JsonObject, operatorDefinition: JsonObject): JsonObject {
+export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinition: JsonObject): JsonObject {
   const mergedEntries = Object.entries(operatorDefinition).map(([name, limit]): [string, Json] => {
     const value = policyDefinition[name]
     if (value === undefined) return [name, limit]

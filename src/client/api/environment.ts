@@ -1,3 +1,5 @@
+import {getProplistValue, parseTerm} from '../../lib/erlang/parse.js'
+import type {Term} from '../../lib/erlang/term.js'
 import {ignoreError, ignoreStatus, MissingFromApi} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 
@@ -13,4 +15,16 @@ export const getText = (client: HttpClient): Promise<string> => client.getText('
  * Like `getText`, but returns `undefined` if `GET /api/config/effective` does not exist or the user may not read it.
  */
 export const findText = (client: HttpClient): Promise<string | undefined> =>
-  getText(client).catch(ignoreError(MissingFromApi)).catch(ignoreStatus(401, 404))
+  getText(client)
+    .catch(ignoreError(MissingFromApi))
+    .catch(ignoreStatus(401, 403, 404))
+
+/**
+ * Fetches one setting of the application `rabbit`, such as `max_message_size`: `GET /api/config/effective`.
+ *
+ * @returns `undefined` if it is not set, or if `findText` is
+ */
+export async function findSetting(client: HttpClient, name: string): Promise<Term | undefined> {
+  const text = await findText(client)
+  return text === undefined ? undefined : getProplistValue(parseTerm(text), 'rabbit', name)
+}

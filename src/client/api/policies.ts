@@ -1,5 +1,6 @@
 import {HttpError, ignoreError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
+import {supports} from '../capabilities.js'
 import {type HttpClient, path} from '../http/client.js'
 import {emptyIfUnsupported, ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import {listPolicyFeatures} from './required_features.js'
@@ -59,6 +60,11 @@ export function withoutMirroring(definition: JsonObject): JsonObject | undefined
   const entries = Object.entries(definition).filter(([setting]) => !mirrorSettings.has(setting))
   return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }
+
+/** Whether a version has removed a policy key, and rejects a policy that has it. */
+export const isRejectedKey = (key: string, version: string): boolean =>
+  (mirrorSettings.has(key) && !supports(version, 'mirroring')) ||
+  (key === 'queue-master-locator' && !supports(version, 'queueMasterLocator'))
 
 const mirrorSettings = new Set([
   'ha-mode',

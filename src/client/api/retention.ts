@@ -28,6 +28,7 @@ export class Retention {
     const {type, arguments: args} = this.queue
     const [policyValue, argumentValue] = [this.policy.definition[name], args[`x-${name}`]]
     if (policyValue === undefined || argumentValue === undefined) return policyValue ?? argumentValue
+    if (name === 'expires' && type === 'quorum' && !supports(this.version, 'lowerQuorumExpiry')) return policyValue
     if ((retentionLimits as readonly string[]).includes(name))
       return toNumber(policyValue) < toNumber(argumentValue) ? policyValue : argumentValue
     return name === 'overflow' && type !== 'classic' ? policyValue : argumentValue

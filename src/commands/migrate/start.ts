@@ -31,6 +31,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       summary: 'Create a user for the shovels on the old cluster, so that they do not hold your password',
     }),
     'allow-data-loss': planFlags['allow-data-loss'],
+    'ignore-clients': planFlags['ignore-clients'],
     'dry-run': planFlags['dry-run'],
   }
   static override verifyWith = 'migrate status'
@@ -86,7 +87,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       const buildUri = await old.createUriBuilder(this.flags['from-amqp'], credentials)
       await createLinks({old: old.client, new: client}, queues, buildUri)
     }
-    const [stuck] = await waitForLinks(client, await listLinks(client))
+    const [stuck] = await waitForLinks({old: old.client, new: client}, await listLinks(client))
     if (stuck)
       throw new ToolError(
         `the new cluster cannot carry messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,

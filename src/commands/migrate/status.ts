@@ -3,7 +3,7 @@ import {formatCount} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
 import {formatApplication} from '../../operations/diagnostics/text.js'
-import {listLinks} from '../../operations/migrate/links.js'
+import {findFailingLinks, listLinks} from '../../operations/migrate/links.js'
 import {fetchLinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
 
 /** On a terminal only; other output is complete. */
@@ -31,6 +31,8 @@ export default class Status extends MigrationCommand<typeof Status> {
     if (rows.length > 0 || !isInteractive) await this.printRows(rows)
     const moved = all.filter(({home}) => home === 'new').length
     this.io.warn(`${formatCount(moved)} of ${formatCount(all.length)} queues have their home on the new cluster.`)
+    for (const {link, reason} of await findFailingLinks({old: old.client, new: client}, pending))
+      this.io.warn(`The messages of '${link.name}' in vhost '${link.vhost}' do not move: ${reason}.`)
     const missingBindings = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
     if (missingBindings.length > 0)
       this.io.warn(

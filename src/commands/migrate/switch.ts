@@ -13,7 +13,7 @@ import {
   switchLinks,
   waitForLinks,
 } from '../../operations/migrate/links.js'
-import {findSwitchBlocker, listQueuePairs} from '../../operations/migrate/queue_pairs.js'
+import {findSwitchBlocker, listQueuePairs, type QueuePair} from '../../operations/migrate/queue_pairs.js'
 import type {MigrationStep} from '../../operations/migrate/requirements.js'
 
 export default class Switch extends MigrationCommand<typeof Switch> {
@@ -66,11 +66,16 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     const pending = selected.filter((link) => link.home !== home || isGentle(link) !== flags.gently || !isStarted(link))
     const reversed = pending.filter((link) => link.home !== home)
     const {client: old} = this.old
+    const pairs = pending.length > 0 ? await listQueuePairs({old, new: client}, flags.vhost) : []
+    if (flags.gently) assertConsumersMayOverlap(pairs.filter(({name}) => pending.some((link) => link.name === name)))
+    if (!flags['allow-data-loss']) this.assertNoLoss(reversed, pairs)
     if (pending.length > 0)
       await awaitAll([old, client].map((cluster) => disableDefaultDeliveryLimit(cluster, [flags.vhost])))
-    if (reversed.length > 0 && !flags['allow-data-loss']) await this.assertNoLoss(reversed)
     if (pending.length > 0) await switchLinks(client, pending, home, flags.gently)
-    const [stuck] = await waitForLinks(client, selected)
+    const [stuck] = await waitForLinks(
+      {old, new: client},
+      selected.map((link) => ({...link, home})),
+    )
     if (stuck) {
       const {link, reason} = stuck
       throw new ToolError(`the messages of '${link.name}' do not move: ${reason}. Nothing is lost.`, 'unavailable')
@@ -80,12 +85,11 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /** @throws ToolError (2) if the other cluster would lose messages of one of these queues */
-  private async assertNoLoss(links: readonly MigrationLink[]) {
-    const {vhost, back, gently} = this.flags
-    const all = await listQueuePairs({old: this.old.client, new: this.client}, vhost)
+  private assertNoLoss(links: readonly MigrationLink[], pairs: readonly QueuePair[]) {
+    const {back, gently} = this.flags
     const to = back ? 'old' : 'new'
     for (const {name, home} of links) {
-      const pair = all.find((each) => each.name === name)
+      const pair = pairs.find((each) => each.name === name)
       // The shovel of a queue that is missing fails, and its messages stay.
       const reason = pair && findSwitchBlocker(pair[home], pair[to], gently)
       if (reason)
@@ -111,4 +115,14 @@ export default class Switch extends MigrationCommand<typeof Switch> {
       )
     return links.filter(({name}) => (names.length === 0 || names.includes(name)) && isMatch(name))
   }
+}
+
+/** @throws ToolError (2) if a queue must not have active consumers on both clusters */
+function assertConsumersMayOverlap(pairs: readonly QueuePair[]): void {
+  const pair = pairs.find(({old, new: target}) => old.hasSoleConsumer || target.hasSoleConsumer)
+  if (!pair) return
+  throw new ToolError(
+    `nothing was switched: '${pair.name}' has a single active or exclusive consumer, and with --gently each cluster would have one. Stop its consumers, and switch it without --gently.`,
+    'differs',
+  )
 }

@@ -1,22 +1,23 @@
-import {resolveEffectivePolicy} from '../../client/api/effective_policy.js'
-import type {Queue} from '../../client/api/queue.js'
+import {isRejectedKey} from '../../client/api/policies.js'
 import {listRejectedArguments} from '../../client/api/queue_arguments.js'
-import {Retention} from '../../client/api/retention.js'
 import {assertAllBindingsListed} from '../../client/api/unavailable_queues.js'
-import {supports} from '../../client/capabilities.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {groupValues} from '../../lib/collections.js'
+import {groupBy} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
 import {omitFields} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
+import {describePreservingPolicies} from '../behaviour/policies.js'
+import {listPossibleSettings} from '../behaviour/settings.js'
 import {toExport} from '../definitions/apply/undo.js'
 import {exchange, operatorPolicy, parameter, policy, queue, user, vhost} from '../definitions/kinds/index.js'
-import type {DefinitionItem} from '../definitions/kinds/kind.js'
-import {isInVhost, type Kind} from '../definitions/kinds/kind.js'
+import type {DefinitionItem, Kind} from '../definitions/kinds/kind.js'
 import {toPolicyRules} from '../definitions/kinds/policies.js'
+import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
-import {deriveQuorumPolicies, findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
+import {findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
 import {fetchUserDefinedItems} from '../definitions/plan/live_state.js'
+import {type PreservedBehaviour, preserveBehaviour, type TranslatedVhost} from './behaviour.js'
+import {listLimitations} from './limitations.js'
+import type {ClusterClients} from './links.js'
 
 /** The properties of the new cluster that determine which definitions it accepts. */
 export interface MigrationTarget {
@@ -43,6 +44,8 @@ export interface TranslatedDefinitions {
   definitions: JsonObject
   /** What is omitted or changed for the new cluster, as sentences without a full stop. */
   notes: string[]
+  /** See `PreservedBehaviour`. */
+  queues: PreservedBehaviour['queues']
 }
 
 /**
@@ -51,61 +54,67 @@ export interface TranslatedDefinitions {
  * @param selectedVhost limits the result to one virtual host and the users with permissions in it; `undefined` for all
  */
 export async function translateDefinitions(
-  oldClient: HttpClient,
+  clusters: ClusterClients,
   target: MigrationTarget,
   selectedVhost?: string,
 ): Promise<TranslatedDefinitions> {
   const notes: string[] = []
-  const allItems = await fetchUserDefinedItems(oldClient, selectedVhost)
+  const allItems = await fetchUserDefinedItems(clusters.old, selectedVhost)
   await assertAllBindingsListed(
-    oldClient,
+    clusters.old,
     allItems.flatMap(({kind, item}) => (kind === vhost ? [String(item.name)] : [])),
   )
   const usersWithPermissions = new Set(allItems.map(({item}) => item.user))
   const isNeeded = ({kind, item}: DefinitionItem) =>
     kind !== user || selectedVhost === undefined || usersWithPermissions.has(item.name)
-  const converted = new Set<JsonObject>()
   const items = allItems.filter(isNeeded).flatMap(({kind, item}) => {
     const {item: translated, note} = translators.get(kind)?.(item, target) ?? {item}
     if (note !== undefined) notes.push(`${describeItemWithVhost({kind, item})} ${note}`)
-    if (translated && translated.type !== item.type) converted.add(translated)
     return translated ? [{kind, item: translated}] : []
   })
-  const {version} = target
-  for (const note of listBehaviorNotes(items, version)) notes.push(note)
-  return {definitions: toExport(version, [...items, ...buildQuorumPolicies(items, converted, version)]), notes}
+  const translatedVhosts = groupByVhost(items, target)
+  const {policies, queues} = await preserveBehaviour(clusters, translatedVhosts)
+  const policyItems = policies.map((item) => ({kind: policy, item: item as unknown as JsonObject}))
+  return {
+    definitions: toExport(target.version, [...items, ...policyItems]),
+    notes: [
+      ...notes,
+      ...describePreservingPolicies(policies),
+      ...listShovelNotes(translatedVhosts, target.version),
+      ...(await listLimitations(clusters, allItems)),
+    ],
+    queues,
+  }
 }
 
-/** Returns the queues and the policies of each virtual host. */
-function groupQueuesByVhost(items: readonly DefinitionItem[], version: string) {
-  const vhostItems = items.filter(({kind}) => isInVhost(kind))
-  return groupValues(vhostItems, ({item}) => item.vhost).map((group) => {
-    const itemsOf = (selectedKind: Kind) => group.flatMap(({kind, item}) => (kind === selectedKind ? [item] : []))
-    return {queues: itemsOf(queue), rules: toPolicyRules(itemsOf(policy), itemsOf(operatorPolicy), version)}
-  })
+function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget): TranslatedVhost[] {
+  const itemsByVhost = groupBy(items, ({item}) => item.vhost)
+  return items
+    .filter(({kind}) => kind === vhost)
+    .map(({item}) => {
+      const name = String(item.name)
+      const exists = target.vhosts.has(name)
+      // Only --queue-type changes a virtual host that exists. RabbitMQ 3.13 reports a missing type as `undefined`.
+      const type = target.queueType ?? (exists ? target.vhosts.get(name) : item.default_queue_type)
+      const defaultType = type === undefined || type === 'undefined' ? 'classic' : String(type)
+      return {name, items: itemsByVhost.get(name) ?? [], exists, defaultType}
+    })
 }
-
-/**
- * Builds the policies that converted queues need, because their classic queue policies do not apply to quorum queues.
- */
-const buildQuorumPolicies = (items: readonly DefinitionItem[], converted: ReadonlySet<JsonObject>, version: string) =>
-  groupQueuesByVhost(items, version).flatMap(({queues, rules}) => {
-    const convertedQueues = queues.filter((item) => converted.has(item))
-    return deriveQuorumPolicies(convertedQueues, rules).map((item) => ({kind: policy, item}))
-  })
 
 /** Warns about queues whose instances on the two clusters do not behave as a single queue. */
-const listBehaviorNotes = (items: readonly DefinitionItem[], version: string): string[] =>
-  groupQueuesByVhost(items, version).flatMap(({queues, rules}) =>
-    queues.flatMap((item) => {
+function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): string[] {
+  return vhosts.flatMap(({items}) => {
+    const itemsOf = (selectedKind: Kind) => items.flatMap(({kind, item}) => (kind === selectedKind ? [item] : []))
+    const rules = toPolicyRules(itemsOf(policy), itemsOf(operatorPolicy), version)
+    return itemsOf(queue).flatMap((item) => {
       const name = describeItemWithVhost({kind: queue, item})
-      const queueDefinition = item as unknown as Queue
-      if (queueDefinition.type === 'stream') return [`${name} is a stream: its messages stay on the old cluster`]
-      const effective = resolveEffectivePolicy({queue: queueDefinition.name, type: queueDefinition.type}, rules)
-      if (new Retention(queueDefinition, effective, version).dropsOldest) return []
+      if (item.type === 'stream') return [`${name} is a stream: its messages stay on the old cluster`]
+      const settings = listPossibleSettings({queue: toQueueDefinition(item), rules})
+      if (settings.every(({overflow = 'drop-head'}) => overflow === 'drop-head')) return []
       return [`${name} refuses messages when it is full, but publishers on the other cluster notice that only later`]
-    }),
-  )
+    })
+  })
+}
 
 interface ItemTranslation {
   /** `undefined` if the item is omitted. */
@@ -173,9 +182,7 @@ function translateQueue(item: JsonObject, target: MigrationTarget): ItemTranslat
 }
 
 function translatePolicy(item: JsonObject, {version}: MigrationTarget): ItemTranslation {
-  const isRejected = (setting: string) =>
-    (setting.startsWith('ha-') && !supports(version, 'mirroring')) ||
-    (setting === 'queue-master-locator' && !supports(version, 'queueMasterLocator'))
+  const isRejected = (setting: string) => isRejectedKey(setting, version)
   const entries = Object.entries(item.definition as JsonObject)
   const acceptedEntries = entries.filter(([setting]) => !isRejected(setting))
   if (acceptedEntries.length === entries.length) return {item}

@@ -17,6 +17,7 @@ import {removeShovel} from '../messages/move/shovel.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import type {AmqpUriBuilder, PasswordCredentials} from './clusters.js'
 import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delivery_limit.js'
+import {explainShovelFailure} from './limitations.js'
 
 /** The cluster on which a queue has its consumers, and to which its messages are moved. */
 export type HomeCluster = 'old' | 'new'
@@ -165,25 +166,46 @@ export async function switchLinks(
   await bulk.create(client, 'parameters', switchedShovels)
 }
 
+/** A link whose shovel is not running. */
+export interface LinkFailure {
+  link: MigrationLink
+  /** The reason or the state that the broker reports, as a clause. */
+  reason: string
+}
+
 /**
  * Waits up to 10 seconds for the shovels of the links to run.
  *
- * @returns the links whose shovels are not running, each with the reason or state that the broker reports
+ * @returns the links whose shovels are not running
  */
-export async function waitForLinks(
-  client: HttpClient,
-  links: readonly MigrationLink[],
-): Promise<{link: MigrationLink; reason: string}[]> {
-  const listFailures = async () => {
-    const findStatus = await fetchShovelStatuses(client)
-    return links.flatMap((link) => {
-      const {state = 'not started', reason = ''} = findStatus(link) ?? {}
-      return ['running', 'blocked', 'flow'].includes(state) ? [] : [{link, reason: reason || state}]
-    })
-  }
-  return client.waitFor('the shovels to start', () =>
-    poll(listFailures, {until: ({length}) => length === 0, intervalMs: 500, timeoutMs: startTimeoutMs}),
+export async function waitForLinks(clusters: ClusterClients, links: readonly MigrationLink[]): Promise<LinkFailure[]> {
+  const options = {intervalMs: 500, timeoutMs: startTimeoutMs}
+  return clusters.new.waitFor('the shovels to start', () =>
+    poll(() => listFailures(clusters, links), {...options, until: ({length}) => length === 0}),
   )
+}
+
+/**
+ * Finds the links whose shovels fail. A shovel that fails at a message is running for a moment after each reconnect, so
+ * they are observed for a second.
+ */
+export async function findFailingLinks(
+  clusters: ClusterClients,
+  links: readonly MigrationLink[],
+): Promise<LinkFailure[]> {
+  if (links.length === 0) return []
+  return poll(() => listFailures(clusters, links), {until: ({length}) => length > 0, intervalMs: 250, timeoutMs: 1000})
+}
+
+async function listFailures(clusters: ClusterClients, links: readonly MigrationLink[]): Promise<LinkFailure[]> {
+  const findStatus = await fetchShovelStatuses(clusters.new)
+  const failures: LinkFailure[] = []
+  for (const link of links) {
+    const {state = 'not started', reason = ''} = findStatus(link) ?? {}
+    if (['running', 'blocked', 'flow'].includes(state)) continue
+    failures.push({link, reason: await explainShovelFailure(clusters[link.home], reason || state)})
+  }
+  return failures
 }
 
 const startTimeoutMs = 10_000

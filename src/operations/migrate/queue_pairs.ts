@@ -1,9 +1,12 @@
 import {listReceiversByQueue} from '../../client/api/clients.js'
 import {countByQueue} from '../../client/api/consumers.js'
+import {fetchPolicyRules} from '../../client/api/policy_rules.js'
 import {countOf, describeOutage, isAvailable} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import {Routing} from '../../client/api/routing.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {compareSettings, compareTypes} from '../behaviour/compare.js'
+import {type QueueState, withoutMigration} from '../behaviour/settings.js'
 import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from '../messages/move/capacity.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {isRmqctlObject} from '../messages/move/temporary.js'
@@ -20,13 +23,17 @@ interface PairedQueue extends QueueLimits {
   isDown: boolean
   /** Whether an application consumes from it. Shovels that run on the same cluster do not count. */
   hasConsumer: boolean
+  /** Whether it must have at most one active consumer: it has a single active consumer or an exclusive one. */
+  hasSoleConsumer: boolean
   deadLetterQueues: string[]
+  state: QueueState
 }
 
 /** Fetches the queues of a virtual host by name, excluding auto-delete and exclusive queues. */
 async function fetchPairedQueues(client: HttpClient, vhost: string): Promise<Map<string, PairedQueue>> {
-  const [allQueues, consumingClients, consumerCounts] = await Promise.all([
-    queues.listWithCounts(client, vhost, ['arguments', 'auto_delete', 'exclusive']),
+  const [allQueues, rules, consumingClients, consumerCounts] = await Promise.all([
+    queues.listWithCounts(client, vhost, ['arguments', 'durable', 'auto_delete', 'exclusive']),
+    fetchPolicyRules(client, vhost).then(withoutMigration),
     listReceiversByQueue(client, vhost),
     countByQueue(client, vhost),
   ])
@@ -49,7 +56,11 @@ async function fetchPairedQueues(client: HttpClient, vhost: string): Promise<Map
       const outage = messages === 'unknown' ? describeOutage(queue) : undefined
       const isDown = !isAvailable(queue)
       const hasConsumer = consumingClients.has(name)
-      return [name, {...limits, type, isUsed, outage, isDown, hasConsumer, deadLetterQueues}]
+      const hasSoleConsumer =
+        queue.arguments['x-single-active-consumer'] === true ||
+        consumingClients.get(name)?.some(({consumer}) => consumer?.exclusive) === true
+      const state = {queue, rules}
+      return [name, {...limits, type, isUsed, outage, isDown, hasConsumer, hasSoleConsumer, deadLetterQueues, state}]
     }),
   )
 }
@@ -102,10 +113,17 @@ export const findFloodReason = ({retention, deadLetterQueues: [deadLetterQueue]}
  */
 export function findSwitchBlocker(source: PairedQueue, target: PairedQueue, isGentle: boolean): string | undefined {
   if (target.isDown) return 'is not running'
-  const [stricterLimit] = target.retention.listDroppingLimits(source.retention)
-  if (stricterLimit) return `drops more messages, with ${stricterLimit} ${target.retention.limit(stricterLimit)}`
   const deadLetterQueue = source.deadLetterQueues.find((name) => !target.deadLetterQueues.includes(name))
   if (deadLetterQueue !== undefined) return `does not send its dead letters to '${deadLetterQueue}'`
+  const changes = [
+    ...compareSettings(source.state, target.state),
+    ...compareTypes(source.state, target.state, source.hasConsumer),
+  ]
+  // The same dead-letter queues may be reached through another exchange.
+  const loss = changes.find(
+    ({feature, impact}) => impact === 'loss' && !/^dead-letter-(exchange|routing-key)$/.test(feature),
+  )
+  if (loss) return `may lose messages: ${loss.message}`
   const [limit] = isGentle && source.hasConsumer && !target.hasConsumer ? target.retention.listDroppingLimits() : []
   return limit
     ? `has no consumer yet, and drops messages with ${limit} ${target.retention.limit(limit)}`

@@ -61,6 +61,54 @@ describe('migrate plan', () => {
     ])
   })
 
+  it('names the messages that no shovel can move', async () => {
+    const listeners = [
+      {node: 'n', protocol: 'amqp', port: 5672},
+      {node: 'n', protocol: 'http/web-mqtt', port: 15675},
+    ]
+    mockClusters({
+      blue: {
+        '/api/overview': {cluster_name: 'blue', rabbitmq_version: '3.13.7', node: 'n', exchange_types: [], listeners},
+        '/api/vhosts': [{name: '/'}],
+        '/api/exchanges/%2F': [{name: 'later', type: 'x-delayed-message', durable: true, arguments: {}}],
+      },
+      green: {'/api/vhosts': [{name: '/'}], '/api/config/effective': '[{rabbit,[{max_message_size,1000}]}]'},
+    })
+    const {stderr} = await runMigrate('plan')
+    expect(stderr).toContain('its delayed messages stay on the old cluster')
+    expect(stderr).toContain('retained MQTT messages stay on the old cluster')
+    expect(stderr).toMatch(/rejects messages above 1000 bytes, .* raise max_message_size to the 128 MiB/)
+  })
+
+  it('needs --ignore-clients to drop an argument of a queue that has consumers', async () => {
+    const queue = {vhost: '/', name: 'jobs', type: 'classic', durable: true, auto_delete: false, messages: 0}
+    mockClusters({
+      blue: {
+        '/api/vhosts': [{name: '/'}],
+        '/api/queues/%2F': [{...queue, arguments: {'x-max-priority': 5}}],
+        '/api/consumers/%2F': [{queue: {name: 'jobs'}, channel_details: {user: 'web', connection_name: 'c'}}],
+        '/api/connections': [{name: 'c', user: 'web', vhost: '/', user_provided_name: 'shop'}],
+      },
+      green: {'/api/vhosts': [{name: '/'}]},
+    })
+    const {stdout} = await runMigrate('plan', '--queue-type', 'quorum')
+    expect(stdout).toMatch(/\* queue +jobs +max-priority changes from 5 to none; quorum queues have two priorities/)
+    expect(stdout).toMatch(/! queue +jobs +may break clients: declarations with x-max-priority fail with 406.* shop/)
+    expect(await runMigrate('start', '--queue-type', 'quorum', '--make-user')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('it needs --ignore-clients'),
+    })
+  })
+
+  it('says that a virtual host of the new cluster has another default type than clients rely on', async () => {
+    const queue = {vhost: '/', name: 'jobs', type: 'quorum', durable: true, auto_delete: false, arguments: {}}
+    mockClusters({
+      blue: {'/api/vhosts': [{name: '/', default_queue_type: 'quorum'}], '/api/queues/%2F': [{...queue, messages: 0}]},
+      green: {'/api/vhosts': [{name: '/', default_queue_type: 'classic'}]},
+    })
+    expect((await runMigrate('plan')).stdout).toContain('declarations without x-queue-type: quorum fail with 406')
+  })
+
   it('changes nothing that the new cluster has already', async () => {
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, messages: 5, consumers: 0}
     const policy = {vhost: '/', name: 'limit', pattern: '.*', 'apply-to': 'queues', priority: 0}

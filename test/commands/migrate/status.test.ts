@@ -2,6 +2,13 @@ import {describe, expect, it} from 'vitest'
 
 import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
 
+const createStatus = (queue: string, state: object) => ({
+  vhost: '/',
+  name: `rmqctl-migrate-${queue}`,
+  node: 'n',
+  ...state,
+})
+
 describe('migrate status', () => {
   it('shows the home of each queue, its messages, and who is still on the old cluster', async () => {
     const connection = {type: 'network', vhost: '/', user: 'web', peer_host: '10.0.0.1'}
@@ -15,6 +22,7 @@ describe('migrate status', () => {
       },
       green: {
         '/api/parameters': [createMigrationShovel('a', 'new'), createMigrationShovel('b', 'old')],
+        '/api/shovels': ['a', 'b'].map((name) => createStatus(name, {state: 'running'})),
         '/api/queues/%2F': [{vhost: '/', name: 'b', type: 'quorum', messages: 7}],
       },
     })
@@ -24,6 +32,24 @@ describe('migrate status', () => {
       stderr:
         '1 of 2 queues have their home on the new cluster.\nStill on http://blue:15672: shop (user web, 10.0.0.1:5)\n',
     })
+  })
+
+  it.each([
+    [
+      '<<"PRECONDITION_FAILED - message size 17825792 is larger than configured max size 16777216">>',
+      'a message of 17825792 bytes exceeds the max_message_size of 16 MiB',
+    ],
+    ['{noproc,{gen_server,call,[<0.2407.0>,next_publish_seqno,130000]}}', 'exceeds its max_message_size of 16 MiB'],
+    ['failed to connect to source', 'do not move: failed to connect to source.'],
+  ])('explains a shovel that has terminated with %s', async (reason, explanation) => {
+    mockClusters({
+      blue: {'/api/queues/%2F': [{vhost: '/', name: 'a', type: 'classic', messages: 3}]},
+      green: {
+        '/api/parameters': [createMigrationShovel('a', 'new')],
+        '/api/shovels': [createStatus('a', {state: 'terminated', reason})],
+      },
+    })
+    expect((await runMigrate('status')).stderr).toContain(explanation)
   })
 
   it('says that somebody has made a binding on the old cluster since the start', async () => {

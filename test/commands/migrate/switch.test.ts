@@ -55,7 +55,7 @@ describe('migrate switch', () => {
     expect(await runMigrate('switch', 'a')).toMatchObject({
       exitCode: 2,
       stderr:
-        "Error: nothing was switched: on the new cluster, 'a' drops more messages, with max-length 100. Change that first, or add --allow-data-loss.\n",
+        "Error: nothing was switched: on the new cluster, 'a' may lose messages: max-length changes from none to 100. Change that first, or add --allow-data-loss.\n",
     })
   })
 
@@ -63,8 +63,9 @@ describe('migrate switch', () => {
   const letters = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'}
   const brief = {'x-message-ttl': 5000}
   it.each([
-    ['drops more messages, with message-ttl 5000', {}, {arguments: brief}],
-    ['drops more messages, with max-length 5', refusing, {type: 'quorum', arguments: refusing}],
+    ['may lose messages: message-ttl changes from none to 5000', {}, {arguments: brief}],
+    ['overflow changes from "reject-publish" to "drop-head"', refusing, {type: 'quorum', arguments: refusing}],
+    ['delivery-limit changes from none to 20', {}, {type: 'quorum'}],
     ['is not running', {}, {state: 'down'}],
     ["does not send its dead letters to 'failed'", letters, {}],
     ['has no consumer yet, and drops messages with message-ttl 5000', brief, {arguments: brief}],
@@ -89,6 +90,21 @@ describe('migrate switch', () => {
     const request = nock('http://green:15672').post('/api/definitions').reply(204, '', {vary: 'origin'})
     expect(await runMigrate('switch', '--gently', '--allow-data-loss', 'a')).toMatchObject({exitCode: 0})
     request.done()
+  })
+
+  it.each([
+    ['a single active consumer', {'x-single-active-consumer': true}, false],
+    ['an exclusive consumer', {}, true],
+  ])('refuses --gently for a queue with %s, whatever else is allowed', async (_, args, exclusive) => {
+    const queues = {'/api/queues/%2F': [{vhost: '/', name: 'a', type: 'classic', arguments: args, messages: 0}]}
+    mockClusters({
+      blue: {...queues, '/api/consumers/%2F': [{queue: {name: 'a'}, channel_details: {user: 'web'}, exclusive}]},
+      green: {...queues, '/api/parameters': [createMigrationShovel('a', 'old')]},
+    })
+    expect(await runMigrate('switch', '--gently', '--allow-data-loss', 'a')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('with --gently each cluster would have one'),
+    })
   })
 
   it('takes all messages again after --gently', async () => {

@@ -22,15 +22,30 @@ export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: 
   const actual = toPlanJson(cluster, plan)
   // `outage` is compared, so that a plan that was reviewed as preserving a queue's messages cannot discard them.
   const isSamePlan = toCanonicalJson(toComparablePlan(expected)) === toCanonicalJson(toComparablePlan(actual))
-  if (isSamePlan && (actual.losses as JsonObject[]).every((loss) => expectedLossKeys.has(toQueueKey(loss)))) return
+  const reviewedRisks = new Set(listRisks(expected))
+  const hasNewRisk = listRisks(actual).some((risk) => !reviewedRisks.has(risk))
+  if (
+    isSamePlan &&
+    !hasNewRisk &&
+    (actual.losses as JsonObject[]).every((loss) => expectedLossKeys.has(toQueueKey(loss)))
+  )
+    return
   throw new NothingChanged('the plan differs from the one of --expect. Run diff to see it.')
 }
 
 const toQueueKey = ({vhost, name}: JsonObject) => toCanonicalJson([vhost, name] as Json)
 
+/** Identifies the changes of behaviour that lose messages or break clients. */
+const listRisks = ({changes}: JsonObject): string[] =>
+  (changes as JsonObject[]).flatMap(({vhost = '', name = '', behaviour = []}) =>
+    (behaviour as JsonObject[])
+      .filter(({impact}) => impact !== 'notice')
+      .map(({feature = ''}) => toCanonicalJson([vhost, name, feature])),
+  )
+
 const toComparablePlan = ({cluster, changes}: JsonObject): JsonObject => ({
   cluster: cluster ?? '',
   changes: (changes as JsonObject[]).map((change) =>
-    omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs']),
+    omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs', 'behaviour']),
   ),
 })

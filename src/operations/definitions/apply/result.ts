@@ -1,16 +1,17 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {redactSecrets} from '../../../lib/redact.js'
 import type {Redactor} from '../../../output/redactor.js'
 import {user} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
+import {verifyBehaviour} from '../plan/behaviour.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {Change} from '../plan/plan.js'
 
 /**
- * Plans again and marks applied changes as failed if their objects still differ from the desired state. Does nothing if
- * planning fails with a ToolError.
+ * Plans again and marks applied changes as failed if their objects still differ from the desired state, or their queues
+ * from the planned behaviour. Does nothing if the broker cannot be read.
  *
  * @param username the user that rmqctl authenticates as, whose password the plan may have changed
  */
@@ -19,12 +20,9 @@ export async function verifyChanges(client: HttpClient, comparison: Comparison, 
   const currentUserChange = changes.find(
     ({kind, item, result}) => kind === user && item.name === username && result === 'done',
   )
-  const remainingPlan = await comparison
-    .replan(currentUserChange ? withNewPassword(client, currentUserChange.item) : client)
-    .catch((error) => {
-      if (error instanceof ToolError) return undefined
-      throw error
-    })
+  const currentClient = currentUserChange ? withNewPassword(client, currentUserChange.item) : client
+  await verifyBehaviour(currentClient, changes).catch(ignoreError(ToolError))
+  const remainingPlan = await comparison.replan(currentClient).catch(ignoreError(ToolError))
   if (!remainingPlan) return
   const keys = new Set(remainingPlan.changes.map(({kind, item}) => keyOf(kind, item)))
   for (const change of changes) {

@@ -2,6 +2,7 @@ import {listRejectedArguments, unsupportedArguments} from '../../../client/api/q
 import * as queues from '../../../client/api/queues.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {omitUndefined} from '../../../lib/json.js'
+import type {QueueDefinition} from '../../behaviour/settings.js'
 import {findQueue} from '../../messages/move/counts.js'
 import {type FindableKind, itemSchema, listAcrossVhosts, toDefinition} from './kind.js'
 import {toMap} from './values.js'
@@ -103,3 +104,6 @@ const toLiveItem = (liveQueue: queues.Queue, vhost: string): JsonObject => ({
   ...queue.normalize({...(liveQueue as unknown as JsonObject), vhost}),
   type: liveQueue.type,
 })
+
+/** Returns the fields of a queue item that determine its behaviour. The item must have a type. */
+export const toQueueDefinition = (item: JsonObject): QueueDefinition => item as unknown as QueueDefinition

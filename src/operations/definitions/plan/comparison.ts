@@ -82,6 +82,9 @@ export class Comparison {
     const isPublic = ({from, to}: Difference) => ![from, to].some((value) => desired.secrets.has(String(value)))
     for (const loss of plan.losses)
       loss.fields = loss.fields.map((field) => (isPublic(field) ? field : {path: field.path}))
+    const quotesSecret = (text: string) => [...desired.secrets].some((secret) => text.includes(secret))
+    for (const each of plan.changes.flatMap(({behaviour = []}) => behaviour))
+      if (quotesSecret(each.message)) each.message = `${each.feature} changes`
     const listedItems = [...desired.present.values(), ...desired.absent.values()].filter(({kind, item}) =>
       filter.matches(kind, item),
     )

@@ -1,32 +1,29 @@
-import {
-  findUnsupportedSettings,
-  type PolicyRules,
-  resolveEffectivePolicy,
-} from '../../../client/api/effective_policy.js'
 import * as overview from '../../../client/api/overview.js'
-import type {NamedPolicy} from '../../../client/api/policies.js'
+import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
 import {classicArguments} from '../../../client/api/queue_arguments.js'
 import {supports} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
-import {type Json, type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
+import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {formatList} from '../../../lib/text.js'
-import {formatApplication} from '../../diagnostics/text.js'
+import {fetchActivity} from '../../behaviour/activity.js'
+import {fetchHasRelaxedChecks} from '../../behaviour/clients.js'
+import {compareBehaviour} from '../../behaviour/compare.js'
+import {derivePreservingPolicies, describePreservingPolicies, type QueueTransition} from '../../behaviour/policies.js'
+import {fetchQueueStates, withoutMigration} from '../../behaviour/settings.js'
 import {isTemporary} from '../../messages/move/temporary.js'
-import {operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
+import {queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
-import {toPolicyRules} from '../kinds/policies.js'
-import {isPluginQueue} from '../kinds/queues.js'
+import {isPluginQueue, toQueueDefinition} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
-import {fetchConsumerCompatibility} from './incompatible_consumers.js'
 
 export interface ConversionOptions {
   vhosts: readonly string[]
   /** The names of the queues to convert; empty for all queues. */
   names: readonly string[]
   isMatch: (name: string) => boolean
-  /** Whether to convert a queue even if its consumers are incompatible with quorum queues. */
+  /** Whether to convert a queue even if that breaks its clients. */
   ignoresClients: boolean
 }
 
@@ -37,11 +34,11 @@ export interface QuorumConversion {
 }
 
 /**
- * Builds definitions that turn classic queues into quorum queues. A policy that would not apply to quorum queues gets a
- * copy that does. The default queue type of a virtual host becomes `quorum` unless a remaining classic queue needs the
+ * Builds definitions that turn classic queues into quorum queues. Additional policies preserve their settings. The
+ * default queue type of a virtual host becomes `quorum` unless a remaining classic queue needs the
  * old default.
  *
- * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if its consumers are incompatible
+ * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if that would break its clients
  */
 export async function planQuorumConversion(client: HttpClient, options: ConversionOptions): Promise<QuorumConversion> {
   const [{rabbitmq_version: version}, liveVhosts] = await Promise.all([overview.get(client), vhost.list(client, [])])
@@ -70,38 +67,54 @@ interface VhostInfo {
 
 async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, options: ConversionOptions) {
   const {name, version, defaultType: before} = vhostInfo
-  const [liveQueues, policies, operatorPolicies, consumers] = await Promise.all([
+  const [liveQueues, states, rules, activity, hasRelaxedChecks] = await Promise.all([
     queue.list(client, [name]),
-    policy.list(client, [name]),
-    operatorPolicy.list(client, [name]),
-    fetchConsumerCompatibility(client, name, version),
+    fetchQueueStates(client, name),
+    fetchPolicyRules(client, name).then(withoutMigration),
+    fetchActivity(client, name),
+    fetchHasRelaxedChecks(client),
   ])
   const isSelected = createQueueSelector(liveQueues, name, options)
   const classicQueues = liveQueues.filter((item) => item.type === 'classic' && !isTemporary(String(item.name)))
   const convertibleQueues = classicQueues.filter((item) => findConversionBlocker(item) === undefined)
-  const createIncompatibilityCheck = (after: string) => (item: JsonObject) =>
-    options.ignoresClients ? undefined : consumers.findIncompatibility(item, {before, after})
+  const toTransition = (item: JsonObject): QueueTransition => ({
+    before: states.get(String(item.name)) ?? {queue: toQueueDefinition(item), rules},
+    after: toQueueDefinition(toQuorumQueue(item)),
+  })
+  const findBrokenClients = (item: JsonObject, after: string): string | undefined => {
+    const queueActivity = activity.get(String(item.name))
+    if (options.ignoresClients || !queueActivity?.clients.length) return undefined
+    const transition = toTransition(item)
+    const declarations = {defaultType: {before, after}, hasRelaxedChecks}
+    const changes = compareBehaviour(transition.before, {queue: transition.after, rules}, queueActivity, declarations)
+    return changes.find(({impact}) => impact === 'clients')?.message
+  }
+
   // With `quorum` as the default type, clients could not declare the queues that remain classic.
-  const convertsAll = convertibleQueues.every((item) => isSelected(item) && !createIncompatibilityCheck('quorum')(item))
+  const convertsAll = convertibleQueues.every((item) => isSelected(item) && !findBrokenClients(item, 'quorum'))
   const after = convertsAll && supports(version, 'defaultQueueTypeUpdate') ? 'quorum' : before
-  const findIncompatibility = createIncompatibilityCheck(after)
-  const convertedQueues = convertibleQueues.filter((item) => isSelected(item) && !findIncompatibility(item))
+  const convertedQueues = convertibleQueues.filter((item) => isSelected(item) && !findBrokenClients(item, after))
   const incompatibilities = convertibleQueues.filter(isSelected).flatMap((item) => {
-    const clients = consumers.getApplications(item).map(formatApplication).join(', ')
-    const reason = findIncompatibility(item)
-    return reason === undefined ? [] : [`${quote(String(item.name))} stays classic: ${clients} ${reason}`]
+    const reason = findBrokenClients(item, after)
+    return reason === undefined ? [] : [`${quote(String(item.name))} stays classic: ${reason}`]
   })
   if (options.names.length > 0 && incompatibilities.length > 0)
-    throw new NothingChanged(`${incompatibilities[0]}. Add --ignore-clients to convert it all the same.`)
+    throw new NothingChanged(`${incompatibilities[0]}. To convert it anyway, add --ignore-clients.`)
+
   const unconvertibleQueues = classicQueues.filter((item) => isSelected(item) && !convertibleQueues.includes(item))
   const notes = [...describeUnconvertibleQueues(unconvertibleQueues), ...incompatibilities]
-  if (convertedQueues.length > 0)
-    notes.push(...describeBehaviorChanges(convertedQueues, version), ...describeDeclarationChanges(vhostInfo, after))
+  if (convertedQueues.length > 0 && after !== 'quorum') notes.push(describeUnchangedDefault(vhostInfo))
+  const policies = derivePreservingPolicies(convertedQueues.map(toTransition), {
+    vhost: name,
+    rules,
+    existingQueues: liveQueues.map(toQueueDefinition),
+    includesFutureQueues: after !== before,
+  })
   return {
     vhosts: after === before || convertedQueues.length === 0 ? [] : [{name, default_queue_type: after}],
-    policies: deriveQuorumPolicies(convertedQueues, toPolicyRules(policies, operatorPolicies, version)),
+    policies: policies as unknown as JsonObject[],
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
-    notes,
+    notes: [...notes, ...describePreservingPolicies(policies)],
   }
 }
 
@@ -136,34 +149,10 @@ const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[])
       : `${formatQueueNames(items)} stay classic, since they are ${blocker}`,
   )
 
-/** Lists the differences between classic and quorum queues that affect the converted queues. */
-function describeBehaviorChanges(convertedQueues: readonly JsonObject[], version: string): string[] {
-  const notes: string[] = []
-  for (const name of classicArguments) {
-    const affected = convertedQueues.filter((item) => (item.arguments as JsonObject)[name] !== undefined)
-    if (affected.length > 0) notes.push(`clients must no longer declare ${formatQueueNames(affected)} with ${name}`)
-  }
-  const rejecting = convertedQueues.filter(
-    (item) => (item.arguments as JsonObject)['x-overflow'] === 'reject-publish-dlx',
-  )
-  if (rejecting.length > 0)
-    notes.push(
-      `quorum queues do not know reject-publish-dlx: ${formatQueueNames(rejecting)} will drop the oldest messages when full`,
-    )
-  if (supports(version, 'defaultDeliveryLimit'))
-    notes.push(
-      'a quorum queue drops a message that was returned more than 20 times, unless a policy sets delivery-limit',
-    )
-  return notes
-}
-
-function describeDeclarationChanges({name, version, defaultType}: VhostInfo, newDefaultType: string): string[] {
-  if (newDefaultType === 'quorum') return []
-  const reason = supports(version, 'defaultQueueTypeUpdate')
+const describeUnchangedDefault = ({name, version, defaultType}: VhostInfo): string =>
+  supports(version, 'defaultQueueTypeUpdate')
     ? `the default type of ${quote(name)} stays ${defaultType}, since other classic queues stay`
     : `RabbitMQ ${version} cannot change the default type of ${quote(name)}`
-  return [`${reason}: clients that declare the converted queues must send x-queue-type: quorum`]
-}
 
 const formatQueueNames = (items: readonly JsonObject[]): string =>
   formatList(items.map(({name}) => quote(String(name))).sort(), 5)
@@ -171,39 +160,4 @@ const formatQueueNames = (items: readonly JsonObject[]): string =>
 /** Converts a classic queue item to a quorum queue item, dropping the arguments that only classic queues support. */
 export function toQuorumQueue(item: JsonObject): JsonObject {
   return {...item, type: 'quorum', arguments: omitFields(item.arguments as JsonObject, classicArguments)}
-}
-
-/**
- * Returns copies of the policies that would stop applying to the converted queues, without the settings that quorum
- * queues do not support. The copies do not affect classic queues.
- */
-export function deriveQuorumPolicies(convertedQueues: readonly JsonObject[], rules: PolicyRules): JsonObject[] {
-  const copies = new Map<NamedPolicy, JsonObject>()
-  const names = new Set(rules.policies.map(({name}) => name))
-  const canTargetQuorumQueues = supports(rules.version, 'policiesByQueueType')
-  for (const {name} of convertedQueues) {
-    const [classicPolicy, quorumPolicy] = ['classic', 'quorum'].map(
-      (type) => resolveEffectivePolicy({queue: String(name), type}, rules).policy,
-    )
-    if (!classicPolicy || copies.has(classicPolicy)) continue
-    const unsupportedSettings = findUnsupportedSettings(classicPolicy, 'quorum', rules.version)
-    const supportedSettings = omitFields(classicPolicy.definition, unsupportedSettings)
-    // A user who has one policy per queue type has already chosen the settings for quorum queues.
-    const isAlreadyCovered =
-      unsupportedSettings.length === 0 &&
-      (quorumPolicy?.['apply-to'] === 'quorum_queues' || classicPolicy['apply-to'] !== 'classic_queues')
-    if (isAlreadyCovered || toCanonicalJson(supportedSettings) === toCanonicalJson(quorumPolicy?.definition ?? {}))
-      continue
-    const copyName = `${classicPolicy.name}-quorum`
-    copies.set(classicPolicy, {
-      ...(classicPolicy as unknown as JsonObject),
-      name: names.has(copyName) ? `${copyName}-${names.size}` : copyName,
-      definition: supportedSettings,
-      // Before 3.12, a policy cannot target quorum queues. Classic queues keep the source policy because its priority
-      // is higher.
-      'apply-to': canTargetQuorumQueues ? 'quorum_queues' : 'queues',
-      priority: canTargetQuorumQueues ? Number(classicPolicy.priority) : Number(classicPolicy.priority) - 1,
-    })
-  }
-  return [...copies.values()]
 }

@@ -15,6 +15,7 @@ import {fetchQueueLimits} from '../../messages/move/capacity.js'
 import {listJournals} from '../../recreate/journal.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
+import {addBehaviour} from './behaviour.js'
 import {fetchVhostContents} from './live_state.js'
 import {type Change, keepsMessages, type Plan, vhostNameOf} from './plan.js'
 import {addPolicyEffects} from './policy_effects.js'
@@ -36,8 +37,10 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
       for (const change of queueRemovals) addLosses(change, usage.get(String(change.item.name)))
       const replacements = queueRemovals.filter(({action}) => action === 'replace')
       // Without statistics, the plan can be shown, and its preflight refuses the replacements.
-      if (replacements.length > 0)
+      if (replacements.length > 0) {
         await addBlockedUsers(client, vhostName, replacements).catch(ignoreError(StatisticsDisabled))
+        await addBehaviour(client, vhostName, vhostChanges).catch(ignoreError(StatisticsDisabled))
+      }
       for (const change of vhostChanges)
         if (change.kind === vhost && isVhostDeleted) await addVhostContents(client, change, [...usage.values()])
     }

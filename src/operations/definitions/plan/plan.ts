@@ -2,6 +2,8 @@ import type {Count} from '../../../client/api/queue_counts.js'
 import {listItemFeatures} from '../../../client/api/required_features.js'
 import {describeMissing} from '../../../client/capabilities.js'
 import {isObject, type JsonObject} from '../../../lib/json.js'
+import type {BehaviourChange} from '../../behaviour/change.js'
+import type {EffectiveSettings} from '../../behaviour/settings.js'
 import {binding, byKindAndName, permission, user, vhost} from '../kinds/index.js'
 import type {DefinitionItem} from '../kinds/kind.js'
 import {isDefaultValue, isInVhost, type Kind, keyOf, nameOf, toDefinition} from '../kinds/kind.js'
@@ -15,7 +17,7 @@ import type {QueueLoss} from './queue_losses.js'
 export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
 
 /** A flag that a change requires before it is applied. */
-export type RequiredFlag = 'replace' | 'disconnect' | 'allow-data-loss'
+export type RequiredFlag = 'replace' | 'disconnect' | 'allow-data-loss' | 'ignore-clients'
 
 /** One change that moves the live state toward the desired state. */
 export interface Change {
@@ -46,6 +48,10 @@ export interface Change {
   blockedUsers?: string[]
   /** What may be lost while the object is replaced, as clauses. */
   risks?: string[]
+  /** How a replaced or migrated queue will behave differently, beyond what `differences` shows. */
+  behaviour?: BehaviourChange[]
+  /** The settings that such a queue is expected to have. There are several if its policy is ambiguous. */
+  expectedSettings?: EffectiveSettings[]
   /** The bindings that are deleted with the object. They are restored if it is replaced. */
   bindings?: JsonObject[]
   /** The reason why the broker would reject the change. */

@@ -23,19 +23,11 @@ export async function addPolicyEffects(
   vhost: string,
   changes: readonly Change[],
 ): Promise<QueueLoss[]> {
-  const [{rabbitmq_version: version}, livePolicies, liveOperatorPolicies, liveQueues] = await Promise.all([
-    overview.get(client),
-    policy.list(client, [vhost]),
-    operatorPolicy.list(client, [vhost]),
+  const [{rulesBefore, rulesAfter}, liveQueues] = await Promise.all([
+    fetchPlannedRules(client, vhost, changes),
     queues.listWithCounts(client, vhost, ['arguments']),
   ])
-
-  const rulesBefore = toPolicyRules(livePolicies, liveOperatorPolicies, version)
-  const rulesAfter = toPolicyRules(
-    applyPolicyChanges(livePolicies, policy, changes),
-    applyPolicyChanges(liveOperatorPolicies, operatorPolicy, changes),
-    version,
-  )
+  const {version} = rulesBefore
   const plannedItems = new Set<unknown>(changes.map(({item}) => item))
   const changesByQueue = new Map(
     changes.flatMap((change) => (change.kind === queue ? [[change.item.name, change] as const] : [])),
@@ -54,6 +46,23 @@ export async function addPolicyEffects(
     if (change.kind === policy || change.kind === operatorPolicy)
       change.queues = queueCountsByPolicy.get(`${change.kind.name} ${change.item.name}`) ?? 0
   return losses
+}
+
+/** Fetches the policies of a virtual host, and computes what they will be after its changes. */
+export async function fetchPlannedRules(client: HttpClient, vhost: string, changes: readonly Change[]) {
+  const [{rabbitmq_version: version}, livePolicies, liveOperatorPolicies] = await Promise.all([
+    overview.get(client),
+    policy.list(client, [vhost]),
+    operatorPolicy.list(client, [vhost]),
+  ])
+  return {
+    rulesBefore: toPolicyRules(livePolicies, liveOperatorPolicies, version),
+    rulesAfter: toPolicyRules(
+      applyPolicyChanges(livePolicies, policy, changes),
+      applyPolicyChanges(liveOperatorPolicies, operatorPolicy, changes),
+      version,
+    ),
+  }
 }
 
 const withPolicies = (liveQueue: Queue, rules: PolicyRules): QueueWithPolicies => ({

@@ -53,7 +53,8 @@ export function findQueueLoss(
     !isReplaced && policy?.definition['message-ttl'] !== undefined && isSetByPlan(policy)
   const losses = before.policies.flatMap((policyBefore) => {
     const from = new Retention(before.queue, policyBefore, version)
-    return [...before.policies, ...after.policies].flatMap((policyAfter) => {
+    // A queue is replaced only after all policies have been changed.
+    return [...(isReplaced ? [] : before.policies), ...after.policies].flatMap((policyAfter) => {
       const isTtlExplicit = setsTtl(policyAfter.policy) || setsTtl(policyAfter.operatorPolicy)
       const to = new Retention(after.queue, policyAfter, version)
       return compareRetention(before.queue, from, to, {isReplaced, isTtlExplicit}) ?? []

@@ -1,9 +1,9 @@
 import {compareBytes} from '../../../lib/byte_order.js'
-import {countBy, groupBy} from '../../../lib/collections.js'
+import {countBy, groupBy, groupValues} from '../../../lib/collections.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {omitUndefined} from '../../../lib/json.js'
 import {maxOf} from '../../../lib/numbers.js'
-import {pluralize} from '../../../lib/text.js'
+import {formatList, pluralize, selectPlural} from '../../../lib/text.js'
 import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {isInVhost, type Kind} from '../kinds/kind.js'
 import {describeItem} from '../load/naming.js'
@@ -33,7 +33,7 @@ const marks: Readonly<Record<ChangeAction, string>> = {create: '+', update: '~',
 
 /** Lists the flags that a plan requires before it can be applied. */
 export const listRequiredFlags = ({changes, losses}: Plan): RequiredFlag[] =>
-  (['replace', 'disconnect', 'allow-data-loss'] as const).filter(
+  (['replace', 'disconnect', 'allow-data-loss', 'ignore-clients'] as const).filter(
     (flag) => changes.some(({needs}) => needs.includes(flag)) || (flag === 'allow-data-loss' && losses.length > 0),
   )
 
@@ -49,6 +49,7 @@ export function groupPlanEntries({changes, losses}: Plan): Map<string, PlanEntry
       [
         ...(groups.get(name) as Change[]).map(toChangeEntry),
         ...losses.filter(({vhost}) => name === `vhost ${vhost}`).map(toLossEntry),
+        ...toBehaviourEntries(groups.get(name) as Change[]),
       ],
     ]),
   )
@@ -73,6 +74,31 @@ const toLossEntry = (loss: QueueLoss): PlanEntry => ({
   details: [describeQueueLoss(loss)],
   outcome: [],
 })
+
+const behaviourStyles = {
+  loss: {tone: 'delete', mark: '!', prefix: 'may lose messages: '},
+  clients: {tone: 'delete', mark: '!', prefix: 'may break clients: '},
+  notice: {tone: 'update', mark: '*', prefix: ''},
+} as const
+
+/** Returns one entry for each change of behaviour, with all queues that have it. The harmful ones come first. */
+function toBehaviourEntries(changes: readonly Change[]): PlanEntry[] {
+  const all = changes.flatMap((change) => change.behaviour?.map((each) => ({...each, name: formatTitle(change)})) ?? [])
+  return Object.entries(behaviourStyles).flatMap(([impact, {prefix, ...style}]) => {
+    const withImpact = all.filter((each) => each.impact === impact)
+    return groupValues(withImpact, ({message}) => message).map((group) => ({
+      ...style,
+      isDestructive: impact !== 'notice',
+      kind: selectPlural(group, 'queue', 'queues'),
+      title: formatList(
+        group.map(({name}) => name),
+        impact === 'notice' ? 3 : Number.POSITIVE_INFINITY,
+      ),
+      details: [escapeLineForTerminal(prefix + group[0].message)],
+      outcome: [],
+    }))
+  })
+}
 
 export interface PlanLine {
   /** The column at which continuation lines start if the line is wrapped. */
@@ -187,6 +213,7 @@ function toChangeJson(change: Change): JsonObject {
     ...pickIdentityFields(kind, item),
     fields,
     needs,
+    ...(change.behaviour && {behaviour: change.behaviour.map((each) => ({...each}))}),
     ...omitUndefined({messages, consumers, outage, queues, bindings: bindings?.length, objection, result, error}),
   }
 }

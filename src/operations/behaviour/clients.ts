@@ -1,0 +1,84 @@
+import type {ClientApplication} from '../../client/api/clients.js'
+import * as environment from '../../client/api/environment.js'
+import {supports} from '../../client/capabilities.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {formatList} from '../../lib/text.js'
+import {formatApplication} from '../diagnostics/text.js'
+import type {QueueActivity} from './activity.js'
+import type {BehaviourChange} from './change.js'
+import type {QueueDefinition, QueueState} from './settings.js'
+/** How a broker treats a declaration of an existing queue, before and after the change. */
+export interface DeclarationRules {
+  /** The default queue type of the virtual host. */
+  defaultType: {before: string; after: string}
+  /** Whether `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration` is set afterwards. */
+  hasRelaxedChecks: boolean
+}
+
+/**
+ * Whether a quorum queue accepts declarations of a classic queue: `GET /api/config/effective`. False if the setting
+ * cannot be read.
+ */
+export async function fetchHasRelaxedChecks(client: HttpClient): Promise<boolean> {
+  return (await environment.findSetting(client, 'quorum_relaxed_checks_on_redeclaration')) === true
+}
+
+/** Lists the features that the present consumers of a queue use and that it no longer has. */
+export function compareConsumers(
+  before: QueueState,
+  {queue, rules}: QueueState,
+  activity: QueueActivity,
+): BehaviourChange[] {
+  if (before.queue.type !== 'classic' || queue.type === 'classic') return []
+  const changes: BehaviourChange[] = []
+  if (activity.globalQosClients.length > 0 && !supports(rules.version, 'globalPrefetchOnQuorumQueues'))
+    changes.push({
+      feature: 'global-qos',
+      impact: 'clients',
+      message: `${formatClients(activity.globalQosClients)} may use global QoS, which ${queue.type} queues reject before RabbitMQ 4.3`,
+    })
+  // Seen on 3.13.7 and 4.2.5: the broker accepts the flag, and a second consumer too.
+  if (activity.exclusiveClients.length > 0)
+    changes.push({
+      feature: 'exclusive-consumer',
+      impact: 'clients',
+      message: `${formatClients(activity.exclusiveClients)} consumes exclusively, which ${queue.type} queues ignore: use a single active consumer`,
+    })
+  return changes
+}
+
+/**
+ * Lists the declarations that the old queue accepts and the new one rejects with 406 PRECONDITION_FAILED. The API does
+ * not show declarations, so connected clients are assumed to declare the queue, and to omit its type if they can.
+ */
+export function compareDeclarations(
+  before: QueueDefinition,
+  after: QueueDefinition,
+  {clients}: QueueActivity,
+  {defaultType, hasRelaxedChecks}: DeclarationRules,
+): BehaviourChange[] {
+  const isRelaxed = (type: string) => hasRelaxedChecks && type === 'classic' && after.type === 'quorum'
+  const isAccepted = (type: string) => type === after.type || isRelaxed(type)
+  const canOmitType = resolveOmittedType(before, defaultType.before) === before.type
+  const likelyType = canOmitType ? resolveOmittedType(before, defaultType.after) : before.type
+  const droppedArguments = Object.keys(before.arguments).filter(
+    (name) => name !== 'x-queue-type' && !(name in after.arguments),
+  )
+
+  const rejections: [how: string, isLikely: boolean][] = []
+  if (droppedArguments.length > 0 && !isRelaxed(likelyType))
+    rejections.push([`with ${formatList(droppedArguments)}`, true])
+  if (canOmitType && !isAccepted(likelyType)) rejections.push([`without x-queue-type: ${after.type}`, true])
+  else if (!isAccepted(before.type)) rejections.push([`with x-queue-type: ${before.type}`, !canOmitType])
+  return rejections.map(([how, isLikely]) => {
+    const isBreaking = isLikely && clients.length > 0
+    const message = `declarations ${how} fail with 406${isBreaking ? `, which may affect ${formatClients(clients)}` : ''}`
+    return {feature: 'declaration', impact: isBreaking ? 'clients' : 'notice', message}
+  })
+}
+
+/** A queue that no other type supports is classic, whatever the default type is. */
+const resolveOmittedType = ({durable, auto_delete}: QueueDefinition, defaultType: string): string =>
+  durable && !auto_delete ? defaultType : 'classic'
+
+const formatClients = (clients: readonly ClientApplication[]): string => formatList(clients.map(formatApplication), 3)

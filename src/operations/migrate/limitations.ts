@@ -1,0 +1,75 @@
+import {findListeners} from '../../client/api/cluster.js'
+import * as environment from '../../client/api/environment.js'
+import {nodeSupports} from '../../client/api/versions.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {exchange} from '../definitions/kinds/index.js'
+import type {DefinitionItem} from '../definitions/kinds/kind.js'
+import {describeItemWithVhost} from '../definitions/load/naming.js'
+
+/** Exchange types that store messages themselves, where no shovel can reach them. */
+const storingExchangeTypes: Readonly<Partial<Record<string, string>>> = {
+  'x-delayed-message': 'its delayed messages stay on the old cluster until they are due',
+  'x-recent-history': 'its history stays on the old cluster',
+}
+
+/**
+ * Lists the messages that shovels cannot move, apart from those in streams, as sentences without a full stop.
+ *
+ * @param oldItems the definitions of the old cluster
+ */
+export async function listLimitations(
+  clusters: Record<'old' | 'new', HttpClient>,
+  oldItems: readonly DefinitionItem[],
+): Promise<string[]> {
+  const [listeners = [], oldLimit, newLimit] = await Promise.all([
+    findListeners(clusters.old),
+    fetchMaxMessageBytes(clusters.old),
+    fetchMaxMessageBytes(clusters.new),
+  ])
+  const notes = oldItems.flatMap(({kind, item}) => {
+    const limitation = kind === exchange ? storingExchangeTypes[String(item.type)] : undefined
+    return limitation ? [`${describeItemWithVhost({kind, item})} is of type ${item.type}: ${limitation}`] : []
+  })
+  if (listeners.some(({protocol}) => protocol.includes('mqtt')))
+    notes.push(
+      'retained MQTT messages stay on the old cluster, and the API does not show them: publish them again on the new one',
+    )
+  if (newLimit < oldLimit)
+    notes.push(
+      `the new cluster rejects messages above ${formatLimit(newLimit)}, and such a message blocks its queue: if you have any, raise max_message_size to the ${formatLimit(oldLimit)} of the old cluster`,
+    )
+  return notes
+}
+
+/**
+ * Explains, as a clause, the reason for which the broker says that a shovel has terminated. A message that is too large
+ * closes the shovel's channel, which 4.2.5 reports alternately by its cause and as `noproc`.
+ *
+ * @param destination the cluster that the shovel publishes to
+ */
+export async function explainShovelFailure(destination: HttpClient, reason: string): Promise<string> {
+  const [, size, limit] = /message size (\d+) is larger than (?:configured )?max size (\d+)/.exec(reason) ?? []
+  if (limit !== undefined)
+    return `a message of ${size} bytes exceeds the max_message_size of ${formatLimit(Number(limit))} of the destination`
+  if (!reason.includes('noproc')) return reason
+  const configuredLimit = formatLimit(await fetchMaxMessageBytes(destination))
+  return `the destination has closed the channel, for example because a message exceeds its max_message_size of ${configuredLimit}`
+}
+
+const mebibyte = 1024 ** 2
+
+/** `rabbitmq.conf` takes the limit in bytes. */
+const formatLimit = (bytes: number): string =>
+  bytes % mebibyte === 0 ? `${bytes / mebibyte} MiB (${bytes} bytes)` : `${bytes} bytes`
+
+/**
+ * Fetches `max_message_size` in bytes from the serving node: `GET /api/config/effective`. Falls back on the default of
+ * its version.
+ *
+ * @see https://www.rabbitmq.com/docs/configure#config-items
+ */
+async function fetchMaxMessageBytes(client: HttpClient): Promise<number> {
+  const configured = await environment.findSetting(client, 'max_message_size')
+  if (configured !== undefined) return Number(configured)
+  return ((await nodeSupports(client, 'smallDefaultMessageSize')) ? 16 : 128) * mebibyte
+}

@@ -1,0 +1,211 @@
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import amqp, {type ConfirmChannel} from 'amqplib'
+import {afterAll, beforeAll, describe, inject, test, vi} from 'vitest'
+
+import type {StartedBroker} from '../helpers/broker/index.js'
+import {startNode} from '../helpers/live/dedicated_brokers.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+
+const hasMirroring = inject('release').startsWith('3.')
+/** A policy key that makes quorum queues ignore the whole policy. */
+const classicOnly = hasMirroring ? {'ha-mode': 'all'} : {'queue-mode': 'lazy'}
+const statistics = {timeout: 60_000, interval: 500}
+
+let broker: StartedBroker
+beforeAll(async () => {
+  broker = await startNode({plugins: ['rabbitmq_consistent_hash_exchange']})
+})
+afterAll(() => broker?.stop())
+
+const directory = mkdtempSync(join(tmpdir(), 'behaviour-'))
+afterAll(() => rmSync(directory, {recursive: true}))
+
+/** Writes a definitions file in which a queue is a quorum queue, and returns its path. */
+function writeQuorumQueue(name: string): string {
+  const file = join(directory, `${name}.yaml`)
+  writeFileSync(file, `queues: [{name: ${name}, type: quorum}]`)
+  return file
+}
+
+/** Each test has its own virtual host and user, because a conversion blocks users in all virtual hosts. */
+async function createFixture(vhost: string, cleanups: (() => Promise<unknown>)[]) {
+  await sendRequest(broker, 'PUT', `/users/${vhost}`, {password: 's3cret', tags: ''})
+  await createVhost(broker, vhost, ['guest', vhost])
+  const rmqctl = (...args: string[]) => runRmqctl(broker, ['-p', vhost, ...args], asRmqctl)
+  return {
+    vhost,
+    rmqctl,
+    convert: (...args: string[]) => rmqctl('convert_queues', ...args),
+    declare: (name: string, args = {}) =>
+      sendRequest(broker, 'PUT', `/queues/${vhost}/${name}`, {durable: true, arguments: args}),
+    setPolicy: (name: string, pattern: string, priority: number, definition: object, kind = 'policies') =>
+      sendRequest(broker, 'PUT', `/${kind}/${vhost}/${name}`, {pattern, priority, definition, 'apply-to': 'queues'}),
+    typeOf: async (name: string) => (await sendRequest(broker, 'GET', `/queues/${vhost}/${name}`)).type,
+    async connect(): Promise<ConfirmChannel> {
+      const connection = await amqp.connect(`amqp://${vhost}:s3cret@127.0.0.1:${broker.amqpPort}/${vhost}`, {
+        noDelay: true,
+      })
+      connection.on('error', () => {})
+      cleanups.push(() => connection.close().catch(() => {}))
+      return (await connection.createConfirmChannel()).on('error', () => {})
+    },
+  }
+}
+
+const it = test.extend<{own: Awaited<ReturnType<typeof createFixture>>}>({
+  own: async ({task}, use) => {
+    const cleanups: (() => Promise<unknown>)[] = []
+    await use(await createFixture(`v${task.id}`, cleanups))
+    for (const cleanup of cleanups) await cleanup()
+  },
+})
+
+/** Publishes one message after the other, and returns the payloads that the broker has confirmed. */
+async function publishEach(channel: ConfirmChannel, queue: string, count: number): Promise<string[]> {
+  const confirmed: string[] = []
+  for (let index = 0; index < count; index++) {
+    const error = await new Promise((resolve) => channel.sendToQueue(queue, Buffer.from(`${index}`), {}, resolve))
+    if (!error) confirmed.push(`${index}`)
+  }
+  return confirmed
+}
+
+describe.concurrent('a converted queue', {timeout: 180_000}, () => {
+  it('stays unlimited if its policy only hid a limit', async ({own, expect}) => {
+    await own.setPolicy('all', '.*', 0, {...classicOnly, 'max-length': 5})
+    await own.setPolicy('big', '^big$', 1, classicOnly)
+    for (const name of ['big', 'small']) await own.declare(name)
+    expect(await own.convert()).toMatchObject({exitCode: 0})
+    for (const name of ['big', 'small']) await fillQueue(broker, own.vhost, name, 20)
+    expect(await drainQueue(broker, own.vhost, 'big')).toHaveLength(20)
+    expect(await drainQueue(broker, own.vhost, 'small')).toEqual(['15', '16', '17', '18', '19'])
+  })
+
+  it('keeps its messages if its policy only hid a limit that other queues have', async ({own, expect}) => {
+    await own.setPolicy('all', '.*', 0, {'max-length': 5})
+    await own.setPolicy('big', '^big$', 1, classicOnly)
+    await own.declare('big')
+    await fillQueue(broker, own.vhost, 'big', 20)
+    expect(await own.convert()).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, own.vhost, 'big')).toHaveLength(20)
+  })
+
+  it.for([
+    ['a policy with reject-publish-dlx', {}, 'reject-publish-dlx'],
+    ['an argument that overrides its policy', {'x-overflow': 'reject-publish'}, 'drop-head'],
+  ] as const)('still rejects publishes because of %s', async ([, args, overflow], {own, expect}) => {
+    await own.setPolicy('limit', '.*', 0, {'max-length': 3, overflow})
+    await own.declare('jobs', args)
+    expect(await own.convert()).toMatchObject({exitCode: 0})
+    const confirmed = await publishEach(await own.connect(), 'jobs', 10)
+    expect(confirmed.length).toBeLessThan(10)
+    expect(await drainQueue(broker, own.vhost, 'jobs')).toEqual(confirmed)
+  })
+
+  it('keeps a message that is requeued more than 20 times', async ({own, expect}) => {
+    await own.declare('jobs')
+    await fillQueue(broker, own.vhost, 'jobs', 1)
+    expect(await own.convert()).toMatchObject({exitCode: 0})
+    const channel = await own.connect()
+    let deliveryCount = 0
+    await channel.consume('jobs', (message) => message && ++deliveryCount < 30 && channel.nack(message))
+    await vi.waitFor(() => expect(deliveryCount).toBe(30), statistics)
+  })
+
+  it('rejects the declaration that the plan names, and no other', async ({own, expect}) => {
+    await own.declare('jobs', {'x-queue-type': 'classic'})
+    const {exitCode, stdout} = await own.convert()
+    expect({exitCode, stdout}).toEqual({
+      exitCode: 0,
+      stdout: expect.stringMatching(/jobs +declarations with x-queue-type: classic fail with 406/),
+    })
+    await (await own.connect()).assertQueue('jobs')
+    const declaration = (await own.connect()).assertQueue('jobs', {arguments: {'x-queue-type': 'classic'}})
+    await expect(declaration).rejects.toMatchObject({code: 406})
+  })
+})
+
+describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
+  it('says that a hash exchange maps keys anew, and that TTLs are reset', async ({own, expect}) => {
+    await sendRequest(broker, 'PUT', `/exchanges/${own.vhost}/shards`, {type: 'x-consistent-hash', durable: true})
+    for (const name of ['a', 'b', 'c']) {
+      await own.declare(name)
+      await sendRequest(broker, 'POST', `/bindings/${own.vhost}/e/shards/q/${name}`, {routing_key: '1'})
+    }
+    await own.declare('delay', {'x-message-ttl': 600_000, 'x-dead-letter-exchange': 'shards'})
+    await fillQueue(broker, own.vhost, 'delay', 1)
+    const {stdout} = await own.convert('--dry-run', 'a', 'delay')
+    expect(stdout).toMatch(/\* queue +a +exchange "shards" will map routing keys to other queues/)
+    expect(stdout).toMatch(/\* queue +delay +the TTL of moved messages is reset/)
+  })
+
+  it('keeps out a worker that polls, so that it never misses its queue', async ({own, expect}) => {
+    await own.declare('jobs')
+    const channel = await own.connect()
+    await channel.get('jobs')
+    const errors: unknown[] = []
+    channel.on('error', (error) => errors.push(error))
+    const timer = setInterval(
+      () =>
+        Promise.resolve()
+          .then(() => channel.get('jobs'))
+          .catch(() => {}),
+      20,
+    )
+    try {
+      await vi.waitFor(async () => {
+        expect((await own.convert('--dry-run', '--ignore-clients')).stdout).toContain(
+          `keeps out clients of ${own.vhost}`,
+        )
+      }, statistics)
+      expect(await own.convert('--ignore-clients')).toMatchObject({exitCode: 2})
+      expect(await own.convert('--ignore-clients', '--disconnect')).toMatchObject({exitCode: 0})
+    } finally {
+      clearInterval(timer)
+    }
+    expect(errors).toEqual([])
+  })
+
+  it('leaves a queue with an exclusive consumer classic, and so does apply', async ({own, expect}) => {
+    await own.declare('jobs')
+    await (await own.connect()).consume('jobs', () => {}, {exclusive: true})
+    await vi.waitFor(async () => {
+      expect((await own.convert('--dry-run')).stderr).toMatch(/"jobs" stays classic: .* consumes exclusively/)
+    }, statistics)
+    const file = writeQuorumQueue('jobs')
+    expect(await own.rmqctl('apply', file, '--replace', '--disconnect', '--allow-data-loss')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('it needs --ignore-clients'),
+    })
+    expect(await own.typeOf('jobs')).toBe('classic')
+  })
+
+  it.for([
+    [
+      'rejected messages would no longer be dead-lettered',
+      {'x-max-length': 3, 'x-overflow': 'reject-publish-dlx', 'x-dead-letter-exchange': 'amq.fanout'},
+    ],
+    ['declarations would no longer keep it alive', {'x-expires': 600_000}],
+  ] as const)('is refused if %s', async ([, args], {own, expect}) => {
+    await own.declare('jobs', args)
+    expect(await own.convert()).toMatchObject({exitCode: 2, stdout: expect.stringMatching(/jobs +may lose messages/)})
+    expect(await own.typeOf('jobs')).toBe('classic')
+  })
+
+  it('is refused by apply too if an empty queue would get a limit that the file does not show', async ({
+    own,
+    expect,
+  }) => {
+    await own.setPolicy('all', '.*', 0, {'max-length': 5})
+    await own.setPolicy('big', '^big$', 1, classicOnly)
+    await own.declare('big')
+    expect(await own.rmqctl('apply', writeQuorumQueue('big'), '--replace')).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('may lose messages: max-length changes from none to 5'),
+    })
+  })
+})

@@ -1,0 +1,52 @@
+import {describe, expect, it} from 'vitest'
+
+import {useFakeClock} from '../../../helpers/clock.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
+import {FakeBroker} from '../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+const createPolicy = (name: string, definition: object) => ({
+  ...{vhost: '/', name, pattern: '^orders$', 'apply-to': 'queues', priority: 0},
+  definition,
+})
+
+describe('apply --replace', () => {
+  const toQuorum = () => writeDefinitionsFile('queues: [{name: orders, type: quorum}]')
+
+  it('fails if the broker gives the new queue other settings than planned', async () => {
+    useFakeClock()
+    const broker = new FakeBroker('3.13.7')
+    broker.addQueue('orders')
+    broker.on(
+      /^DELETE \/queues\/orders$/,
+      () => void broker.policies.set('ttl', createPolicy('ttl', {'message-ttl': 9})),
+    )
+    expect(await run('apply', toQuorum(), '--replace')).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringContaining('the queue exists, but its message-ttl is not as planned'),
+    })
+  })
+
+  it('needs no flag for a limit that the file asks for, if the queue is empty', async () => {
+    new FakeBroker('3.13.7').addQueue('orders')
+    const file = writeDefinitionsFile('queues: [{name: orders, type: quorum, arguments: {x-max-length: 5}}]')
+    const {stdout} = await run('diff', file)
+    expect(stdout).toMatch(/\* queue +orders +max-length changes from none to 5/)
+    expect(stdout).toContain('To apply this, add --replace.')
+  })
+
+  it('refuses a loss that the plan of --expect did not have', async () => {
+    const broker = new FakeBroker('3.13.7')
+    broker.addQueue('orders')
+    const file = toQuorum()
+    const reviewed = writeDefinitionsFile((await run('diff', file, '--formatter', 'json')).stdout)
+    broker.policies.set('limit', createPolicy('limit', {'max-length': 5, overflow: 'reject-publish-dlx'}))
+    expect(await run('apply', file, '--replace', '--allow-data-loss', '--expect', reviewed)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('the plan differs'),
+    })
+  })
+})
