@@ -269,6 +269,8 @@ const capabilities = {
   decimalSizeUnits: {since: '3.13', source: 'rabbit_resource_monitor_misc.erl'},
   /** Quorum queues have a delivery limit of 20 unless another is set, and -1 means none. */
   defaultDeliveryLimit: {since: '4.0', source: 'release notes of 4.0.1'},
+  /** A declaration without `x-queue-type` gets one even if the virtual host has no default type. */
+  implicitQueueType: {since: '4.0', source: 'rabbit_amqqueue.erl'},
   /** Quorum queues deliver messages with a priority above 4 first. */
   quorumPriorities: {since: '4.0', source: 'rabbit_fifo.erl'},
   /** A quorum queue takes the lower of `x-expires` and the `expires` of its policy, instead of the policy's. */

@@ -3,6 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import amqp, {type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeAll, describe, inject, test, vi} from 'vitest'
+import {callApi} from '../helpers/broker/api.js'
 
 import type {StartedBroker} from '../helpers/broker/index.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
@@ -10,9 +11,9 @@ import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const hasMirroring = inject('release').startsWith('3.')
+const isVersion3 = inject('release').startsWith('3.')
 /** A policy key that makes quorum queues ignore the whole policy. */
-const classicOnly = hasMirroring ? {'ha-mode': 'all'} : {'queue-mode': 'lazy'}
+const classicOnly = isVersion3 ? {'ha-mode': 'all'} : {'queue-mode': 'lazy'}
 const statistics = {timeout: 60_000, interval: 500}
 
 let broker: StartedBroker
@@ -207,5 +208,20 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
       exitCode: 2,
       stdout: expect.stringContaining('may lose messages: max-length changes from none to 5'),
     })
+  })
+})
+
+describe('with relaxed checks on redeclaration', {timeout: 180_000}, () => {
+  it('the plan says whether a declaration without a type fails', async ({expect, onTestFinished}) => {
+    const relaxed = await startNode({
+      config: ['quorum_queue.property_equivalence.relaxed_checks_on_redeclaration = true'],
+    })
+    onTestFinished(() => relaxed.stop())
+    for (const name of ['jobs', 'other']) await sendRequest(relaxed, 'PUT', `/queues/%2F/${name}`, {durable: true})
+    const {exitCode, stdout} = await runRmqctl(relaxed, ['convert_queues', 'jobs'], asRmqctl)
+    expect(exitCode).toBe(0)
+    const {status} = await callApi(relaxed, 'PUT', '/queues/%2F/jobs', {durable: true})
+    const isAnnounced = stdout.includes('declarations without x-queue-type: quorum fail')
+    expect({isAnnounced, isRejected: status === 400}).toEqual({isAnnounced: isVersion3, isRejected: isVersion3})
   })
 })

@@ -223,7 +223,8 @@ describe('migrate', {timeout: 600_000}, () => {
       }
       await expect.poll(listMissing, {interval: 500, message: name}).toEqual([])
     }
-    expect(await runMigrate('switch', '-p', 'full', '--all')).toMatchObject({exitCode: 0})
+    // The queue that the application has declared again is classic, and so has no delivery limit.
+    expect(await runMigrate('switch', '-p', 'full', '--all', '--allow-data-loss')).toMatchObject({exitCode: 0})
     expect(await runMigrate('finish', '-p', 'full')).toMatchObject({exitCode: 0})
     for (const broker of [blue, green])
       expect(JSON.stringify(await sendRequest(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')

@@ -92,7 +92,7 @@ export const listWithGlobalPrefetch = (
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
+async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
   const clientsByQueue = new Map<string, QueueClient[]>()
   const fields = ['queue.name', 'channel_details', 'exclusive']
   for (const {queue, channel_details, exclusive} of await consumers.list(client, vhost, fields)) {

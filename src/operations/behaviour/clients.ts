@@ -2,6 +2,7 @@ import type {ClientApplication} from '../../client/api/clients.js'
 import * as environment from '../../client/api/environment.js'
 import {supports} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
+import type {Json} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
 import {formatApplication} from '../diagnostics/text.js'
 import type {QueueActivity} from './activity.js'
@@ -9,8 +10,8 @@ import type {BehaviourChange} from './change.js'
 import type {QueueDefinition, QueueState} from './settings.js'
 /** How a broker treats a declaration of an existing queue, before and after the change. */
 export interface DeclarationRules {
-  /** The default queue type of the virtual host. */
-  defaultType: {before: string; after: string}
+  /** The results of `resolveDefaultType`. */
+  defaultType: {before: string | undefined; after: string | undefined}
   /** Whether `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration` is set afterwards. */
   hasRelaxedChecks: boolean
 }
@@ -21,6 +22,17 @@ export interface DeclarationRules {
  */
 export async function fetchHasRelaxedChecks(client: HttpClient): Promise<boolean> {
   return (await environment.findSetting(client, 'quorum_relaxed_checks_on_redeclaration')) === true
+}
+
+/**
+ * Returns the type that the broker adds to a declaration without one, or `undefined` if it adds none. Such a
+ * declaration creates a classic queue, but the relaxed checks do not apply to it (seen on 3.13.7).
+ *
+ * @param reported the `default_queue_type` of the virtual host
+ */
+export function resolveDefaultType(reported: Json | undefined, version: string): string | undefined {
+  if (reported && reported !== 'undefined') return String(reported)
+  return supports(version, 'implicitQueueType') ? 'classic' : undefined
 }
 
 /** Lists the features that the present consumers of a queue use and that it no longer has. */
@@ -57,9 +69,9 @@ export function compareDeclarations(
   {clients}: QueueActivity,
   {defaultType, hasRelaxedChecks}: DeclarationRules,
 ): BehaviourChange[] {
-  const isRelaxed = (type: string) => hasRelaxedChecks && type === 'classic' && after.type === 'quorum'
-  const isAccepted = (type: string) => type === after.type || isRelaxed(type)
-  const canOmitType = resolveOmittedType(before, defaultType.before) === before.type
+  const isRelaxed = (type?: string) => hasRelaxedChecks && type === 'classic' && after.type === 'quorum'
+  const isAccepted = (type?: string) => (type ?? 'classic') === after.type || isRelaxed(type)
+  const canOmitType = (resolveOmittedType(before, defaultType.before) ?? 'classic') === before.type
   const likelyType = canOmitType ? resolveOmittedType(before, defaultType.after) : before.type
   const droppedArguments = Object.keys(before.arguments).filter(
     (name) => name !== 'x-queue-type' && !(name in after.arguments),
@@ -78,7 +90,7 @@ export function compareDeclarations(
 }
 
 /** A queue that no other type supports is classic, whatever the default type is. */
-const resolveOmittedType = ({durable, auto_delete}: QueueDefinition, defaultType: string): string =>
+const resolveOmittedType = ({durable, auto_delete}: QueueDefinition, defaultType: string | undefined) =>
   durable && !auto_delete ? defaultType : 'classic'
 
 const formatClients = (clients: readonly ClientApplication[]): string => formatList(clients.map(formatApplication), 3)

@@ -18,7 +18,7 @@ import {fetchDefaultType} from '../definitions/plan/behaviour.js'
 import type {ClusterClients} from './links.js'
 
 /** How a queue will behave on the new cluster. */
-export interface MigratedQueue {
+interface MigratedQueue {
   after: QueueState
   behaviour: BehaviourChange[]
 }
@@ -36,8 +36,8 @@ export interface TranslatedVhost {
   items: readonly DefinitionItem[]
   /** Whether the new cluster has it already. */
   exists: boolean
-  /** The default queue type that it will have there. */
-  defaultType: string
+  /** The result of `resolveDefaultType` there, after the migration. */
+  defaultType: string | undefined
 }
 
 /**

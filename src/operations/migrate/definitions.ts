@@ -5,6 +5,7 @@ import {groupBy} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
 import {omitFields} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
+import {resolveDefaultType} from '../behaviour/clients.js'
 import {describePreservingPolicies} from '../behaviour/policies.js'
 import {listPossibleSettings} from '../behaviour/settings.js'
 import {toExport} from '../definitions/apply/undo.js'
@@ -94,9 +95,9 @@ function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget)
     .map(({item}) => {
       const name = String(item.name)
       const exists = target.vhosts.has(name)
-      // Only --queue-type changes a virtual host that exists. RabbitMQ 3.13 reports a missing type as `undefined`.
+      // Only --queue-type changes a virtual host that exists.
       const type = target.queueType ?? (exists ? target.vhosts.get(name) : item.default_queue_type)
-      const defaultType = type === undefined || type === 'undefined' ? 'classic' : String(type)
+      const defaultType = resolveDefaultType(type, target.version)
       return {name, items: itemsByVhost.get(name) ?? [], exists, defaultType}
     })
 }

@@ -1,9 +1,10 @@
+import * as overview from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
 import {formatList} from '../../../lib/text.js'
 import {fetchActivity} from '../../behaviour/activity.js'
 import type {BehaviourChange} from '../../behaviour/change.js'
-import {fetchHasRelaxedChecks} from '../../behaviour/clients.js'
+import {fetchHasRelaxedChecks, resolveDefaultType} from '../../behaviour/clients.js'
 import {compareBehaviour, compareSettings} from '../../behaviour/compare.js'
 import {
   type EffectiveSettings,
@@ -69,14 +70,14 @@ function listRequestedFeatures(before: QueueState, after: QueueState): string[] 
 
 async function fetchDeclarationRules(client: HttpClient, name: string, changes: readonly Change[]) {
   const [before, hasRelaxedChecks] = await Promise.all([fetchDefaultType(client, name), fetchHasRelaxedChecks(client)])
-  const after = String(changes.find(({kind}) => kind === vhost)?.item.default_queue_type ?? before)
+  const after = changes.find(({kind}) => kind === vhost)?.item.default_queue_type?.toString() ?? before
   return {defaultType: {before, after}, hasRelaxedChecks}
 }
 
-/** Fetches the type that a queue gets in a virtual host if its declaration names none: `GET /api/vhosts`. */
-export async function fetchDefaultType(client: HttpClient, name: string): Promise<string> {
-  const liveVhosts = await vhost.list(client, [])
-  return String(liveVhosts.find((item) => item.name === name)?.default_queue_type ?? 'classic')
+/** Fetches the result of `resolveDefaultType` for a virtual host: `GET /api/vhosts`. */
+export async function fetchDefaultType(client: HttpClient, name: string): Promise<string | undefined> {
+  const [{rabbitmq_version: version}, liveVhosts] = await Promise.all([overview.get(client), vhost.list(client, [])])
+  return resolveDefaultType(liveVhosts.find((item) => item.name === name)?.default_queue_type, version)
 }
 
 /**

@@ -8,7 +8,7 @@ import {NothingChanged, ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {formatList} from '../../../lib/text.js'
 import {fetchActivity} from '../../behaviour/activity.js'
-import {fetchHasRelaxedChecks} from '../../behaviour/clients.js'
+import {fetchHasRelaxedChecks, resolveDefaultType} from '../../behaviour/clients.js'
 import {compareBehaviour} from '../../behaviour/compare.js'
 import {derivePreservingPolicies, describePreservingPolicies, type QueueTransition} from '../../behaviour/policies.js'
 import {fetchQueueStates, withoutMigration} from '../../behaviour/settings.js'
@@ -44,7 +44,7 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
   const [{rabbitmq_version: version}, liveVhosts] = await Promise.all([overview.get(client), vhost.list(client, [])])
   const conversions = []
   for (const name of options.vhosts) {
-    const defaultType = String(liveVhosts.find((item) => item.name === name)?.default_queue_type ?? 'classic')
+    const defaultType = resolveDefaultType(liveVhosts.find((item) => item.name === name)?.default_queue_type, version)
     conversions.push(await planVhostConversion(client, {name, defaultType, version}, options))
   }
   return {
@@ -61,7 +61,7 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
 
 interface VhostInfo {
   name: string
-  defaultType: string
+  defaultType: string | undefined
   version: string
 }
 
@@ -81,7 +81,7 @@ async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, opt
     before: states.get(String(item.name)) ?? {queue: toQueueDefinition(item), rules},
     after: toQueueDefinition(toQuorumQueue(item)),
   })
-  const findBrokenClients = (item: JsonObject, after: string): string | undefined => {
+  const findBrokenClients = (item: JsonObject, after: string | undefined): string | undefined => {
     const queueActivity = activity.get(String(item.name))
     if (options.ignoresClients || !queueActivity?.clients.length) return undefined
     const transition = toTransition(item)
@@ -111,7 +111,7 @@ async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, opt
     includesFutureQueues: after !== before,
   })
   return {
-    vhosts: after === before || convertedQueues.length === 0 ? [] : [{name, default_queue_type: after}],
+    vhosts: after === before || convertedQueues.length === 0 ? [] : [{name, default_queue_type: 'quorum'}],
     policies: policies as unknown as JsonObject[],
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
     notes: [...notes, ...describePreservingPolicies(policies)],
@@ -149,7 +149,7 @@ const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[])
       : `${formatQueueNames(items)} stay classic, since they are ${blocker}`,
   )
 
-const describeUnchangedDefault = ({name, version, defaultType}: VhostInfo): string =>
+const describeUnchangedDefault = ({name, version, defaultType = 'classic'}: VhostInfo): string =>
   supports(version, 'defaultQueueTypeUpdate')
     ? `the default type of ${quote(name)} stays ${defaultType}, since other classic queues stay`
     : `RabbitMQ ${version} cannot change the default type of ${quote(name)}`

@@ -98,6 +98,7 @@ describe('compareDeclarations', () => {
     ['classic', 'classic', false, ['clients: declarations without x-queue-type: quorum']],
     ['quorum', 'quorum', false, ['clients: declarations with x-queue-type: classic']],
     ['classic', 'classic', true, []],
+    [undefined, undefined, true, ['clients: declarations without x-queue-type: quorum']],
     ['classic', 'quorum', true, []],
   ])('with the default type %s, then %s, and relaxed checks %s', (before, after, hasRelaxedChecks, expected) => {
     const rules = {defaultType: {before, after}, hasRelaxedChecks}
