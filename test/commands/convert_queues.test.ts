@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {useFakeClock} from '../helpers/clock.js'
 
 import {management} from '../helpers/management.js'
 import {createClassicQueue} from '../helpers/provisioning.js'
@@ -112,6 +113,13 @@ describe('convert_queues', () => {
     const {stdout} = await run('convert_queues', '--dry-run')
     expect(stdout).toMatch(/± queue +polled .*\n +keeps out clients of web/)
     expect(stdout.match(/keeps out/g)).toHaveLength(1)
+  })
+
+  it('retries the listing of channels after a 500', async () => {
+    useFakeClock()
+    management().get('/api/channels').query(true).times(3).reply(500)
+    broker({queues: [createClassicQueue('a')]})
+    expect(await plan()).toMatchObject({exitCode: 0})
   })
 
   it('lists the changes of behaviour in JSON, and changes nothing if one loses messages', async () => {

@@ -1,3 +1,5 @@
+import {ignoreStatus} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import {markDuplicateNames} from './connections.js'
 import type {PollCounters} from './polling.js'
@@ -39,3 +41,12 @@ export const list = async (client: HttpClient, fields: string[]) =>
     await client.list<Channel>('/channels', {columns: fields.join(',')}, {name: 'string'}),
     ({connection_details: connection}) => connection?.name,
   )
+
+/**
+ * Like `list`, and retries for one statistics interval after a 500: `GET /api/channels`. RabbitMQ 3.6.15 sometimes
+ * responds so right after a connection has closed.
+ */
+export async function listWithRetry(client: HttpClient, fields: string[]): Promise<Channel[]> {
+  const tryToList = () => list(client, fields).catch(ignoreStatus(500))
+  return (await poll(tryToList, {until: isDefined, intervalMs: 1000, timeoutMs: 6000})) ?? list(client, fields)
+}

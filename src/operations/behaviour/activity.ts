@@ -38,7 +38,7 @@ export async function fetchActivity(client: HttpClient, vhost: string): Promise<
       queues.listWithCounts(client, vhost),
       clients.listReceiversByQueue(client, vhost),
       clients.listConnections(client),
-      channels.list(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
+      channels.listWithRetry(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
       listHashBindings(client, vhost),
     ])
   const connectionsByName = new Map(connections.map((connection) => [connection.name, connection]))
