@@ -1,5 +1,5 @@
 import {ignoreStatus} from '../../lib/errors.js'
-import {poll} from '../../lib/poll.js'
+import {isDefined, poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import {markDuplicateNames} from './connections.js'
 import type {PollCounters} from './polling.js'
