@@ -5,6 +5,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {exchange} from '../definitions/kinds/index.js'
 import type {DefinitionItem} from '../definitions/kinds/kind.js'
 import {describeItemWithVhost} from '../definitions/load/naming.js'
+import type {ClusterClients} from './home.js'
 
 /** Exchange types that store messages themselves, where no shovel can reach them. */
 const storingExchangeTypes: Readonly<Partial<Record<string, string>>> = {
@@ -18,7 +19,7 @@ const storingExchangeTypes: Readonly<Partial<Record<string, string>>> = {
  * @param oldItems the definitions of the old cluster
  */
 export async function listLimitations(
-  clusters: Record<'old' | 'new', HttpClient>,
+  clusters: ClusterClients,
   oldItems: readonly DefinitionItem[],
 ): Promise<string[]> {
   const [listeners = [], oldLimit, newLimit] = await Promise.all([

@@ -17,12 +17,8 @@ import {removeShovel} from '../messages/move/shovel.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import type {AmqpUriBuilder, PasswordCredentials} from './clusters.js'
 import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delivery_limit.js'
+import type {ClusterClients, HomeCluster} from './home.js'
 import {explainShovelFailure} from './limitations.js'
-
-/** The cluster on which a queue has its consumers, and to which its messages are moved. */
-export type HomeCluster = 'old' | 'new'
-
-export type ClusterClients = Record<HomeCluster, HttpClient>
 
 /**
  * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to its home cluster.

@@ -10,7 +10,7 @@ import {type QueueState, withoutMigration} from '../behaviour/settings.js'
 import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from '../messages/move/capacity.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {isRmqctlObject} from '../messages/move/temporary.js'
-import type {ClusterClients} from './links.js'
+import type {ClusterClients} from './home.js'
 
 /** A queue on one of the two clusters. */
 interface PairedQueue extends QueueLimits {

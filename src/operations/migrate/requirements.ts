@@ -3,7 +3,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import {preflight, type Requirements} from '../preflight.js'
 import {assertDistinctClusters, assertMarkerMatches, type OldCluster} from './clusters.js'
-import type {HomeCluster} from './links.js'
+import type {HomeCluster} from './home.js'
 
 /** What every step needs from both clusters: it reads all definitions, and has to see who uses the queues. */
 const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true} as const satisfies Requirements
