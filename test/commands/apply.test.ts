@@ -34,6 +34,15 @@ describe('apply', () => {
     api.done()
   })
 
+  it.each(['classic', 'undefined'])(
+    'does not replace a queue for x-queue-type "undefined" and the type %s',
+    async (type) => {
+      mockBroker([createClassicQueue('a', {arguments: {'x-queue-type': 'undefined'}})])
+      const path = writeDefinitionsFile(`queues: [{name: a, type: ${type}, arguments: {x-queue-type: undefined}}]`)
+      expect(await run('apply', '--dry-run', path)).toMatchObject({exitCode: 0, stderr: ''})
+    },
+  )
+
   it('keeps a virtual host named cluster apart from the cluster-wide objects', async () => {
     new FakeBroker()
     const definitions = `

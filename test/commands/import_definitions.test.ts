@@ -47,6 +47,23 @@ describe('import_definitions', () => {
     },
   })
 
+  it('does not write the queue type "undefined" back', async () => {
+    const type = {default_queue_type: 'undefined'}
+    const queue = {vhost: 'orders', name: 'jobs', durable: true}
+    const exported = {
+      vhosts: [{name: 'orders', ...type, metadata: {description: 'shop', ...type}}],
+      queues: [{...queue, type: 'undefined', arguments: {'x-queue-type': 'undefined', 'x-max-length': 5}}],
+    }
+    mockOverview()
+    vhosts('orders')
+    const api = post({
+      vhosts: [{name: 'orders', metadata: {description: 'shop'}}],
+      queues: [{...queue, arguments: {'x-max-length': 5}}],
+    }).reply(204)
+    expect(await run('import_definitions', holding(JSON.stringify(exported)))).toMatchObject({exitCode: 0})
+    api.done()
+  })
+
   for (const [release, advice] of [
     ['3.10.8', ''],
     ['4.3.6', ' Watch target node logs for completion.'],

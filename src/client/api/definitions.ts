@@ -8,6 +8,7 @@ import * as deletionMarks from './deletion_marks.js'
 import {listItemFeatures, listVhostFeatures} from './required_features.js'
 import * as session from './session.js'
 import {assertAllBindingsListed} from './unavailable_queues.js'
+import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from './undefined_queue_type.js'
 import {assertSupported, clusterSupports, nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
@@ -62,7 +63,10 @@ export async function exportAll(client: HttpClient, vhost?: string): Promise<Def
       limits: vhost.limits ?? limits.get(String(name)) ?? {},
       metadata: metadata.get(String(name)) ?? vhost.metadata ?? {},
     }),
-    queues: (queue) => ({type: (queue.arguments as JsonObject)['x-queue-type'] ?? 'classic', ...queue}),
+    queues: (queue) => ({
+      type: (withoutUndefinedQueueType(queue).arguments as JsonObject)['x-queue-type'] ?? 'classic',
+      ...queue,
+    }),
     global_parameters: (parameter) => (String(parameter.name).startsWith('internal') ? undefined : parameter),
   }
   const categories = Object.keys(identityFields).map((category): [string, Json] => {
@@ -102,7 +106,8 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
  * @throws ToolError (69) with the broker's message if it rejects the definitions
  * @throws PermissionCleanupError (3)
  */
-export async function importAll(client: HttpClient, definitions: JsonObject): Promise<void> {
+export async function importAll(client: HttpClient, file: JsonObject): Promise<void> {
+  const definitions = withoutUndefinedTypes(file)
   const existing = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
   const newVhosts = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
   await assertImportable(client, definitions, newVhosts)
@@ -251,6 +256,18 @@ function repairOperatorPolicies(definitions: JsonObject): JsonObject {
   const {parameters} = definitions
   if (!Array.isArray(parameters)) return definitions
   return {...definitions, parameters: parameters.map((item) => (isOperatorPolicy(item) ? repairParameter(item) : item))}
+}
+
+function withoutUndefinedTypes(definitions: JsonObject): JsonObject {
+  const repair = (category: string, repairItem: (item: JsonObject) => JsonObject) => {
+    const items = definitions[category]
+    return Array.isArray(items) && {[category]: items.map((item) => (isObject(item) ? repairItem(item) : item))}
+  }
+  return {
+    ...definitions,
+    ...repair('vhosts', withoutUndefinedDefaultType),
+    ...repair('queues', withoutUndefinedQueueType),
+  }
 }
 
 const isOperatorPolicy = (parameter: JsonObject) =>

@@ -1,5 +1,6 @@
 import {listRejectedArguments, unsupportedArguments} from '../../../client/api/queue_arguments.js'
 import * as queues from '../../../client/api/queues.js'
+import {withoutUndefinedQueueType} from '../../../client/api/undefined_queue_type.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {omitUndefined} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../behaviour/settings.js'
@@ -36,7 +37,8 @@ export const queue: FindableKind = {
       description: 'Such as x-dead-letter-exchange; a policy can be changed later',
     },
   }),
-  findFieldConflict({type, durable, auto_delete, arguments: args}, isExported) {
+  findFieldConflict(item, isExported) {
+    const {type, durable, auto_delete, arguments: args} = withoutUndefinedQueueType(item)
     const {'x-queue-type': declaredType = type, ...otherArgs} = toMap(args)
     if (type !== undefined && type !== declaredType) return `type is ${type}, but x-queue-type is ${declaredType}`
     if (isExported) return undefined
@@ -48,7 +50,16 @@ export const queue: FindableKind = {
     if (durable === false) return `a ${declaredType} queue is always durable`
     return auto_delete === true ? `a ${declaredType} queue cannot be auto-delete` : undefined
   },
-  normalize({vhost, name, type, durable = true, auto_delete = false, exclusive, arguments: args}) {
+  normalize(item) {
+    const {
+      vhost,
+      name,
+      type,
+      durable = true,
+      auto_delete = false,
+      exclusive,
+      arguments: args,
+    } = withoutUndefinedQueueType(item)
     const {'x-queue-type': declaredType, ...otherArgs} = toMap(args)
     return omitUndefined({
       vhost: vhost ?? '',
