@@ -38,6 +38,12 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/mirrors': ['3.10.8', '3.13.7'],
   'cluster/replicas': ['3.10.8', '4.0.5', '4.2.5', '4.3'],
   'cluster/clustering_guide': ['3.10.8', '4.0.5'],
+  // These choose their versions themselves.
+  'cluster/upgrade/early_khepri': ['3.13.7'],
+  'cluster/upgrade/ram_node': ['3.13.7'],
+  'cluster/upgrade/single_node': ['3.13.7'],
+  'cluster/upgrade/three_nodes': ['3.13.7'],
+  'cluster/upgrade/two_nodes': ['3.13.7'],
 
   'system/access': ['3.10.8'],
   'system/ansible': ['3.10.8'],

@@ -287,6 +287,12 @@ const capabilities = {
   cowlibInCore: {since: '4.1', source: 'deps/rabbit/Makefile'},
   /** A policy with `single-active-consumer` applies to quorum queues and streams. */
   singleActiveConsumerPolicies: {since: '4.2', source: 'rabbit_quorum_queue.erl'},
+  /** A default queue type that is the string `undefined` is not added to declarations. */
+  ignoredUndefinedQueueType: {since: ['4.1.8', '4.2.3'], source: 'rabbit_amqqueue.erl'},
+  /** A passive declare needs a permission on its queue or exchange. */
+  authorizedPassiveDeclares: {since: '4.2.6', source: 'rabbit_channel.erl'},
+  /** Any permission suffices for a passive declare, not only `configure`. */
+  passiveDeclaresWithAnyPermission: {since: ['4.2.7', '4.3.1'], source: 'rabbit_channel.erl'},
   /** Arguments and policy keys of other queue types are rejected instead of ignored. */
   strictQueueArguments: {since: '4.3', source: 'seen on 4.3.6'},
   /** Quorum queues accept consumers that have set a global prefetch limit. */

@@ -110,10 +110,12 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
 }
 
 async function readFile(context: Context, file: string): Promise<PreUpgradeState> {
-  const {version, ...snapshot} = await readSnapshot(context, [file], oldestSeries)
+  const {version, grants, vhosts, ...snapshot} = await readSnapshot(context, [file], oldestSeries)
   return {
     cluster: new ClusterView({...snapshot, version}),
     from: version,
+    grants,
+    vhosts,
     skippedChecks: [
       'a file tells nothing about feature flags, Erlang, plugins and applications: check the running cluster too',
     ],

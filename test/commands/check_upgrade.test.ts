@@ -41,7 +41,7 @@ describe('check_upgrade', () => {
     const [heading, blank, ...lines] = stdout.split('\n')
     expect([heading, blank]).toEqual([`${file} · RabbitMQ 3.10.8 → 4.3 · by way of 3.11, 3.12, 3.13 and 4.2`, ''])
     expect(lines[0]).toMatch(/^stops {4}queue "tmp" is neither durable nor exclusive, /)
-    expect(stdout).toMatch(/^breaks {3}queue "q1" is mirrored.*\n {11}rmqctl convert_queues -p \/\n/m)
+    expect(stdout).toMatch(/^breaks {3}queue "q1" is mirrored.*\n {11}rmqctl convert_queues -p \/ --dry-run\n/m)
     expect(stdout).toMatch(/^unknown {2}a file tells nothing about .* check the running cluster too$/m)
   })
 
@@ -58,7 +58,7 @@ describe('check_upgrade', () => {
       ...{level: 'stops', rule: 'transient-queues', clients: []},
       message: expect.stringMatching(/^is neither durable nor exclusive/),
       objects: [{kind: 'queue', vhost: '/', name: 'tmp'}],
-      command: 'rmqctl delete_queue -p / tmp --if-empty --if-unused',
+      command: 'rmqctl list_queues -p / --where durable=false --where exclusive=false name messages consumers',
     })
     const csv = await run('check_upgrade', '4.3', '--file', file, '--formatter', 'csv')
     expect(csv.stdout).toMatch(/^"level","rule","detail","next"\n"stops","transient-queues","queue ""tmp"" is neither/)
@@ -90,6 +90,25 @@ describe('check_upgrade', () => {
     expect(exitCode).toBe(69)
     expect(stdout).toContain(' · RabbitMQ 3.10 → 4.3 · ')
     expect(stdout).toMatch(/^breaks {3}queue "legacy" has x-queue-version/m)
+  })
+
+  it('finds the queue type "undefined" and missing permissions in an export of rabbitmqctl', async () => {
+    const definitions = {
+      ...{...exported, rabbitmq_version: '3.13.7', policies: []},
+      vhosts: [{name: '/', metadata: {default_queue_type: 'undefined'}}],
+      queues: [{...exported.queues[0], type: 'classic', arguments: {'x-queue-type': 'undefined'}}],
+      permissions: [{user: 'web', vhost: '/', configure: '', write: '^events$', read: ''}],
+    }
+    const {exitCode, stdout} = await run(
+      'check_upgrade',
+      '4.2',
+      '--file',
+      write('export.json', JSON.stringify(definitions)),
+    )
+    expect(exitCode).toBe(69)
+    expect(stdout).toMatch(/^breaks {3}queue "q1" has x-queue-type "undefined"/m)
+    expect(stdout).toMatch(/^changes {2}vhost "\/" has the default queue type "undefined"/m)
+    expect(stdout).toMatch(/^unknown {2}whether clients of user "web" passively declare/m)
   })
 
   it('exits with 65 for a file that it cannot read', async () => {

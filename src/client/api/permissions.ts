@@ -40,6 +40,9 @@ export type TopicGrant = TopicPermissions & Grantee
 
 type Resource = 'permissions' | 'topic-permissions'
 
+/** Lists the permissions of all users in all virtual hosts: `GET /api/permissions` (administrators only). */
+export const list = (client: HttpClient) => client.list<Grant>('/permissions')
+
 /**
  * Lists the permissions in a virtual host: `GET /api/vhosts/{vhost}/permissions`.
  *

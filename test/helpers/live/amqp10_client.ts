@@ -1,4 +1,4 @@
-import {once} from 'node:events'
+import {on, once} from 'node:events'
 import {connect as connectTcp, type Socket} from 'node:net'
 
 const encodeVariable8 = (code: number, content: string) =>
@@ -40,4 +40,41 @@ export async function openAmqp10(port: number, containerId: string): Promise<Soc
     encodeFrame(0, beginDescriptor, encodedNull, encodeSmallUint(1), encodeSmallUint(100), encodeSmallUint(100)),
   )
   return socket
+}
+
+const [attachDescriptor, flowDescriptor, transferDescriptor, detachDescriptor, endDescriptor] = [
+  0x12, 0x13, 0x14, 0x16, 0x17,
+]
+const [sourceDescriptor, targetDescriptor, dataDescriptor] = [0x28, 0x29, 0x75]
+const [encodedTrue, encodedFalse] = [Buffer.from([0x41]), Buffer.from([0x42])]
+const encodeDescriptor = (descriptor: number) => Buffer.from([0, 0x53, descriptor])
+const frameHeaderBytes = 8
+const encodeList = (descriptor: number, ...fields: Buffer[]) =>
+  encodeFrame(0, descriptor, ...fields).subarray(frameHeaderBytes)
+
+/**
+ * Attaches the first link of a connection from `openAmqp10`, and sends a settled message that has only a body.
+ *
+ * @throws Error with the broker's response if it refuses the address
+ */
+export async function sendAmqp10(socket: Socket, address: string, payload: string): Promise<void> {
+  const [handle, isReceiver, settledMode] = [encodeSmallUint(0), encodedFalse, Buffer.from([0x50, 1])]
+  const terminuses = [encodeList(sourceDescriptor), encodeList(targetDescriptor, encodeString(address))]
+  const link = [encodeString('link'), handle, isReceiver, settledMode, encodedNull, ...terminuses]
+  socket.write(encodeFrame(0, attachDescriptor, ...link, encodedNull, encodedNull, encodeSmallUint(0)))
+  let response = Buffer.alloc(0)
+  const hasFrame = (descriptor: number) => response.includes(encodeDescriptor(descriptor))
+  for await (const [chunk] of on(socket, 'data')) {
+    response = Buffer.concat([response, chunk])
+    if (hasFrame(detachDescriptor) || hasFrame(endDescriptor)) throw new Error(response.toString('latin1'))
+    if (hasFrame(flowDescriptor)) break
+  }
+  const delivery = [handle, encodeSmallUint(1), encodeBinary('tag'), encodeSmallUint(0), encodedTrue]
+  const frame = Buffer.concat([
+    encodeFrame(0, transferDescriptor, ...delivery),
+    encodeDescriptor(dataDescriptor),
+    encodeBinary(payload),
+  ])
+  frame.writeUInt32BE(frame.length)
+  socket.write(frame)
 }

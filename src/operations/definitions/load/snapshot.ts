@@ -1,12 +1,13 @@
+import type {Grant} from '../../../client/api/permissions.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import type {Queue} from '../../../client/api/queue.js'
 import type {ExchangeSnapshot, Snapshot} from '../../../client/api/snapshot.js'
-import type {JsonObject} from '../../../lib/json.js'
+import {hasUndefinedQueueType} from '../../../client/api/undefined_queue_type.js'
 import type {Context} from '../../../output/context.js'
 import {loadDesiredState} from './reader.js'
 
 /**
- * Reads definitions files as a snapshot of a cluster without nodes or clients.
+ * Reads definitions files as a snapshot of a cluster without nodes or clients, with its permissions and virtual hosts.
  *
  * @param defaultVersion the RabbitMQ version to assume if the files do not state one
  * @throws ToolError (65) if a file is unreadable or invalid
@@ -15,16 +16,20 @@ export async function readSnapshot(
   context: Context,
   files: readonly string[],
   defaultVersion: string,
-): Promise<Snapshot> {
+): Promise<Snapshot & {grants: Grant[]; vhosts: {name: string; metadata?: unknown}[]}> {
   const options = {context, defaultVhost: '/', isValidationOnly: true}
   const {present, version = defaultVersion} = await loadDesiredState(files, options)
-  const listItems = <T>(name: string) =>
-    [...present.values()].flatMap(({kind, item}) => (kind.name === name ? [item as unknown as T] : []))
+  const listOfKind = (name: string) => [...present.values()].filter(({kind}) => kind.name === name)
+  const listItems = <T>(name: string) => listOfKind(name).map(({item}) => item as unknown as T)
   return {
     version,
-    queues: listItems<JsonObject>('queue').map(
-      (queue) => ({type: 'classic', exclusive: false, state: 'running', ...queue}) as unknown as Queue,
-    ),
+    // Normalization drops the queue type `undefined`, which the upgrade rules look for.
+    vhosts: listOfKind('vhost').map(({item, raw}) => ({name: String(item.name), metadata: raw.metadata})),
+    queues: listOfKind('queue').map(({item, raw}) => {
+      const args = hasUndefinedQueueType(raw.arguments) ? raw.arguments : item.arguments
+      return {type: 'classic', exclusive: false, state: 'running', ...item, arguments: args} as unknown as Queue
+    }),
+    grants: listItems<Grant>('permission'),
     exchanges: listItems<ExchangeSnapshot>('exchange'),
     bindings: listItems<Snapshot['bindings'][number]>('binding'),
     policies: listItems<NamedPolicy>('policy'),

@@ -2,12 +2,19 @@ import {listWithGlobalPrefetch} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {keyOf} from '../../../client/api/snapshot.js'
+import {isAtLeast} from '../../../client/capabilities.js'
 import {groupBy} from '../../../lib/collections.js'
 import {selectPlural} from '../../../lib/text.js'
 import {listMirroredQueues, toQueueFindings} from './queues.js'
 import {clusterFinding, type UpgradeRule} from './rule.js'
 
 const connectionNames = (connections: readonly Connection[]) => connections.map(({name}) => name)
+
+/** Whether a connection uses AMQP 0-9-1 or 0-8 over the network, unlike the broker's own shovels and federation links. */
+export const isAmqp091Client = ({type, protocol}: Connection): boolean =>
+  type === 'network' && protocol?.startsWith('AMQP 0') === true
+
+const isAmqp10Client = ({protocol}: Connection) => /^AMQP 1[.-]0$/.test(protocol ?? '')
 
 const minFrameMaxBytes = 8192
 
@@ -17,10 +24,9 @@ export const smallFramesRule: UpgradeRule = {
   since: '4.1',
   source: 'release notes of 4.1.0, seen on 4.3.6',
   find({cluster}) {
-    const connections = cluster.snapshot.connections.filter(
-      ({type, protocol, frame_max: frameMax = 0}) =>
-        type === 'network' && protocol?.startsWith('AMQP 0') && frameMax > 0 && frameMax < minFrameMaxBytes,
-    )
+    const connections = cluster.snapshot.connections
+      .filter(isAmqp091Client)
+      .filter(({frame_max: frameMax = 0}) => frameMax > 0 && frameMax < minFrameMaxBytes)
     if (connections.length === 0) return []
     return clusterFinding(
       'applications ask for frames below 8192 bytes, and 4.1 closes their connections: upgrade amqplib for Node.js to 0.10.7, and set no small frame_max',
@@ -73,10 +79,26 @@ export const amqpAddressV1Rule: UpgradeRule = {
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/amqp#address-v1, release notes of 4.3.0',
   find({cluster, permittedFeatures}) {
-    const connections = cluster.snapshot.connections.filter(({protocol}) => /^AMQP 1[.-]0$/.test(protocol ?? ''))
+    const connections = cluster.snapshot.connections.filter(isAmqp10Client)
     if (connections.length === 0 || permittedFeatures?.has('amqp_address_v1')) return []
     return clusterFinding(
       'whether applications with AMQP 1.0 use old addresses, such as /queue/orders: 4.3 accepts only new ones, such as /queues/orders, which came with 4.0',
+      {clients: cluster.findApplications(connectionNames(connections))},
+    )
+  },
+}
+
+export const amqpDurabilityRule: UpgradeRule = {
+  name: 'amqp-1.0-durability',
+  level: 'unknown',
+  since: '4.2',
+  source: 'release notes of 4.2.0, seen from 4.1.3 to 4.2.5',
+  find({cluster, from}) {
+    const connections = cluster.snapshot.connections.filter(isAmqp10Client)
+    // The plugin of 3.x treats them as transient too.
+    if (connections.length === 0 || !isAtLeast(from, '4.0')) return []
+    return clusterFinding(
+      'whether applications with AMQP 1.0 send messages without a header section: from 4.2 on these are transient, and a classic queue loses them when its node restarts',
       {clients: cluster.findApplications(connectionNames(connections))},
     )
   },

@@ -1,13 +1,15 @@
 import * as environment from '../../../client/api/environment.js'
 import {listDeprecated, listFlags} from '../../../client/api/features.js'
 import * as overview from '../../../client/api/overview.js'
+import * as permissions from '../../../client/api/permissions.js'
 import * as session from '../../../client/api/session.js'
 import {findIfVisible, takeSnapshot} from '../../../client/api/snapshot.js'
 import * as versions from '../../../client/api/versions.js'
+import * as vhosts from '../../../client/api/vhosts.js'
 import {supports} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
-import {Atom, TermMap} from '../../../lib/erlang/term.js'
+import {Atom, type Term, TermMap} from '../../../lib/erlang/term.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {formatList} from '../../../lib/text.js'
 import {ClusterView} from '../cluster_view.js'
@@ -23,16 +25,21 @@ export type PreUpgradeState = Omit<UpgradeContext, 'to' | 'path'>
 export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgradeState> {
   const inaccessible: string[] = []
   const [from = ''] = await versions.list(client)
-  const [snapshot, runtime, featureFlags, deprecatedFeatures, environmentText, currentUser] = await Promise.all([
-    takeSnapshot(client),
-    overview.getRuntime(client),
-    findIfVisible('the feature flags', listFlags(client), inaccessible),
-    supports(from, 'deprecatedFeatures')
-      ? findIfVisible('deprecated features', listDeprecated(client, 'used'), inaccessible)
-      : undefined,
-    environment.findText(client),
-    session.whoami(client),
-  ])
+  const [snapshot, runtime, featureFlags, deprecatedFeatures, environmentText, grants, allVhosts, currentUser] =
+    await Promise.all([
+      takeSnapshot(client),
+      overview.getRuntime(client),
+      findIfVisible('the feature flags', listFlags(client), inaccessible),
+      supports(from, 'deprecatedFeatures')
+        ? findIfVisible('deprecated features', listDeprecated(client, 'used'), inaccessible)
+        : undefined,
+      environment.findText(client),
+      findIfVisible('permissions', permissions.list(client), inaccessible),
+      vhosts.list(client, ['name', 'metadata']),
+      session.whoami(client),
+    ])
+  const {node} = await overview.get(client)
+  const settings = environmentText === undefined ? undefined : {node, environment: parseTerm(environmentText)}
   inaccessible.push(...snapshot.hidden)
   if (!session.isAdministrator(currentUser)) inaccessible.unshift('virtual hosts that it has no access to')
   const cluster = new ClusterView(snapshot)
@@ -42,7 +49,10 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
     erlangVersion: runtime.erlang_version,
     featureFlags,
     usedDeprecatedFeatures: deprecatedFeatures?.map(({name}) => name),
-    ...parseSettings(environmentText),
+    settings,
+    permittedFeatures: settings && listPermittedFeatures(settings.environment),
+    grants,
+    vhosts: allVhosts,
     unsynchronisedQueues: snapshot.unsynchronisedQueues,
     skippedChecks: [
       ...(inaccessible.length > 0
@@ -58,18 +68,10 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
   }
 }
 
-/** Extracts the settings that the rules need from the application environment of a node. */
-function parseSettings(environmentText?: string): Pick<UpgradeContext, 'maxMessageBytes' | 'permittedFeatures'> {
-  if (environmentText === undefined) return {}
-  const environment = parseTerm(environmentText)
-  const maxMessageSize = getProplistValue(environment, 'rabbit', 'max_message_size')
+function listPermittedFeatures(environment: Term): Set<string> {
   const permits = getProplistValue(environment, 'rabbit', 'permit_deprecated_features')
   const entries = permits instanceof TermMap ? permits.entries : []
-  const names = entries.flatMap(([name, isPermitted]) =>
-    name instanceof Atom && isPermitted === true ? [name.name] : [],
+  return new Set(
+    entries.flatMap(([name, isPermitted]) => (name instanceof Atom && isPermitted === true ? [name.name] : [])),
   )
-  return {
-    maxMessageBytes: maxMessageSize === undefined ? undefined : Number(maxMessageSize),
-    permittedFeatures: new Set(names),
-  }
 }

@@ -2,10 +2,13 @@ import {type Finding, runRules} from '../finding.js'
 import * as clients from './clients.js'
 import * as mirroring from './mirroring.js'
 import * as nodes from './nodes.js'
+import * as permissions from './permissions.js'
 import * as policies from './policies.js'
+import * as queueTypes from './queue_types.js'
 import * as queues from './queues.js'
 import {readinessRules, singleMemberRule, unfinishedUpgradeRule} from './readiness.js'
 import {crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
+import * as settings from './settings.js'
 import * as unknown from './unknown.js'
 
 /** The upgrade rules, most severe first. Add rules here for each new RabbitMQ version. */
@@ -15,12 +18,16 @@ export const upgradeRules: readonly UpgradeRule[] = [
   nodes.earlyKhepriRule,
   nodes.featureFlagsRule,
   nodes.erlangFirstStepRule,
+  settings.rejectedSettingsRule,
+  nodes.ramNodesRule,
   queues.transientQueuesRule,
   queues.celeryQueuesRule,
   mirroring.mirroringPoliciesRule,
   queues.mirroredQueuesRule,
   clients.globalPrefetchOnMirrorsRule,
   queues.unsynchronisedMirrorsRule,
+  queueTypes.undefinedQueueTypeRule,
+  permissions.passiveDeclaresRule,
   clients.smallFramesRule,
   nodes.delayedMessagesRule,
   queues.rejectedArgumentsRule,
@@ -28,18 +35,22 @@ export const upgradeRules: readonly UpgradeRule[] = [
   singleMemberRule,
   mirroring.ignoredMirroringPoliciesRule,
   policies.inapplicablePoliciesRule,
+  queueTypes.undefinedDefaultTypeRule,
   queues.deliveryLimitRule,
+  queues.consumerTimeoutRule,
   clients.globalPrefetchRule,
   queues.outdatedArgumentsRule,
   policies.locatorPoliciesRule,
-  nodes.ramNodesRule,
   nodes.majorityRule,
+  settings.partitionHandlingRule,
   nodes.khepriRule,
   nodes.erlangLaterStepsRule,
-  unknown.messageSizeRule,
+  settings.messageSizeRule,
   unknown.xDeathRule,
   clients.amqpAddressV1Rule,
-  unknown.removedSettingsRule,
+  clients.amqpDurabilityRule,
+  permissions.possiblePassiveDeclaresRule,
+  settings.unknownSettingsRule,
   nodes.thirdPartyPluginsRule,
   unknown.skippedChecksRule,
 ]

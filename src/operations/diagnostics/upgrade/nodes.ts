@@ -1,7 +1,8 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
 import {isAtLeast, seriesOf} from '../../../client/capabilities.js'
 import {selectPlural} from '../../../lib/text.js'
-import {clusterFinding, findingsByVhost, type UpgradeRule} from './rule.js'
+import {listTransientQueues} from './queues.js'
+import {clusterFinding, crossesVersion, findingsByVhost, type UpgradeRule} from './rule.js'
 import {minErlangVersion, oldestSeries} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {
@@ -18,7 +19,7 @@ export const noUpgradePathRule: UpgradeRule = {
 
 const isKhepriEnabled = ({name, state}: FeatureFlag) => name === 'khepri_db' && state === 'enabled'
 
-/** Khepri was experimental in 3.13, and no later version can read its data. */
+/** Khepri was experimental in 3.13, and no later version can read its data. 4.2.5 boots all the same. */
 export const earlyKhepriRule: UpgradeRule = {
   name: 'early-khepri',
   level: 'stops',
@@ -26,21 +27,24 @@ export const earlyKhepriRule: UpgradeRule = {
   source: 'https://www.rabbitmq.com/docs/metadata-store/khepri-faq, release notes of 4.0.1',
   find: ({featureFlags = []}) =>
     findingsByVhost('feature flag', featureFlags.filter(isKhepriEnabled), () => ({
-      message: 'is enabled, and 4.0 cannot read what 3.13 has stored: move to a new cluster instead',
+      message:
+        'is enabled, and 4.0 cannot read what 3.13 has stored, so users, exchanges and queues are lost: move to a new cluster instead',
       command: ['help', 'migrate'],
     })),
 }
 
-/** From 4.0 on, an upgraded node enables the feature flags that it requires during boot. */
+/** The series that require the stable feature flags of their predecessor. 3.13 requires none, and 4.3 enables them itself. */
+const seriesRequiringFlags = ['3.11', '3.12', '4.0']
+
 export const featureFlagsRule: UpgradeRule = {
   name: 'feature-flags',
   level: 'stops',
   source: 'https://www.rabbitmq.com/docs/feature-flags, seen on 4.0.5 and 4.3.6',
-  find({cluster, from, featureFlags = []}) {
+  find({cluster, from, to, featureFlags = []}) {
     // An upgraded node lists its own flags, which must not be enabled until all nodes have its version.
     if (cluster.hasMixedVersions) return []
     const disabled = featureFlags.filter(({state, stability}) => state === 'disabled' && stability === 'stable')
-    if (isAtLeast(from, '4.0')) return []
+    if (!seriesRequiringFlags.some((series) => crossesVersion({from, to}, series))) return []
     return findingsByVhost('feature flag', disabled, () => ({
       message: `${selectPlural(disabled, 'is', 'are')} disabled: enable all stable feature flags before each upgrade, or the new node does not start`,
       command: ['enable_feature_flag', 'all'],
@@ -100,25 +104,27 @@ export const khepriRule: UpgradeRule = {
   level: 'changes',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store/how-to-enable-khepri, seen on 4.3.6',
-  find({from, featureFlags = []}) {
-    if (featureFlags.some(isKhepriEnabled)) return []
+  find(upgrade) {
+    if (upgrade.featureFlags?.some(isKhepriEnabled)) return []
+    // The flag cannot be disabled again, and makes transient queues outlive their node, so that 4.3 does not boot.
+    const isSafe = isAtLeast(upgrade.from, '4.2') && listTransientQueues(upgrade).length === 0
     return clusterFinding(
-      '4.3 moves all metadata to the store Khepri while it starts, unless you enable the feature flag khepri_db before, on 4.2',
-      isAtLeast(from, '4.2') ? {command: ['enable_feature_flag', 'khepri_db']} : {},
+      '4.3 moves all metadata to the store Khepri while it starts, unless you enable the feature flag khepri_db before, on 4.2, once there are no transient queues',
+      isSafe ? {command: ['enable_feature_flag', 'khepri_db']} : {},
     )
   },
 }
 
 export const ramNodesRule: UpgradeRule = {
   name: 'ram-nodes',
-  level: 'changes',
+  level: 'stops',
   since: '4.3',
-  source: 'https://www.rabbitmq.com/docs/deprecated-features, release notes of 4.3.0',
+  source: 'https://www.rabbitmq.com/docs/deprecated-features, seen from 4.2.5 to 4.3.6',
   find({cluster}) {
     const nodes = cluster.snapshot.nodes.filter(({type}) => type === 'ram')
     return findingsByVhost('node', nodes, () => ({
-      message: `${selectPlural(nodes, 'keeps', 'keep')} metadata in memory only, which 4.3 does not have: make ${selectPlural(nodes, 'it a disc node', 'them disc nodes')}`,
-      command: ['change_cluster_node_type', 'disc'],
+      message: `${selectPlural(nodes, 'keeps', 'keep')} metadata in memory only, and 4.3 does not start on a RAM node: ${selectPlural(nodes, 'on that node', 'on one node at a time')}, run stop_app, change_cluster_node_type disc and start_app`,
+      command: ['help', 'change_cluster_node_type'],
     }))
   },
 }

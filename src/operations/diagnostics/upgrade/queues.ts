@@ -1,11 +1,13 @@
 import type {Queue} from '../../../client/api/queue.js'
 import {listRejectedArguments} from '../../../client/api/queue_arguments.js'
+import {countOf} from '../../../client/api/queue_counts.js'
 import {supports} from '../../../client/capabilities.js'
 import {compareBytes} from '../../../lib/byte_order.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster_view.js'
 import {queueCommandArgs, type RuleFinding} from '../finding.js'
+import {adviseConversion} from './conversion_advice.js'
 import {clusterFinding, findingsByVhost, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const compareQueues = (a: Queue, b: Queue) => compareBytes(a.vhost, b.vhost) || compareBytes(a.name, b.name)
@@ -29,7 +31,8 @@ const transientFeature = 'transient_nonexcl_queues'
 const isLegacyMqttQueue = ({name}: Queue, version: string) =>
   name.startsWith('mqtt-subscription-') && !supports(version, 'nativeMqtt')
 
-const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeContext): Queue[] =>
+/** Lists the queues that are neither durable nor exclusive, unless `rabbitmq.conf` permits them. */
+export const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeContext): Queue[] =>
   permittedFeatures?.has(transientFeature)
     ? []
     : cluster.snapshot.queues.filter(
@@ -37,8 +40,8 @@ const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeContext)
       )
 
 /**
- * A 4.3 node does not boot if such queues are stored in Khepri. Mnesia discards them when their node stops, so only
- * applications fail.
+ * A 4.3 node does not boot while such a queue is stored. Only a single node with Mnesia discards them when it stops, so
+ * that just its applications fail.
  */
 const transientProblem =
   'neither durable nor exclusive, but 4.3 accepts no such queues, and may not even start with them'
@@ -62,9 +65,25 @@ export const transientQueuesRule: UpgradeRule = {
     const otherQueues = queues.filter((queue) => !isCeleryQueue(queue))
     return toQueueFindings(upgrade.cluster, otherQueues, (group) => ({
       message: `${selectPlural(group, 'is', 'are')} ${transientProblem}: ${advice}`,
-      command: queueCommandArgs('delete_queue', group[0], '--if-empty', '--if-unused'),
+      command: buildCleanupCommand(upgrade.cluster, group),
     }))
   },
+}
+
+/**
+ * Suggests a deletion only for abandoned queues: any client of the virtual host might publish to an empty queue or poll
+ * it. `messages=0` is checked again when the command runs and, unlike `--if-empty`, counts unacknowledged messages.
+ */
+function buildCleanupCommand(cluster: ClusterView, queues: readonly [Queue, ...Queue[]]): string[] {
+  const [{vhost}] = queues
+  const where = (...conditions: string[]) => conditions.flatMap((condition) => ['--where', condition])
+  const selection = ['-p', vhost, ...where('durable=false', 'exclusive=false')]
+  const isAbandoned =
+    queues.every((queue) => countOf(queue) === 0 && queue.consumers === 0) &&
+    !cluster.snapshot.connections.some((connection) => connection.vhost === vhost)
+  return isAbandoned
+    ? ['delete_queue', ...selection, ...where('messages=0', 'consumers=0'), '--yes']
+    : ['list_queues', ...selection, 'name', 'messages', 'consumers']
 }
 
 export const celeryQueuesRule: UpgradeRule = {
@@ -94,22 +113,29 @@ export const mirroredQueuesRule: UpgradeRule = {
   level: 'breaks',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/3.13/ha, release notes of 4.0.1',
-  find: ({cluster}) =>
-    toQueueFindings(cluster, listMirroredQueues(cluster), (queues) => ({
-      message: `${selectPlural(queues, 'is', 'are')} mirrored, but 4.0 has no mirrors, and nobody can use ${selectPlural(queues, 'it while its node is', 'them while their node is')} down: turn ${selectPlural(queues, 'it into a quorum queue', 'them into quorum queues')}, at the latest on 3.13`,
-      command: ['convert_queues', '-p', queues[0].vhost],
-    })),
+  find: (upgrade) =>
+    toQueueFindings(upgrade.cluster, listMirroredQueues(upgrade.cluster), (queues) => {
+      const {message, command} = adviseConversion(upgrade, queues[0].vhost)
+      return {
+        message: `${selectPlural(queues, 'is', 'are')} mirrored, but 4.0 has no mirrors, and nobody can use ${selectPlural(queues, 'it while its node is', 'them while their node is')} down: ${message}`,
+        command,
+      }
+    }),
 }
 
+/** `sync_queue` takes one queue, so each has a finding of its own. */
 export const unsynchronisedMirrorsRule: UpgradeRule = {
   name: 'unsynchronised-mirrors',
   level: 'breaks',
   source: 'https://www.rabbitmq.com/docs/3.13/ha#unsynchronised-mirrors',
   find: ({cluster, unsynchronisedQueues = []}) =>
-    toQueueFindings(cluster, unsynchronisedQueues, ([{vhost, name}, ...otherQueues]) => ({
-      message: `${selectPlural([name, ...otherQueues], 'has a mirror that lacks', 'have mirrors that lack')} messages: while the node of the queue restarts, nobody can use it, or messages are lost`,
-      command: queueCommandArgs('sync_queue', {vhost, name}),
-    })),
+    unsynchronisedQueues.toSorted(compareQueues).flatMap((queue) =>
+      toQueueFindings(cluster, [queue], () => ({
+        message:
+          'has a mirror that lacks messages: while the node of the queue restarts, nobody can use it, or messages are lost',
+        command: queueCommandArgs('sync_queue', queue),
+      })),
+    ),
 }
 
 /**
@@ -175,6 +201,21 @@ export const deliveryLimitRule: UpgradeRule = {
     return toQueueFindings(cluster, cluster.snapshot.queues.filter(isUnlimited), (queues) => ({
       message: `${selectPlural(queues, 'has', 'have')} no delivery limit, and from 4.0 on it is 20: a message that comes back more often is dropped, or sent to the dead-letter exchange`,
       command: ['list_policies', '-p', queues[0].vhost],
+    }))
+  },
+}
+
+export const consumerTimeoutRule: UpgradeRule = {
+  name: 'consumer-timeout',
+  level: 'changes',
+  since: '4.3',
+  source: 'release notes of 4.3.0, seen on 4.3.6',
+  find({cluster}) {
+    const hasOwnTimeout = (queue: Queue) =>
+      'x-consumer-timeout' in queue.arguments || 'consumer-timeout' in cluster.resolvePolicy(queue).definition
+    const affected = cluster.snapshot.queues.filter((queue) => queue.type === 'classic' && hasOwnTimeout(queue))
+    return toQueueFindings(cluster, affected, (queues) => ({
+      message: `${selectPlural(queues, 'has', 'have')} a consumer timeout, which 4.3 ignores for classic queues: a stuck consumer keeps its unacknowledged messages`,
     }))
   },
 }

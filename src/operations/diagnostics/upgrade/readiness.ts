@@ -17,15 +17,17 @@ export const unfinishedUpgradeRule: UpgradeRule = {
   find: ({cluster}) => mixedVersionsRule.find(cluster),
 }
 
+/** A quorum queue needs three members to keep its majority while one node restarts. */
 export const singleMemberRule: UpgradeRule = {
   name: 'single-member',
   level: 'changes',
   source,
   find({cluster}) {
     if (cluster.snapshot.nodes.length < 2) return []
-    const queues = cluster.queues.filter(({type, members}) => type === 'quorum' && members?.length === 1)
+    const queues = cluster.queues.filter(({type, members}) => type === 'quorum' && members && members.length < 3)
+    const advice = cluster.snapshot.nodes.length < 3 ? 'add a third node, and members' : 'add members'
     return findingsByVhost('queue', queues, (group) => ({
-      message: `${selectPlural(group, 'has', 'have')} one member, and will be unavailable while its node restarts: add members`,
+      message: `${selectPlural(group, 'has', 'have')} fewer than three members, and will be unavailable while one of them restarts: ${advice}`,
       command: ['help', 'queues', 'grow'],
     }))
   },

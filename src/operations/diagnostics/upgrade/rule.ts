@@ -1,7 +1,9 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
+import type {Grant} from '../../../client/api/permissions.js'
 import type {Queue} from '../../../client/api/queue.js'
-import {isAtLeast} from '../../../client/capabilities.js'
+import {type Capability, isAtLeast, seriesOf, supports} from '../../../client/capabilities.js'
 import {groupValues} from '../../../lib/collections.js'
+import type {Term} from '../../../lib/erlang/term.js'
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule, FindingSubject, RuleFinding} from '../finding.js'
 
@@ -21,8 +23,11 @@ export interface UpgradeContext {
   usedDeprecatedFeatures?: readonly string[] | undefined
   /** The deprecated features that `rabbitmq.conf` permits. */
   permittedFeatures?: ReadonlySet<string> | undefined
-  /** The broker's `max_message_size`. */
-  maxMessageBytes?: number | undefined
+  /** The application environment of the serving node, with default values. It contains secrets. */
+  settings?: {node: string; environment: Term} | undefined
+  /** The permissions of all internal users. */
+  grants?: readonly Grant[] | undefined
+  vhosts?: readonly {name: string; metadata?: unknown}[] | undefined
   /** Mirrored queues that have unsynchronised mirrors. */
   unsynchronisedQueues?: readonly Queue[] | undefined
   /** Sentences that describe what could not be checked. */
@@ -41,6 +46,16 @@ export interface UpgradeRule extends DiagnosticRule<UpgradeContext> {
 /** Returns whether an upgrade starts below a version and ends at or above it. */
 export const crossesVersion = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, version: string): boolean =>
   !isAtLeast(from, version) && isAtLeast(to, version)
+
+/** A series such as `4.2` stands for its newest patch release, whichever that is. */
+export const toNewestPatch = (version: string): string => (version === seriesOf(version) ? `${version}.999` : version)
+
+/** Like `crossesVersion`, for a change that came with patch releases of several series. */
+export const gainsCapability = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, capability: Capability): boolean =>
+  !supports(from, capability) && supports(toNewestPatch(to), capability)
+
+/** Returns a name as the last argument of a command. One that looks like a flag is placed after `--`. */
+export const toPositionalArgs = (name: string): string[] => (name.startsWith('-') ? ['--', name] : [name])
 
 /** Returns a single finding that is about the cluster instead of particular objects. */
 export const clusterFinding = (message: string, details: Pick<RuleFinding, 'clients' | 'command'> = {}) => [

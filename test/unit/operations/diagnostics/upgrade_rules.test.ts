@@ -1,12 +1,14 @@
+import {readdirSync, readFileSync} from 'node:fs'
 import {describe, expect, it} from 'vitest'
-
 import type {Connection} from '../../../../src/client/api/connections.js'
 import type {FeatureFlag} from '../../../../src/client/api/features.js'
 import type {ChannelSnapshot} from '../../../../src/client/api/history.js'
 import type {MonitoredNode} from '../../../../src/client/api/monitor.js'
+import type {Grant} from '../../../../src/client/api/permissions.js'
 import type {NamedPolicy} from '../../../../src/client/api/policies.js'
 import type {Queue} from '../../../../src/client/api/queue.js'
 import type {ConsumerSnapshot, ExchangeSnapshot, Snapshot} from '../../../../src/client/api/snapshot.js'
+import {parseTerm} from '../../../../src/lib/erlang/parse.js'
 import type {JsonObject} from '../../../../src/lib/json.js'
 import {ClusterView} from '../../../../src/operations/diagnostics/cluster_view.js'
 import {formatFindingSentence} from '../../../../src/operations/diagnostics/text.js'
@@ -51,11 +53,28 @@ const globally = (connection: string) =>
     connection_details: {name: connection},
   }) as ChannelSnapshot
 
+const settings = (environment: string) => ({settings: {node: 'n1', environment: parseTerm(environment)}})
+const grant = (user: string, patterns: Partial<Grant> = {}): Grant => ({
+  user,
+  vhost: '/',
+  configure: '',
+  write: '^$',
+  read: '^$',
+  ...patterns,
+})
+const channelOf = (user: string) => ({vhost: '/', name: `${user} (1)`, user}) as ChannelSnapshot
+const undefinedType = {arguments: {'x-queue-type': 'undefined'}}
+const brokenVhost = {name: '/', metadata: {default_queue_type: 'undefined'}}
+const abandoned = {durable: false, messages: 0, consumers: 0}
+const listTransientQueues = 'list_queues -p / --where durable=false --where exclusive=false name messages consumers'
+
 /** Finds out what an upgrade does to a cluster that has only what is given. */
 function examine(from: string, to: string, now: Partial<Snapshot> = {}, more: Partial<UpgradeContext> = {}) {
   const cluster = new ClusterView({...nothing, ...now, version: from})
   return runUpgradeRules({cluster, from, to, path: findUpgradePath(from, to), skippedChecks: [], ...more})
 }
+
+const listRules = (...args: Parameters<typeof examine>) => examine(...args).map(({rule}) => rule)
 
 const twoNodes = nodes('disc', 'disc')
 const threeNodes = nodes('disc', 'disc', 'disc')
@@ -116,11 +135,12 @@ const found: Record<string, Case[]> = {
         nodes: threeNodes,
         queues: [
           queue('alone', {type: 'quorum', members: ['n1']}),
+          queue('pair', {type: 'quorum', members: ['n1', 'n2']}),
           queue('safe', {type: 'quorum', members: ['n1', 'n2', 'n3']}),
           queue('classic', {members: ['n1']}),
         ],
       },
-      says: /^queue "alone" has one member/,
+      says: /^queues "alone", "pair" have fewer than three members/,
       command: 'help queues grow',
     },
   ],
@@ -186,8 +206,21 @@ const found: Record<string, Case[]> = {
       },
       says: /^queues "t1", "t2" are neither durable nor exclusive/,
       clients: ['app of one'],
-      command: 'delete_queue -p / t1 --if-empty --if-unused',
+      command: listTransientQueues,
     },
+    {
+      from: '4.2.5',
+      to: '4.3',
+      now: {queues: [queue('t1', abandoned), queue('t2', abandoned)]},
+      says: /^queues "t1", "t2" are neither/,
+      command:
+        'delete_queue -p / --where durable=false --where exclusive=false --where messages=0 --where consumers=0 --yes',
+    },
+    ...[
+      {queues: [queue('t', abandoned)], connections: [client('publisher')]},
+      {queues: [queue('t', {...abandoned, messages: 1})]},
+      {queues: [queue('t', {durable: false, consumers: 0})]},
+    ].map((now) => ({from: '4.2.5', to: '4.3', now, says: /^queue "t" is neither/, command: listTransientQueues})),
     {
       from: '4.0.5',
       to: '4.3',
@@ -214,7 +247,14 @@ const found: Record<string, Case[]> = {
       },
       says: /^queue "q" is mirrored, but 4\.0 has no mirrors/,
       clients: ['app of one'],
-      command: 'convert_queues -p /',
+      command: 'convert_queues -p / --disconnect',
+    },
+    {
+      from: '3.10.8',
+      to: '4.0',
+      now: {queues: [queue('q')], nodes: threeNodes, policies: mirroring},
+      says: /: convert to quorum queues on 3\.13, since on 3\.10\.8 clients would have to send x-queue-type$/,
+      command: 'convert_queues -p / --dry-run',
     },
   ],
   'global-prefetch-on-mirrored-queues': [
@@ -234,8 +274,8 @@ const found: Record<string, Case[]> = {
     {
       from: '3.10.8',
       to: '3.11',
-      more: {unsynchronisedQueues: [queue('a'), queue('b')]},
-      says: /^queues "a", "b" have mirrors that lack messages/,
+      more: {unsynchronisedQueues: [queue('a')]},
+      says: /^queue "a" has a mirror that lacks messages/,
       command: 'sync_queue -p / a',
     },
   ],
@@ -421,7 +461,7 @@ const found: Record<string, Case[]> = {
       to: '4.3',
       now: {nodes: nodes('disc', 'ram', 'disc')},
       says: /^node n2 keeps metadata in memory only/,
-      command: 'change_cluster_node_type disc',
+      command: 'help change_cluster_node_type',
     },
   ],
   majority: [
@@ -450,7 +490,12 @@ const found: Record<string, Case[]> = {
   ],
   'message-size': [
     {from: '3.10.8', to: '4.3', says: /^whether messages are larger than 16 MiB/},
-    {from: '3.13.7', to: '4.0', more: {maxMessageBytes: 134_217_728}, says: /^whether messages are larger than 16 MiB/},
+    {
+      from: '3.13.7',
+      to: '4.0',
+      more: settings('[{rabbit,[{max_message_size,134217728}]}]'),
+      says: /^whether messages are larger than 16 MiB/,
+    },
   ],
   'x-death': [
     {
@@ -471,6 +516,109 @@ const found: Record<string, Case[]> = {
   ],
   settings: [
     {from: '4.0.5', to: '4.1', says: /starts?: cluster_formation\.etcd[^ ]+dh\* and cluster_formation\.etcd[^ ]+cert$/},
+  ],
+  'rejected-settings': [
+    {
+      from: '3.12.13',
+      to: '3.13',
+      now: {nodes: threeNodes},
+      more: settings('[{rabbitmq_mqtt,[{subscription_ttl,undefined},{default_user,<<"later">>}]}]'),
+      says: /^node n1 has the setting mqtt\.subscription_ttl, with which 3\.13 .* in rabbitmq\.conf on every node$/,
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {nodes: nodes('disc')},
+      more: settings('[{rabbit,[{classic_queue_default_version,1}]}]'),
+      says: /^node n1 has the setting classic_queue\.default_version = 1, .*: remove it from rabbitmq\.conf$/,
+    },
+    {
+      from: '3.11.28',
+      to: '3.12',
+      more: settings('[{rabbitmq_management,[{uaa_client_secret,"s3cret"}]}]'),
+      says: /^node n1 has the setting management\.uaa_\*, (?!.*s3cret)/,
+    },
+  ],
+  'partition-handling': [
+    {
+      from: '4.2.5',
+      to: '4.3',
+      now: {nodes: threeNodes},
+      more: settings('[{rabbit,[{cluster_partition_handling,{pause_if_all_down,[n1],ignore}}]}]'),
+      says: /^4\.3 ignores cluster_partition_handling/,
+    },
+  ],
+  'undefined-queue-type': [
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {queues: [queue('q', undefinedType), queue('t', {...undefinedType, durable: false}), queue('fine')]},
+      says: /^queue "q" has x-queue-type "undefined", so clients that declare it get 406/,
+      command: 'convert_queues -p /',
+    },
+  ],
+  'undefined-default-queue-type': [
+    {
+      from: '3.13.7',
+      to: '4.2',
+      more: {vhosts: [brokenVhost, {name: 'fine', metadata: {}}]},
+      says: /^vhost "\/" has the default queue type "undefined", .*: set it to classic$/,
+      command: 'update_vhost_metadata --default-queue-type classic /',
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {queues: [queue('t', {...undefinedType, durable: false})]},
+      more: {vhosts: [brokenVhost]},
+      says: /: do not change the default alone/,
+    },
+  ],
+  'passive-declares': [
+    {
+      from: '4.2.5',
+      to: '4.3',
+      now: {
+        queues: [queue('q')],
+        connections: [client('one'), client('two', {user: 'other'})],
+        channels: ['web', 'other'].map(channelOf),
+      },
+      more: {grants: [grant('web'), grant('other', {read: '.*'})]},
+      says: /^vhost "\/" has clients of user "web" with no permission on any queue or exchange, .* 403/,
+      clients: ['app of one'],
+      command: 'list_permissions -p /',
+    },
+  ],
+  'possible-passive-declares': [
+    {
+      from: '4.2.5',
+      to: '4.3',
+      now: {
+        queues: [queue('own'), queue('q')],
+        connections: [client('one'), client('two', {user: 'ldap'})],
+        channels: [channelOf('web')],
+      },
+      more: {grants: [grant('web', {read: '^own$'}), grant('nightly')]},
+      says: /^whether clients of users "ldap", "nightly" and "web" passively declare .* such as queue "q"/,
+      clients: ['app of one', 'app of two'],
+      command: 'list_permissions -p /',
+    },
+  ],
+  'consumer-timeout': [
+    {
+      from: '4.2.5',
+      to: '4.3',
+      now: {queues: [queue('q'), queue('quorum', {type: 'quorum'})], policies: [policy({'consumer-timeout': 60_000})]},
+      says: /^queue "q" has a consumer timeout, which 4\.3 ignores/,
+    },
+  ],
+  'amqp-1.0-durability': [
+    {
+      from: '4.1.3',
+      to: '4.2',
+      now: {connections: [client('one', {protocol: 'AMQP 1-0'}), client('two')]},
+      says: /^whether applications with AMQP 1\.0 send messages without a header/,
+      clients: ['app of one'],
+    },
   ],
   'other-plugins': [
     {
@@ -513,11 +661,13 @@ describe('what an upgrade does', () => {
     expect(examine('4.3.6', '4.3', now, {featureFlags: [flag('new', 'disabled')]})).toEqual([])
   })
 
-  it('knows that feature flags stop no node from 4.0 on', () => {
+  it('knows that feature flags stop no node of 3.13, nor from 4.0 on', () => {
     const rules = (from: string, to: string) =>
       examine(from, to, {}, {featureFlags: [flag('new', 'disabled')]}).map(({rule}) => rule)
     expect(rules('3.13.7', '4.2')).toContain('feature-flags')
     expect(rules('4.0.5', '4.2')).not.toContain('feature-flags')
+    expect(rules('3.12.13', '3.13')).not.toContain('feature-flags')
+    expect(rules('3.13.1', '3.13.7')).not.toContain('feature-flags')
   })
 
   it('is content with another policy that takes the place of one that ends', () => {
@@ -538,7 +688,52 @@ describe('what an upgrade does', () => {
       featureFlags: [flag('khepri_db', 'enabled')],
     }
     expect(examine('4.2.1', '4.3', now, more)).toEqual([])
-    expect(examine('3.13.7', '4.0', {}, {maxMessageBytes: 16_777_216}).map(({rule}) => rule)).toEqual(['settings'])
+    for (const bytes of [16_777_216, 67_108_864])
+      expect(listRules('3.13.7', '4.0', {}, settings(`[{rabbit,[{max_message_size,${bytes}}]}]`))).toEqual(['settings'])
+  })
+
+  it('does not block for a setting that has its default value, or one that remains valid', () => {
+    const defaults = settings(`[
+      {rabbit,[{classic_queue_default_version,2},{cluster_partition_handling,ignore},{ssl_options,[]}]},
+      {rabbitmq_amqp1_0,[{default_user,"guest"},{default_vhost,<<"/">>},{protocol_strict_mode,false}]},
+      {rabbitmq_mqtt,[{default_user,<<"guest">>},{subscription_ttl,86400000}]}]`)
+    const findings = examine('3.12.13', '4.3', {nodes: threeNodes}, defaults)
+    expect(findings.map(({rule}) => rule)).toEqual(['khepri', 'message-size', 'settings'])
+    expect(findings.at(-1)?.message).toMatch(
+      /mqtt\.subscription_ttl.* n1 shows none of them, .* nor the settings of the other nodes$/,
+    )
+  })
+
+  it.each([
+    ['3.13.7', '4.1.3', false],
+    ['3.13.7', '4.1', true],
+    ['4.1.3', '4.2.2', false],
+    ['4.2.2', '4.2.5', true],
+    ['4.2.5', '4.3', false],
+  ])('knows whether the queue type "undefined" breaks from %s to %s', (from, to, isBroken) => {
+    expect(listRules(from, to, {queues: [queue('q', undefinedType)]}).includes('undefined-queue-type')).toBe(isBroken)
+  })
+
+  it.each([
+    ['4.1.3', '4.2.5', {}, false],
+    ['4.1.3', '4.2', {}, true],
+    ['4.2.5', '4.3', {read: '^q'}, false],
+    ['4.2.5', '4.3.0', {read: '^q'}, true],
+    ['4.2.7', '4.3', {}, false],
+    ['4.2.7', '4.3.0', {write: '.*'}, true],
+    ['4.2.5', '4.3', {read: '^(?R)'}, true],
+  ])('knows whether passive declares may fail from %s to %s with %j', (from, to, patterns, mayFail) => {
+    const rules = listRules(from, to, {queues: [queue('q')]}, {grants: [grant('web', patterns)]})
+    expect(rules.includes('possible-passive-declares')).toBe(mayFail)
+  })
+
+  it('does not block for a restricted client that has no channel or may declare its own queues', () => {
+    const now = {queues: [queue('q')], connections: [client('one')]}
+    expect(listRules('4.2.5', '4.3', now, {grants: [grant('web')]})).not.toContain('passive-declares')
+    const grants = [grant('web', {configure: '^amq\\.gen'})]
+    expect(listRules('4.2.5', '4.3', {...now, channels: [channelOf('web')]}, {grants})).not.toContain(
+      'passive-declares',
+    )
   })
 
   it('ignores the queues of MQTT clients up to 3.11, which are exclusive later', () => {
@@ -556,5 +751,43 @@ describe('what an upgrade does', () => {
     expect(formatFindingSentence(findings[0] as (typeof findings)[0])).toMatch(
       /^queues "t0", "t1", "t10", "t100", "t101" and 995 more are/,
     )
+  })
+})
+
+describe('the tests that really upgrade', () => {
+  const directory = new URL('../../../cluster/upgrade/', import.meta.url)
+  const source = readdirSync(directory)
+    .map((file) => readFileSync(new URL(file, directory), 'utf8'))
+    .join()
+  const listRulesPassedTo = (method: string) =>
+    new Set([...source.matchAll(new RegExp(`\\.${method}\\('([^']+)'`, 'g'))].map(([, name]) => name))
+
+  const sharedWithDoctor =
+    'a state in which no node may be stopped, not an effect of an upgrade; it is a rule of doctor'
+  const erlangIsBundled = 'every version that the tests can install comes with an Erlang that it supports'
+
+  /** Why no upgrade can prove a rule, nor run its advice. */
+  const exemptions: Record<string, string> = {
+    maintenance: sharedWithDoctor,
+    partition: sharedWithDoctor,
+    alarm: sharedWithDoctor,
+    'no-way': '4.2.5 hangs on the data of 4.3 instead of failing, which only elapsed time would show',
+    erlang: erlangIsBundled,
+    'erlang-on-the-way': erlangIsBundled,
+    'delayed-messages': 'neither Debian nor conda-forge has the plugin',
+    'other-plugins': 'neither Debian nor conda-forge has a third-party plugin',
+    'not-looked-at': 'it predicts nothing',
+  }
+
+  it('prove every rule that is not exempt', () => {
+    const proven = listRulesPassedTo('predicted')
+    const unproven = upgradeRules.map(({name}) => name).filter((name) => !proven.has(name))
+    expect(unproven.sort()).toEqual(Object.keys(exemptions).sort())
+  })
+
+  it('run the command of every rule that suggests one', () => {
+    const followed = listRulesPassedTo('followAdvice')
+    const withAdvice = cases.flatMap(([name, {command}]) => (command ? [name] : []))
+    expect(withAdvice.filter((name) => !followed.has(name) && !(name in exemptions))).toEqual([])
   })
 })

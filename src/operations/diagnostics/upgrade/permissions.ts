@@ -1,0 +1,154 @@
+import {compileBytePattern} from '../../../client/api/byte_pattern.js'
+import type {Grant, Permissions} from '../../../client/api/permissions.js'
+import {keyOf, type Snapshot} from '../../../client/api/snapshot.js'
+import {supports} from '../../../client/capabilities.js'
+import {groupBy, groupValues} from '../../../lib/collections.js'
+import {ToolError} from '../../../lib/errors.js'
+import {formatList, selectPlural} from '../../../lib/text.js'
+import {type FindingSubject, type RuleFinding, vhostSubject} from '../finding.js'
+import {formatSubjects} from '../text.js'
+import {isAmqp091Client} from './clients.js'
+import {toNewestPatch, type UpgradeContext, type UpgradeRule} from './rule.js'
+
+const source = 'release notes of 4.2.6, 4.2.7, 4.3.0 and 4.3.1, seen on 4.3.6'
+
+const allPermissions = ['configure', 'write', 'read'] as const
+
+/** Lists the permissions of which a passive declare needs one on its queue or exchange. Empty if it needs none. */
+function listSufficientPermissions(version: string): readonly (keyof Permissions)[] {
+  if (!supports(version, 'authorizedPassiveDeclares')) return []
+  return supports(version, 'passiveDeclaresWithAnyPermission') ? allPermissions : ['configure']
+}
+
+/** @throws ToolError (65) if a pattern cannot be compiled */
+function createMatcher(grant: Grant, permissions: readonly (keyof Permissions)[]): (name: string) => boolean {
+  if (permissions.length === 0) return () => true
+  const matchers = permissions.map((permission) => compileBytePattern(grant[permission] || '^$'))
+  return (name) => matchers.some((isMatch) => isMatch(name))
+}
+
+/** A user who may declare something passively before the upgrade, and not afterwards. */
+interface AffectedUser {
+  user: string
+  vhost: string
+  connections: string[]
+  /** An object that the user could no longer declare. `undefined` if the permissions are unknown. */
+  example?: FindingSubject | undefined
+  /** Whether the user has an open channel but no permission on any object, so that it can only be declaring passively. */
+  isCertain: boolean
+}
+
+/** Lists the queues and exchanges that any connection could declare, by virtual host. */
+const groupObjects = ({queues, exchanges}: Snapshot) =>
+  groupBy<FindingSubject, string | undefined>(
+    [
+      ...queues.filter(({exclusive}) => !exclusive).map(({vhost, name}) => ({kind: 'queue' as const, vhost, name})),
+      ...exchanges.map(({vhost, name}) => ({kind: 'exchange' as const, vhost, name: name || 'amq.default'})),
+    ],
+    ({vhost}) => vhost,
+  )
+
+/** @returns `undefined` if the upgrade denies the user nothing */
+function assessGrant(
+  {from, to}: UpgradeContext,
+  grant: Grant,
+  objects: readonly FindingSubject[],
+): {example?: FindingSubject; hasNoPermission?: boolean} | undefined {
+  try {
+    const wasPermitted = createMatcher(grant, listSufficientPermissions(from))
+    const isPermitted = createMatcher(grant, listSufficientPermissions(toNewestPatch(to)))
+    const example = objects.find(({name}) => !isPermitted(name) && wasPermitted(name))
+    if (!example) return undefined
+    const hasPermission = createMatcher(grant, allPermissions)
+    // The exclusive queue of a client has a generated name, and may not exist yet.
+    return {example, hasNoPermission: !hasPermission('amq.gen-x') && !objects.some(({name}) => hasPermission(name))}
+  } catch (error) {
+    // Nothing is known about a pattern that JavaScript cannot run.
+    if (error instanceof ToolError) return {}
+    throw error
+  }
+}
+
+/** The API does not report passive declares, so this goes by what each user is permitted to do. */
+function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
+  const {cluster, grants, from, to} = upgrade
+  const before = listSufficientPermissions(from)
+  const after = listSufficientPermissions(toNewestPatch(to))
+  const isStricter = after.length > 0 && (before.length === 0 || after.length < before.length)
+  if (!isStricter || !grants) return []
+
+  const objectsByVhost = groupObjects(cluster.snapshot)
+  const toKey = ({vhost = '', user}: {vhost?: string; user: string}) => keyOf({vhost, name: user})
+  const connectionsByUser = groupBy(cluster.snapshot.connections.filter(isAmqp091Client), toKey)
+  const usersWithChannels = new Set(cluster.snapshot.channels.map(toKey))
+  const listConnections = (key: string) => connectionsByUser.get(key)?.map(({name}) => name) ?? []
+
+  const internalUsers = grants.flatMap((grant): AffectedUser[] => {
+    const assessment = assessGrant(upgrade, grant, objectsByVhost.get(grant.vhost) ?? [])
+    if (!assessment) return []
+    const {example, hasNoPermission = false} = assessment
+    const connections = listConnections(toKey(grant))
+    const isCertain = hasNoPermission && connections.length > 0 && usersWithChannels.has(toKey(grant))
+    return [{user: grant.user, vhost: grant.vhost, connections, example, isCertain}]
+  })
+  // OAuth 2, LDAP and the HTTP backend keep their permissions outside the broker.
+  const grantees = new Set(grants.map(toKey))
+  const externalUsers = [...connectionsByUser]
+    .filter(([key]) => !grantees.has(key))
+    .map(([key, [{user, vhost = ''}]]) => ({user, vhost, connections: listConnections(key), isCertain: false}))
+  return [...internalUsers, ...externalUsers]
+}
+
+const describeRequirement = ({to}: UpgradeContext) =>
+  listSufficientPermissions(toNewestPatch(to)).length === 1
+    ? 'the configure permission'
+    : 'a permission (configure, write or read)'
+
+function toFindings(
+  upgrade: UpgradeContext,
+  users: readonly AffectedUser[],
+  describe: (users: [AffectedUser, ...AffectedUser[]], names: string) => Pick<RuleFinding, 'message' | 'objects'>,
+): RuleFinding[] {
+  return groupValues(users, ({vhost}) => vhost).map((group) => ({
+    ...describe(
+      group,
+      `${selectPlural(group, 'user', 'users')} ${formatList(group.map(({user}) => JSON.stringify(user)).sort(), 5)}`,
+    ),
+    clients: upgrade.cluster.findApplications(group.flatMap(({connections}) => connections)),
+    command: ['list_permissions', '-p', group[0].vhost],
+  }))
+}
+
+export const passiveDeclaresRule: UpgradeRule = {
+  name: 'passive-declares',
+  level: 'breaks',
+  source,
+  find: (upgrade) =>
+    toFindings(
+      upgrade,
+      listAffectedUsers(upgrade).filter(({isCertain}) => isCertain),
+      ([{vhost}], names) => ({
+        objects: [vhostSubject(vhost)],
+        message: `has clients of ${names} with no permission on any queue or exchange, which can only declare passively: on ${upgrade.to} they get 403 ACCESS_REFUSED, so grant ${describeRequirement(upgrade)} on what they declare`,
+      }),
+    ),
+}
+
+export const possiblePassiveDeclaresRule: UpgradeRule = {
+  name: 'possible-passive-declares',
+  level: 'unknown',
+  source,
+  find: (upgrade) =>
+    toFindings(
+      upgrade,
+      listAffectedUsers(upgrade).filter(({isCertain}) => !isCertain),
+      (users, names) => {
+        const example = users.find((user) => user.example)?.example
+        const subject = example ? formatSubjects([example]) : `those in vhost ${JSON.stringify(users[0].vhost)}`
+        return {
+          objects: [],
+          message: `whether clients of ${names} passively declare queues or exchanges on which they lack ${describeRequirement(upgrade)}, such as ${subject}: on ${upgrade.to} they get 403 ACCESS_REFUSED`,
+        }
+      },
+    ),
+}

@@ -1,0 +1,25 @@
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {startNodes} from '../../helpers/live/dedicated_brokers.js'
+import {Rehearsal} from './rehearsal.js'
+
+describe('check_upgrade for 3.13.7 with Khepri', {timeout: 300_000}, () => {
+  let upgrade: Rehearsal
+
+  beforeAll(async () => {
+    upgrade = new Rehearsal(await startNodes(1, {version: '3.13.7'}))
+  })
+  afterAll(() => upgrade?.end())
+
+  it('predicts that 4.2.5 loses users and queues', async () => {
+    await upgrade.runInShell('rmqctl enable_feature_flag --opt-in khepri_db')
+    await upgrade.addUser('shop', '%2F')
+    await upgrade.request('PUT', '/queues/%2F/orders', {durable: true})
+    await upgrade.predict('4.2')
+    upgrade.predicted('early-khepri')
+    expect(await upgrade.followAdvice('early-khepri')).toContain('migrate')
+
+    await upgrade.upgrade('4.2.5', upgrade.node)
+    expect(await upgrade.request('GET', '/users?columns=name')).toEqual([{name: 'guest'}])
+    await expect((await upgrade.openChannel('%2F')).checkQueue('orders')).rejects.toThrow('404')
+  })
+})

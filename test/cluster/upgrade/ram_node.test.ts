@@ -1,0 +1,24 @@
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import type {Broker} from '../../helpers/broker/index.js'
+import {startNodes} from '../../helpers/live/dedicated_brokers.js'
+import {listNames, Rehearsal} from './rehearsal.js'
+
+// The failed boot damages the node, so this has a cluster of its own. A new cluster of 4.2 would have no RAM nodes.
+describe('check_upgrade for a RAM node', {timeout: 600_000}, () => {
+  let upgrade: Rehearsal
+
+  beforeAll(async () => {
+    upgrade = new Rehearsal(await startNodes(2, {version: '4.1.3'}))
+  }, 400_000)
+  afterAll(() => upgrade?.end())
+
+  it('predicts that 4.3 does not boot on it', async () => {
+    const [mq1, mq2] = upgrade.cluster.nodes as [Broker, Broker]
+    await upgrade.upgrade('4.2.5', mq2, mq1)
+    await upgrade.changeNodeType(mq2, 'ram')
+    expect(await upgrade.predict('4.3', 'ram-nodes')).toMatchObject({exitCode: 69})
+    expect(listNames(upgrade.predicted('ram-nodes'))).toEqual([mq2.node])
+    await upgrade.stop(mq2)
+    expect(await upgrade.boot(mq2, '4.3')).toContain('missing_clustered_nodes')
+  })
+})
