@@ -8,7 +8,7 @@ import {ToolError, UsageError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
 import {readSnapshot} from '../operations/definitions/load/snapshot.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
-import {type Finding, prependCommandFlags} from '../operations/diagnostics/finding.js'
+import {type Finding, isError, prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {
   createFindingStyle,
   findingToJson,
@@ -28,9 +28,6 @@ import {
 } from '../operations/diagnostics/upgrade/versions.js'
 import {fromJson} from '../output/columns.js'
 import type {Context} from '../output/context.js'
-
-/** The levels of findings that must be fixed before the upgrade. */
-const blockingLevels = new Set(['stops', 'breaks'])
 
 export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   static override isExtension = true
@@ -86,7 +83,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     const to = this.args.release ?? findNextVersion(from) ?? from
     const upgrade = {...state, to, path: findUpgradePath(from, to)}
     const findings = prependCommandFlags(runUpgradeRules(upgrade), toConnectionArgs(this.invocation.options))
-    const blockerCount = findings.filter(({level}) => blockingLevels.has(level)).length
+    const blockerCount = findings.filter(isError).length
     const text = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
     const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : ''
     await this.printResultAs({

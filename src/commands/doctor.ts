@@ -8,16 +8,17 @@ import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {groupBy} from '../lib/collections.js'
 import {ToolError} from '../lib/errors.js'
+import {pluralize} from '../lib/text.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
 import {type CheckResult, messageToResult} from '../operations/diagnostics/connectivity/check_results.js'
 import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
-import {type Finding, prependCommandFlags, runRules} from '../operations/diagnostics/finding.js'
+import {type Finding, isError, prependCommandFlags, runRules} from '../operations/diagnostics/finding.js'
 import {healthRules} from '../operations/diagnostics/health/index.js'
 import {
   createFindingStyle,
   findingToJson,
   formatFindingSentence,
-  formatFindings,
+  formatFindingsBySeverity,
 } from '../operations/diagnostics/text.js'
 import {mayBeInUse} from '../operations/messages/move/temporary.js'
 import {findInterrupted} from '../operations/recreate/interrupted.js'
@@ -35,7 +36,7 @@ interface Check extends CheckResult {
 export default class Doctor extends ConfigCommand<typeof Doctor> {
   static override summary = 'Find out what is wrong with the broker or the connection'
   static override description =
-    'First check the configuration file and each endpoint step by step: name, TCP, TLS certificates, HTTP, release, clock, encoded slashes, user, tags and permissions. If the management API can be used, then look for what is wrong in the cluster: alarms, nodes and links that are down, consumers that have stopped working, messages that are lost or that nobody consumes. Each problem comes with the applications concerned and with the command that helps'
+    'First check the configuration file and each endpoint step by step: name, TCP, TLS certificates, HTTP, release, clock, encoded slashes, user, tags and permissions. If the management API can be used, then look for what is wrong in the cluster: alarms, nodes and links that are down, consumers that have stopped working, messages that are lost or that nobody consumes. Each finding is an error or a warning, and comes with the applications concerned and a suggested command'
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --profile prod --vhost orders',
@@ -46,7 +47,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   static override guides = ['management', 'troubleshooting-networking']
   static override access = 'the management tag; with the administrator tag, nothing is left out'
   static override exits = {
-    unavailable: 'Something is wrong',
+    unavailable: 'A check failed, or an error was found; warnings do not count',
     noPermission: 'The broker refuses the user',
   }
   static override flags = {
@@ -68,7 +69,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     await this.printResultAs({
       text: describeChecks(this.io.stdout, checks, this.flags.verbose) + this.describe(findings, failures.length === 0),
       object: fromJson({checks: results, findings: findings.map(findingToJson), hidden}),
-      rows: [...results, ...findings.map(toFindingRow)].map((row) => Object.entries(row)),
+      rows: [...results.map(toCheckRow), ...findings.map(toFindingRow)].map((row) => Object.entries(row)),
     })
     if (hidden.length > 0) this.io.warn(`Not looked at, since the user may not see them: ${hidden.join(', ')}.`)
     if (failures.length > 0) {
@@ -76,8 +77,8 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       const isRefused = failures.every(({isAccessDenied}) => isAccessDenied)
       throw new ToolError(`${count} failed.`, isRefused ? 'noPermission' : 'unavailable')
     }
-    if (findings.length > 0)
-      throw new ToolError(findings.length === 1 ? 'One problem.' : `${findings.length} problems.`, 'unavailable')
+    const errorCount = findings.filter(isError).length
+    if (errorCount > 0) throw new ToolError(`${pluralize(errorCount, 'error')} found.`, 'unavailable')
   }
 
   private async checkConnectivity(settings: Settings): Promise<Check[]> {
@@ -118,16 +119,24 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   private describe(findings: readonly Finding[], isClusterChecked: boolean): string {
     if (findings.length === 0) return isClusterChecked ? 'No problems found.\n' : ''
-    return formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
+    return formatFindingsBySeverity(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
   }
 }
 
-const toFindingRow = (finding: Finding): Record<keyof Omit<Check, 'isAccessDenied'>, string> => ({
+type Row = Record<keyof Omit<Check, 'isAccessDenied'> | 'severity', string>
+
+const toCheckRow = (check: Omit<Check, 'isAccessDenied'>): Row => ({
+  ...check,
+  severity: {ok: '', warning: 'warning', failed: 'error'}[check.verdict],
+})
+
+const toFindingRow = (finding: Finding): Row => ({
   endpoint: '',
   check: finding.rule,
   verdict: finding.level,
   detail: formatFindingSentence(finding),
   next: String(findingToJson(finding).command ?? ''),
+  severity: finding.severity,
 })
 
 /** Formats a line for each check, grouped by endpoint. */

@@ -55,7 +55,7 @@ describe('check_upgrade', () => {
       path: ['3.11', '3.12', '3.13', '4.2', '4.3'],
     })
     expect(findings[0]).toEqual({
-      ...{level: 'stops', rule: 'transient-queues', clients: []},
+      ...{level: 'stops', severity: 'error', rule: 'transient-queues', clients: []},
       message: expect.stringMatching(/^is neither durable nor exclusive/),
       objects: [{kind: 'queue', vhost: '/', name: 'tmp'}],
       command: 'rmqctl list_queues -p / --where durable=false --where exclusive=false name messages consumers',

@@ -113,6 +113,7 @@ Consumers
   worker (user billing, c)  holds 50 of at most 50, tag tag
 
 Problems
+  Errors:
   lost   exchange "failed" in vhost "orders" does not exist, so the dead letters of queue "invoices" are lost
   grows  queue "invoices" in vhost "orders" has 1,235 messages and grows: 2.0 a second arrive, and its consumers take 1.0
            worker (user billing, c)

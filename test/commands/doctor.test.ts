@@ -38,6 +38,7 @@ interface Answers {
   whoami?: object
   vhosts?: string[]
   permissions?: object[]
+  nodes?: object[]
   status?: number
   aheadMs?: number
   /** the value of --vhost */
@@ -53,6 +54,7 @@ const api =
     whoami = {name: 'alice', tags: ['administrator']},
     vhosts = ['/'],
     permissions = [{user: 'alice', vhost: '/', configure: '.*', write: '^a', read: ''}],
+    nodes = [],
     status = 200,
     aheadMs,
   }: Answers = {}) =>
@@ -65,6 +67,7 @@ const api =
     }
     const [, vhost] = /^\/api\/vhosts\/([^?]+)/.exec(url) ?? []
     if (url.startsWith('/api/overview')) return send(status, overview)
+    if (url.startsWith('/api/nodes?')) return send(200, nodes)
     if (url.startsWith('/api/whoami')) return send(200, whoami)
     if (url.startsWith('/api/users/alice/permissions')) return send(200, permissions)
     if (/^\/api\/vhosts(\?|$)/.test(url))
@@ -89,6 +92,24 @@ describe('doctor', () => {
     expect(detail(rows, 'release')).toBe('RabbitMQ 4.3.6 of rabbit@one on Erlang 28')
     expect(detail(rows, 'user')).toBe('"alice" with administrator')
     expect(detail(rows, 'vhost')).toBe('"/": configure ".*", write "^a", read ""')
+  })
+
+  const node = (name: string, version: string) => ({name, running: true, applications: [{name: 'rabbit', version}]})
+
+  it.each([
+    ['warning', node('two', '4.2.5'), 0, /^Warnings:\nmixed /m],
+    ['error', {name: 'two', running: false}, 69, /^Errors:\ndown /m],
+  ])('prints the severity %s in every format, and fails only for an error', async (severity, other, exitCode, text) => {
+    const url = await serve({nodes: [node('one', '4.3.6'), other]})
+    const print = (formatter: string) =>
+      resident.run({
+        program: 'rmqctl',
+        args: ['doctor', '--url', url, '--formatter', formatter],
+        env: {HOME: '/nonexistent'},
+      })
+    expect(await print('string')).toMatchObject({exitCode, stdout: expect.stringMatching(text)})
+    expect(JSON.parse((await print('json')).stdout).findings).toMatchObject([{severity}])
+    expect((await print('csv')).stdout).toMatch(new RegExp(`^"endpoint",.*,"next","severity"\n.*,"${severity}"\n`, 's'))
   })
 
   it('suspects a frozen peer if only the requests that involve all nodes time out', async () => {

@@ -400,7 +400,8 @@ const diagnostics: Record<string, Case | Case[]> = {
   doctor: [
     {
       when: ({user}) => user !== 'monitoring',
-      exitCode: 69,
+      // Without statistics, a queue without consumers goes unnoticed, and the finding about that is a warning.
+      exitCode: ({state}) => (state.statisticsSetting ? 0 : 69),
       shows: (scene) => new RegExp(describeIncident(scene) || '"orders" in vhost "shop" has 10 messages'),
     },
     {when: ({user}) => user === 'monitoring', shows: /may not see them: virtual hosts without permissions/},

@@ -11,6 +11,7 @@ const [troubled, healthy] = ['troubled ä/b "c"', 'healthy ä/b "c"']
 
 interface Found {
   rule: string
+  severity: string
   message: string
   objects: {kind: string; name: string; vhost?: string}[]
   clients: {name: string}[]
@@ -139,7 +140,8 @@ describe('doctor', () => {
 
     // A rate can be zero for a moment, so their number may be another one now.
     const {exitCode, stderr, findings} = await doctor(troubled)
-    expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: `Error: ${findings.length} problems.\n`})
+    const errors = findings.filter(({severity}) => severity === 'error')
+    expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: `Error: ${errors.length} errors found.\n`})
   })
 
   it('has its findings about one queue in describe_queue', async () => {

@@ -24,10 +24,35 @@ export const vhostSubject = (name: string): FindingSubject => ({kind: 'vhost', n
 export const subjectsOrVhost = (kind: 'queue' | 'exchange', vhost: string, names: string[]): FindingSubject[] =>
   names.length > 0 ? names.map((name) => ({kind, vhost, name})) : [vhostSubject(vhost)]
 
+/** Only an error fails a command. A warning is a risk, or a symptom that an intended usage pattern also has. */
+export type Severity = 'error' | 'warning'
+
+/** The default severity of each level, for `doctor` and then for `check_upgrade`. */
+const severities = {
+  blocked: 'error',
+  down: 'error',
+  lost: 'error',
+  stuck: 'error',
+  full: 'error',
+  grows: 'error',
+  idle: 'error',
+  many: 'warning',
+  unused: 'warning',
+  behind: 'warning',
+  mixed: 'warning',
+  stops: 'error',
+  breaks: 'error',
+  changes: 'warning',
+  unknown: 'warning',
+} as const satisfies Record<string, Severity>
+
+type Level = keyof typeof severities
+
 /** A current or future problem. */
 export interface Finding {
-  /** The severity, as one word. */
-  level: string
+  /** The kind of problem, as one word. */
+  level: Level
+  severity: Severity
   /** The name of the rule that reported it. */
   rule: string
   /** A clause that follows the names of the objects, or a full sentence if there are no objects. */
@@ -46,16 +71,21 @@ export const queueCommandArgs = (command: string, {vhost, name}: {vhost: string;
 /** Detects one kind of problem. `find` works on data that was fetched beforehand, and sends no requests. */
 export interface DiagnosticRule<Input> {
   name: string
-  level: string
+  level: Level
   find(input: Input): RuleFinding[]
 }
 
-/** What a rule reports. `runRules` adds the level and the name of the rule. */
-export type RuleFinding = Omit<Finding, 'level' | 'rule' | 'clients'> & {clients?: ClientApplication[]}
+/** What a rule reports. `runRules` adds the level, the name of the rule and, by default, the severity of the level. */
+export type RuleFinding = Pick<Finding, 'message' | 'objects' | 'command'> &
+  Partial<Pick<Finding, 'clients' | 'severity'>>
 
 /** Runs rules and returns their findings in rule order. */
 export const runRules = <Input>(rules: readonly DiagnosticRule<Input>[], input: Input): Finding[] =>
-  rules.flatMap(({name, level, find}) => find(input).map((finding) => ({level, rule: name, clients: [], ...finding})))
+  rules.flatMap(({name, level, find}) =>
+    find(input).map((finding) => ({level, severity: severities[level], rule: name, clients: [], ...finding})),
+  )
+
+export const isError = ({severity}: Finding): boolean => severity === 'error'
 
 /** Prepends connection flags to the suggested commands, so that they target the broker that was checked. */
 export const prependCommandFlags = (findings: readonly Finding[], flags: readonly string[]): Finding[] =>

@@ -4,7 +4,7 @@ import type {JsonObject} from '../../lib/json.js'
 import {formatCount, formatDuration, formatPerSecond, formatQuantity, formatSize} from '../../lib/numbers.js'
 import {type DescriptionListItem, formatDescriptionList} from '../../output/description_list.js'
 import type {ConsumerDescription, DeadLetterRoute, QueueDescription} from './queue.js'
-import {type FindingStyle, findingToJson, formatApplication, formatFindings} from './text.js'
+import {type FindingStyle, findingToJson, formatApplication, formatFindingsBySeverity} from './text.js'
 
 /** Formats a queue description as human-readable sections. */
 export function formatQueueDescription(
@@ -14,7 +14,7 @@ export function formatQueueDescription(
   const {queue, consumers, findings} = description
   const vhostSuffix = queue.vhost === '/' ? '' : ` in vhost ${JSON.stringify(queue.vhost)}`
   const formatItems = (items: DescriptionListItem[]) => formatDescriptionList(items, style.width)
-  const problems = formatFindings(findings, {...style, width: style.width - 2})
+  const problems = formatFindingsBySeverity(findings, {...style, width: style.width - 2})
   const sections: [heading: string, text: string][] = [
     [`Queue ${JSON.stringify(queue.name)}${vhostSuffix}`, formatItems(toSummaryEntries(description))],
     [

@@ -6,24 +6,22 @@ import {red, yellow} from '../../output/colors.js'
 import {getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
 import {wrapText} from '../../output/width.js'
-import type {Finding, FindingSubject} from './finding.js'
+import {type Finding, type FindingSubject, isError, type Severity} from './finding.js'
 
 /** The number of similar items shown without `--verbose`. */
 const maxListed = 5
 
 export interface FindingStyle {
   width: number
-  /** Colors a severity level. */
-  colorize: (level: string) => string
+  /** Colors the level of a finding. */
+  colorize: (level: string, severity: Severity) => string
   isVerbose: boolean
 }
-
-const warningLevels = new Set(['grows', 'many', 'idle', 'unused', 'behind', 'mixed', 'changes', 'unknown'])
 
 /** Returns the style for an output stream, based on its width and color support. */
 export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingStyle => ({
   width: getWrapWidth(stream),
-  colorize: (level) => (stream.hasColor ? (warningLevels.has(level) ? yellow(level) : red(level)) : level),
+  colorize: (level, severity) => (stream.hasColor ? (severity === 'warning' ? yellow(level) : red(level)) : level),
   isVerbose,
 })
 
@@ -38,9 +36,9 @@ export function formatFindings(findings: readonly Finding[], {width, colorize, i
   for (const ruleFindings of groupValues(findings, ({rule}) => rule)) {
     const visibleFindings = isVerbose ? ruleFindings : ruleFindings.slice(0, maxListed)
     for (const finding of visibleFindings) {
-      const {level, clients, command} = finding
+      const {level, severity, clients, command} = finding
       const [firstLine = '', ...otherLines] = wrapText(formatFindingSentence(finding), Math.max(20, width - levelWidth))
-      lines.push(colorize(level) + ' '.repeat(levelWidth - level.length) + firstLine)
+      lines.push(colorize(level, severity) + ' '.repeat(levelWidth - level.length) + firstLine)
       for (const line of otherLines) lines.push(indent + line)
       for (const client of truncateClientList(clients.map(formatApplication), isVerbose))
         for (const line of wrapText(client, Math.max(20, width - levelWidth - 2))) lines.push(`${indent}  ${line}`)
@@ -50,6 +48,14 @@ export function formatFindings(findings: readonly Finding[], {width, colorize, i
     if (omittedCount > 0) lines.push(`${indent}… and ${omittedCount} more like these: --verbose shows all`)
   }
   return lines.map((line) => `${line}\n`).join('')
+}
+
+/** Like `formatFindings`, with the errors and the warnings each under a heading. */
+export function formatFindingsBySeverity(findings: readonly Finding[], style: FindingStyle): string {
+  const formatSection = (heading: string, group: readonly Finding[]) =>
+    group.length > 0 ? `${heading}:\n${formatFindings(group, style)}` : ''
+  const warnings = findings.filter((finding) => !isError(finding))
+  return formatSection('Errors', findings.filter(isError)) + formatSection('Warnings', warnings)
 }
 
 const truncateClientList = (texts: readonly string[], isVerbose: boolean) =>
