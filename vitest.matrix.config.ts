@@ -30,6 +30,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/provisioning_guide': ['4.2.5'],
   'safety/provisioning_properties': ['4.2.5'],
   'safety/removed_messages': ['4.2.5'],
+  'safety/routing_properties': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/started_node': ['3.13.7', '4.2.5'],
   'safety/upgrade': ['3.13.7'],
 

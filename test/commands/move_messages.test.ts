@@ -50,6 +50,25 @@ describe('move_messages', () => {
     expect(broker.writes).toEqual([])
   })
 
+  it.each([
+    ['direct', 'another key', {}, 2],
+    ['direct', 'b', {}, 2],
+    ['direct', 'another key', {'x-dead-letter-routing-key': 'another key'}, 0],
+    ['topic', 'order.*', {}, 2],
+    ['topic', '#', {}, 0],
+    ['x-delayed-message', '', {}, 2],
+  ])(
+    'overflows only if a %s exchange bound with "%s" is certain to route the dead letters (%j)',
+    async (type, key, args, exitCode) => {
+      broker.addQueue('b', [], {'x-max-length': 2, 'x-dead-letter-exchange': 'dlx', ...args})
+      broker.addQueue('dead')
+      broker.addExchange('dlx', type)
+      broker.bind('dlx', 'dead', key)
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode})
+      expect(contents().a).toHaveLength(exitCode === 0 ? 0 : 3)
+    },
+  )
+
   it('lets the destination drop messages with --allow-data-loss', async () => {
     broker.addQueue('b', [], {'x-max-length': 2})
     expect(await run('move_messages', 'a', 'b', '--allow-data-loss')).toMatchObject({exitCode: 0})

@@ -137,6 +137,22 @@ describe.concurrent('move_messages', () => {
       expect(await drainQueue(broker, vhost, 'large')).toHaveLength(30)
     })
 
+  it('counts on a direct dead-letter exchange only once an alternate exchange catches other keys', async ({own}) => {
+    const {vhost, segment, rmqctl, declare} = own
+    const limits = ['--argument', 'x-max-length=10', '--argument', 'x-dead-letter-exchange=amq.direct']
+    await Promise.all([declare('large'), declare('small', ...limits), declare('dead')])
+    await callApi(broker, 'POST', `/bindings/${segment}/e/amq.direct/q/dead`, {routing_key: 'small'})
+    await fillQueue(broker, vhost, 'large', 30)
+    expect(await rmqctl('move_messages', 'large', 'small')).toMatchObject({exitCode: 2})
+
+    await callApi(broker, 'POST', `/bindings/${segment}/e/amq.fanout/q/dead`, {})
+    const definition = {'alternate-exchange': 'amq.fanout'}
+    await callApi(broker, 'PUT', `/policies/${segment}/rest`, {pattern: '^amq.direct$', definition})
+    expect(await rmqctl('move_messages', 'large', 'small')).toMatchObject({exitCode: 0})
+    const kept = [...(await drainQueue(broker, vhost, 'dead')), ...(await drainQueue(broker, vhost, 'small'))]
+    expect(kept).toEqual(Array.from({length: 30}, (_, id) => `${id}`))
+  })
+
   it('moves nothing to an exchange behind which messages would be lost', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await Promise.all([declare('whole'), declare('short', '--argument', 'x-max-length=10')])

@@ -1,82 +1,182 @@
 import {groupBy} from '../../lib/collections.js'
 import type {HttpClient} from '../http/client.js'
+import {type Certainty, type Messages, matchBinding, singleTargetTypes} from './binding_match.js'
 import * as bindings from './bindings.js'
 import * as exchanges from './exchanges.js'
+import {listInVhost, type NamedPolicy} from './policies.js'
+import {toWords} from './topics.js'
 import {listWithUnknownBindings} from './unavailable_queues.js'
 
-type Binding = Pick<bindings.Binding, 'source' | 'destination' | 'destination_type' | 'routing_key'>
+type Binding = Omit<bindings.Binding, 'properties_key'>
+type Exchange = Pick<exchanges.Exchange, 'name' | 'type' | 'arguments' | 'policy'>
 
-/** Exchange types that route each message to every binding, and those that choose exactly one. */
-const broadcastTypes = ['fanout', 'x-recent-history']
-const singleTargetTypes = ['x-consistent-hash', 'x-modulus-hash', 'x-random', 'x-local-random']
+/** The fields of a binding that `Routing` reads. */
+export const bindingFields = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']
 
-/** The exchanges and bindings of a virtual host, for working out where messages may be routed. */
+/** The objects of one virtual host that decide where messages go. */
+export interface Topology {
+  exchanges: readonly Exchange[]
+  /** Without the implicit bindings of the default exchange. */
+  bindings: readonly Binding[]
+  policies: readonly Pick<NamedPolicy, 'name' | 'definition'>[]
+  /** Assumed to be possibly bound to every exchange. */
+  queuesWithUnknownBindings?: readonly string[]
+}
+
+/** Where one exchange may pass some messages. */
+interface Hop {
+  /** The destinations of the bindings that possibly or certainly match. */
+  targets: {name: string; isQueue: boolean; isCertain: boolean}[]
+  /** Whether each message matches at least one binding. */
+  isAlwaysMatched: boolean
+  /** The alternate exchange, if messages may get there. */
+  alternate: string | undefined
+  /** Whether the exchange has a policy that the user cannot see, which may set an alternate exchange. */
+  hasUnknownPolicy: boolean
+}
+
+/**
+ * The routing model of a virtual host. It follows bindings, also between exchanges, and alternate exchanges. It does not
+ * know which queues exist, so the default exchange routes to any name.
+ *
+ * @see https://www.rabbitmq.com/docs/e2e
+ * @see https://www.rabbitmq.com/docs/ae
+ */
 export class Routing {
-  readonly #types: ReadonlyMap<string, string>
-  readonly #bindings: ReadonlyMap<string, Binding[]>
+  readonly queuesWithUnknownBindings: readonly string[]
+  readonly #exchanges: ReadonlyMap<string, Exchange>
+  readonly #policies: ReadonlyMap<string, NamedPolicy['definition']>
+  readonly #bySource: ReadonlyMap<string, Binding[]>
+  /** A direct exchange may have a binding for each of thousands of queues. */
+  readonly #bySourceAndKey: ReadonlyMap<string, Binding[]>
+  readonly #byQueue: ReadonlyMap<string, Binding[]>
 
-  /** @param queuesWithUnknownBindings assumed to be reachable from every exchange */
-  constructor(
-    sources: readonly Pick<exchanges.Exchange, 'name' | 'type'>[],
-    allBindings: readonly Binding[],
-    readonly queuesWithUnknownBindings: readonly string[] = [],
-  ) {
-    this.#types = new Map(sources.map(({name, type}) => [name, type]))
-    this.#bindings = groupBy(allBindings, ({source}) => source)
-  }
-
-  static async fetch(client: HttpClient, vhost: string): Promise<Routing> {
-    const [sources, allBindings, downQueues] = await Promise.all([
-      exchanges.list(client, vhost, ['name', 'type']),
-      bindings.listDeclared(client, vhost, ['source', 'destination', 'destination_type', 'routing_key']),
-      listWithUnknownBindings(client, vhost),
-    ])
-    const downNames = downQueues.map(({name}) => name)
-    return new Routing(sources, allBindings, downNames)
-  }
-
-  /** Whether every message published to an exchange is routed to at least one queue. */
-  routesEveryMessage(exchange: string, visited: readonly string[] = []): boolean {
-    const outgoing = this.#bindings.get(exchange) ?? []
-    const reachesQueue = ({destination, destination_type: type}: Binding) =>
-      type === 'queue' ||
-      (!visited.includes(destination) && this.routesEveryMessage(destination, [...visited, exchange]))
-    const type = this.#types.get(exchange) ?? ''
-    return broadcastTypes.includes(type)
-      ? outgoing.some(reachesQueue)
-      : singleTargetTypes.includes(type) && outgoing.length > 0 && outgoing.every(reachesQueue)
+  constructor(topology: Topology) {
+    this.queuesWithUnknownBindings = topology.queuesWithUnknownBindings ?? []
+    this.#exchanges = new Map(topology.exchanges.map((exchange) => [exchange.name, exchange]))
+    this.#policies = new Map(topology.policies.map(({name, definition}) => [name, definition]))
+    this.#bySource = groupBy(topology.bindings, ({source}) => source)
+    this.#bySourceAndKey = groupBy(topology.bindings, ({source, routing_key: key}) => JSON.stringify([source, key]))
+    const queueBindings = topology.bindings.filter(({destination_type: type}) => type === 'queue')
+    this.#byQueue = groupBy(queueBindings, ({destination}) => destination)
   }
 
   /**
-   * Returns the names of the queues that an exchange may route messages to.
+   * Fetches the exchanges and bindings of a virtual host, and `GET /api/policies/{vhost}` if an exchange has a policy.
    *
-   * @param routingKey defaults to any routing key
+   * @throws ToolError (77) if the virtual host may exist but the user has no access to it
    */
-  findReachableQueues(exchange: string, routingKey?: string): Set<string> {
-    if (exchange === '') return new Set(routingKey === undefined ? [] : [routingKey])
-    const queues = new Set(this.queuesWithUnknownBindings)
-    const visited = new Set([exchange])
+  static async fetch(client: HttpClient, vhost: string): Promise<Routing> {
+    const [sources, allBindings, downQueues] = await Promise.all([
+      exchanges.list(client, vhost, ['name', 'type', 'arguments', 'policy']),
+      bindings.listDeclared(client, vhost, bindingFields),
+      listWithUnknownBindings(client, vhost),
+    ])
+    return new Routing({
+      exchanges: sources,
+      bindings: allBindings,
+      policies: sources.some(({policy}) => policy) ? await listInVhost(client, 'policies', vhost) : [],
+      queuesWithUnknownBindings: downQueues.map(({name}) => name),
+    })
+  }
+
+  /** Returns the names of the queues that messages published to an exchange possibly or certainly reach. */
+  findReachableQueues(exchange: string, messages: Messages = {}): Set<string> {
+    const targets = [...this.#follow(exchange, messages).values()].flatMap((hop) => hop.targets)
+    return new Set(targets.filter(({isQueue}) => isQueue).map(({name}) => name))
+  }
+
+  /**
+   * Returns whether messages published to an exchange reach a queue. `certainly` does not mean that all reach the same.
+   *
+   * @param counts selects the queues that count; defaults to all
+   */
+  reachesQueue(exchange: string, messages: Messages = {}, counts: (queue: string) => boolean = () => true): Certainty {
+    if (exchange === '' && messages.routingKey === undefined) return 'possibly'
+    const hops = this.#follow(exchange, messages)
+    const safeExchanges = new Set<string | undefined>()
+    const isSafe = ({name, isQueue}: Hop['targets'][number]) => (isQueue ? counts(name) : safeExchanges.has(name))
+    const losesNothing = ({targets, isAlwaysMatched, alternate}: Hop) =>
+      targets.some((target) => target.isCertain && isSafe(target)) ||
+      (targets.every(isSafe) && (isAlwaysMatched || safeExchanges.has(alternate)))
+    // Bindings can form cycles, so the set grows from the queues backwards until it is stable.
+    for (let size = -1; size < safeExchanges.size; ) {
+      size = safeExchanges.size
+      for (const [name, hop] of hops) if (losesNothing(hop)) safeExchanges.add(name)
+    }
+    if (safeExchanges.has(exchange)) return 'certainly'
+    const mayDeliver = (hop: Hop) =>
+      hop.hasUnknownPolicy || hop.targets.some(({name, isQueue}) => isQueue && counts(name))
+    return [...hops.values()].some(mayDeliver) ? 'possibly' : 'never'
+  }
+
+  /** Whether every message published to an exchange is routed to at least one queue. */
+  routesEveryMessage(exchange: string): boolean {
+    return this.reachesQueue(exchange) === 'certainly'
+  }
+
+  /**
+   * Returns the messages that each binding of a queue lets in, not counting the default exchange. Exchanges further
+   * upstream may let in fewer.
+   */
+  listBoundMessages(queue: string): Messages[] {
+    if (this.queuesWithUnknownBindings.includes(queue)) return [{}]
+    return (this.#byQueue.get(queue) ?? []).map(({source, routing_key: key}) => {
+      const type = this.#exchanges.get(source)?.type
+      if (type !== 'direct' && type !== 'topic') return {}
+      const hasWildcard = type === 'topic' && toWords(key).some((word) => word === '*' || word === '#')
+      return hasWildcard ? {keyPattern: key} : {routingKey: key}
+    })
+  }
+
+  /** Returns the hop of each exchange that the messages may pass. */
+  #follow(exchange: string, messages: Messages): Map<string, Hop> {
+    if (exchange === '') return new Map([[exchange, toDefaultHop(messages)]])
+    const hops = new Map<string, Hop>()
+    const reached = new Set([exchange])
     // Iterating over a Set also visits the elements added during the iteration.
-    for (const source of visited)
-      for (const {destination, destination_type: type, routing_key: pattern} of this.#bindings.get(source) ?? []) {
-        if (!mayMatch(this.#types.get(source), pattern, routingKey)) continue
-        if (type === 'queue') queues.add(destination)
-        else visited.add(destination)
-      }
-    return queues
+    for (const name of reached) {
+      const source = this.#exchanges.get(name)
+      if (!source) continue
+      const hop = this.#findHop(source, messages)
+      hops.set(name, hop)
+      for (const target of hop.targets) if (!target.isQueue) reached.add(target.name)
+      if (hop.alternate !== undefined) reached.add(hop.alternate)
+    }
+    return hops
+  }
+
+  #findHop({name, type, arguments: args, policy}: Exchange, messages: Messages): Hop {
+    const candidates =
+      type === 'direct' && messages.routingKey !== undefined
+        ? this.#bySourceAndKey.get(JSON.stringify([name, messages.routingKey]))
+        : this.#bySource.get(name)
+    const matches = (candidates ?? []).flatMap((binding) => {
+      const match = matchBinding(type, binding, messages)
+      const target = {name: binding.destination, isQueue: binding.destination_type === 'queue'}
+      return match === 'never' ? [] : [{...target, isCertain: match === 'certainly'}]
+    })
+    const isAlwaysMatched = matches.some(({isCertain}) => isCertain || singleTargetTypes.includes(type))
+    const definition = policy ? this.#policies.get(policy) : {}
+    // A binding to another exchange counts as a match even if that exchange drops the message.
+    const alternate = isAlwaysMatched ? undefined : (args['alternate-exchange'] ?? definition?.['alternate-exchange'])
+    const unknownTargets = this.queuesWithUnknownBindings.map((queue) => ({
+      name: queue,
+      isQueue: true,
+      isCertain: false,
+    }))
+    return {
+      targets: [...matches, ...unknownTargets],
+      isAlwaysMatched,
+      alternate: alternate?.toString(),
+      hasUnknownPolicy: !definition && !isAlwaysMatched && alternate === undefined,
+    }
   }
 }
 
-function mayMatch(type: string | undefined, pattern: string, routingKey: string | undefined): boolean {
-  if (routingKey === undefined) return true
-  if (type === 'direct') return pattern === routingKey
-  return type !== 'topic' || matchesTopic(pattern.split('.'), routingKey.split('.'))
-}
-
-/** `*` matches exactly one word, and `#` zero or more. */
-function matchesTopic([first, ...remaining]: readonly string[], words: readonly string[]): boolean {
-  if (first === undefined) return words.length === 0
-  if (first === '#')
-    return matchesTopic(remaining, words) || (words.length > 0 && matchesTopic([first, ...remaining], words.slice(1)))
-  return words.length > 0 && (first === '*' || first === words[0]) && matchesTopic(remaining, words.slice(1))
-}
+const toDefaultHop = ({routingKey}: Messages): Hop => ({
+  targets: routingKey === undefined ? [] : [{name: routingKey, isQueue: true, isCertain: true}],
+  isAlwaysMatched: routingKey !== undefined,
+  alternate: undefined,
+  hasUnknownPolicy: false,
+})

@@ -19,6 +19,7 @@ import type {NamedPolicy} from './policies.js'
 import type {Queue} from './queue.js'
 import {isAvailable} from './queue_counts.js'
 import {listWithTotals} from './queues.js'
+import {bindingFields} from './routing.js'
 import * as session from './session.js'
 import type * as shovels from './shovels.js'
 import {hasStatistics} from './statistics.js'
@@ -61,7 +62,7 @@ const columns = {
   consumers: 'queue.vhost,queue.name,ack_required,prefetch_count,channel_details',
   exchanges:
     'vhost,name,type,arguments,policy,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
-  bindings: 'vhost,source,destination,destination_type,routing_key',
+  bindings: ['vhost', ...bindingFields].join(),
   channels:
     'vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.publish_details.avg_rate,message_stats.drop_unroutable_details.avg_rate,message_stats.ack_details.rate',
   connections: ['vhost', 'type', 'protocol', 'state', 'channels', 'frame_max', ...applicationFields].join(),

@@ -1,11 +1,13 @@
 import {type ClientApplication, groupByApplication} from '../../client/api/clients.js'
 import type {Connection} from '../../client/api/connections.js'
+import {type DeadLetterRoute, findDeadLetterRoute} from '../../client/api/dead_letters.js'
 import {type EffectivePolicy, type PolicyRules, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
 import type {QueueSnapshot} from '../../client/api/history.js'
+import {isAvailable} from '../../client/api/queue_counts.js'
 import {Retention} from '../../client/api/retention.js'
 import {Routing} from '../../client/api/routing.js'
 import {type ExchangeSnapshot, keyOf, type Snapshot} from '../../client/api/snapshot.js'
-import {describeMissing} from '../../client/capabilities.js'
+import {describeMissing, supports} from '../../client/capabilities.js'
 import {groupBy} from '../../lib/collections.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 
@@ -15,6 +17,7 @@ export class ClusterView {
   readonly #exchanges: Map<string, ExchangeSnapshot>
   readonly #queues: Map<string, QueueSnapshot>
   readonly #routing = new Map<string, Routing>()
+  readonly #deadLetterRoutes = new Map<QueueSnapshot, DeadLetterRoute | undefined>()
   readonly #policies = new Map<string, PolicyRules>()
   /** The consumers of each queue. */
   readonly #consumers: Map<string, Snapshot['consumers'][number][]>
@@ -74,11 +77,34 @@ export class ClusterView {
     return this.#queues.get(keyOf(ref))
   }
 
+  /** Returns where the dead letters of a queue go, or `undefined` if it has no dead-letter exchange. */
+  deadLetterRoute(queue: QueueSnapshot): DeadLetterRoute | undefined {
+    const {vhost, name} = queue
+    if (!this.#deadLetterRoutes.has(queue)) {
+      const exists = (target: string) => this.findQueue({vhost, name: target}) !== undefined
+      const route = findDeadLetterRoute({name, retention: this.retention(queue)}, this.routing(vhost), exists)
+      this.#deadLetterRoutes.set(queue, route)
+    }
+    return this.#deadLetterRoutes.get(queue)
+  }
+
+  /** Returns the queues that may get the dead letters of a queue. */
+  findDeadLetterQueues(queue: QueueSnapshot): QueueSnapshot[] {
+    return this.deadLetterRoute(queue)?.queues.flatMap((name) => this.findQueue({vhost: queue.vhost, name}) ?? []) ?? []
+  }
+
   routing(vhost: string): Routing {
     const cached = this.#routing.get(vhost)
     if (cached) return cached
     const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
-    const routing = new Routing(this.snapshot.exchanges.filter(isInVhost), this.snapshot.bindings.filter(isInVhost))
+    const {exchanges, bindings, policies, queues, version} = this.snapshot
+    const downQueues = queues.filter((queue) => isInVhost(queue) && queue.type === 'classic' && !isAvailable(queue))
+    const routing = new Routing({
+      exchanges: exchanges.filter(isInVhost),
+      bindings: bindings.filter(isInVhost),
+      policies: policies.filter(isInVhost),
+      queuesWithUnknownBindings: supports(version, 'bindingsOfDownQueues') ? [] : downQueues.map(({name}) => name),
+    })
     this.#routing.set(vhost, routing)
     return routing
   }

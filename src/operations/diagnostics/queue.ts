@@ -1,5 +1,6 @@
 import type {ClientApplication} from '../../client/api/clients.js'
 import type {Consumer} from '../../client/api/consumers.js'
+import type {DeadLetterRoute} from '../../client/api/dead_letters.js'
 import {findPolicyBlocker} from '../../client/api/effective_policy.js'
 import type {QueueSnapshot} from '../../client/api/history.js'
 import {isAvailable} from '../../client/api/queue_counts.js'
@@ -35,8 +36,6 @@ export interface QueueDescription {
   findings: Finding[]
 }
 
-export type DeadLetterRoute = {exchange: string; routing_key: string | null; queues: string[]}
-
 export interface ConsumerDescription {
   consumer: Consumer
   /** `undefined` if the user cannot see the consumer's connection. */
@@ -70,7 +69,7 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
       const blocker = findPolicyBlocker(candidate, details, rules)
       return blocker ? {name: candidate.name, reason: formatPolicyBlocker(blocker, type)} : []
     }),
-    deadLetters: findDeadLetterRoute(cluster, queue, retention),
+    deadLetters: cluster.deadLetterRoute(queue),
     consumers: (details.consumer_details ?? []).map((consumer) => {
       const {name: channel, connection_name: connection} = consumer.channel_details
       const [client] = cluster.findApplications([connection])
@@ -87,16 +86,4 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
       // Do not suggest the command that the user has just run.
       .map(({command, ...finding}) => ({...finding, ...(command && command[0] !== 'describe_queue' && {command})})),
   }
-}
-
-function findDeadLetterRoute(cluster: ClusterView, {vhost, name}: QueueSnapshot, retention: Retention) {
-  const exchange = retention.get('dead-letter-exchange')
-  if (exchange === undefined) return undefined
-  const key = retention.get('dead-letter-routing-key')?.toString()
-  // Dead letters keep their routing key unless the queue sets one. For messages published to the default exchange, that
-  // key is the queue name.
-  const effectiveKey = key ?? (exchange === '' ? name : undefined)
-  const queues = cluster.routing(vhost).findReachableQueues(String(exchange), effectiveKey)
-  const existingQueues = [...queues].filter((queueName) => cluster.findQueue({vhost, name: queueName}))
-  return {exchange: String(exchange), routing_key: key ?? null, queues: existingQueues}
 }

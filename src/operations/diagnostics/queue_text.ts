@@ -1,9 +1,10 @@
+import type {DeadLetterRoute} from '../../client/api/dead_letters.js'
 import {countOf} from '../../client/api/queue_counts.js'
 import type {RetentionLimit} from '../../client/api/retention.js'
 import type {JsonObject} from '../../lib/json.js'
 import {formatCount, formatDuration, formatPerSecond, formatQuantity, formatSize} from '../../lib/numbers.js'
 import {type DescriptionListItem, formatDescriptionList} from '../../output/description_list.js'
-import type {ConsumerDescription, DeadLetterRoute, QueueDescription} from './queue.js'
+import type {ConsumerDescription, QueueDescription} from './queue.js'
 import {type FindingStyle, findingToJson, formatApplication, formatFindingsBySeverity} from './text.js'
 
 /** Formats a queue description as human-readable sections. */
@@ -110,10 +111,13 @@ const formatArguments = (queueArguments: JsonObject) =>
     .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .join(' ')
 
-function formatDeadLettering({exchange, routing_key: key, queues}: DeadLetterRoute): string {
+function formatDeadLettering({exchange, routingKey: key, queues, arrival}: DeadLetterRoute): string {
   const exchangeText = exchange === '' ? 'the default exchange' : `exchange ${exchange}`
-  const keyText = key === null ? '' : ` with routing key ${key}`
-  return `to ${queues.length > 0 ? queues.join(', ') : 'no queue'} by ${exchangeText}${keyText}`
+  const keyText = key === undefined ? '' : ` with routing key ${key}`
+  const route = `by ${exchangeText}${keyText}`
+  if (arrival === 'never') return `to no queue ${route}`
+  if (arrival === 'certainly') return `to ${queues.join(', ')} ${route}`
+  return `possibly to ${queues.join(', ') || 'a queue'} ${route}; those that match no binding are unroutable`
 }
 
 function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescription): DescriptionListItem {
@@ -144,7 +148,14 @@ export function queueDescriptionToJson(description: QueueDescription): JsonObjec
     effective_policy_definition: description.policyDefinition,
     policies_without_effect: description.ineffectivePolicies,
     bindings: queue.bindings.map(({source, routing_key, arguments: args}) => ({source, routing_key, arguments: args})),
-    dead_letters: deadLetters ?? null,
+    dead_letters: deadLetters
+      ? {
+          exchange: deadLetters.exchange,
+          routing_key: deadLetters.routingKey ?? null,
+          queues: deadLetters.queues,
+          arrival: deadLetters.arrival,
+        }
+      : null,
     consumers: !description.hasKnownActivity
       ? null
       : consumers.map(({consumer, client, held: unackedCount}) => ({

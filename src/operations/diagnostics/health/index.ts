@@ -1,6 +1,7 @@
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
 import {manyChannelsRule, manyConnectionsRule, stuckConsumerRule} from './clients.js'
+import {deadLettersRule} from './dead_letters.js'
 import {federationLinkDownRule, shovelDownRule} from './links.js'
 import {
   alarmRule,
@@ -13,7 +14,7 @@ import {
 } from './nodes.js'
 import {ineffectivePolicyRule} from './policies.js'
 import {growingQueueRule, noConsumerRule, queueDownRule, queueFullRule, unsynchronisedMirrorRule} from './queues.js'
-import {deadLettersRule, unroutableRule} from './routing.js'
+import {unroutableRule} from './routing.js'
 
 /** The rules for a running cluster, most severe first. */
 export const healthRules: readonly DiagnosticRule<ClusterView>[] = [

@@ -1,3 +1,4 @@
+import {findDeadLetterRoute} from '../../../client/api/dead_letters.js'
 import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import * as overview from '../../../client/api/overview.js'
 import {fetchPolicyRules, getEffectiveDefinition} from '../../../client/api/policy_rules.js'
@@ -79,11 +80,8 @@ export async function fetchMinCapacity(
  *
  * @see https://www.rabbitmq.com/docs/dlx
  */
-export function findDeadLetterQueues({retention}: QueueLimits, routing: Routing): Set<string> {
-  const exchange = retention.get('dead-letter-exchange')
-  const key = retention.get('dead-letter-routing-key')?.toString()
-  return exchange === undefined ? new Set() : routing.findReachableQueues(String(exchange), key)
-}
+export const findDeadLetterQueues = (limits: QueueLimits, routing: Routing): Set<string> =>
+  new Set(findDeadLetterRoute(limits, routing)?.queues)
 
 /**
  * Checks that the dead-letter queues of a queue are available. The broker drops dead letters routed to a queue that is
@@ -99,14 +97,20 @@ export async function assertDeadLettersArrive(
   const unavailable = await listUnavailable(client, vhost)
   if (unavailable.length === 0) return
   const [limits, routing] = await Promise.all([fetchLimits(client, vhost, queue), Routing.fetch(client, vhost)])
-  const receivers = findDeadLetterQueues(limits, routing)
+  const route = findDeadLetterRoute(limits, routing)
+  if (!route) return
+  // Messages that were moved to the queue can have any routing key.
+  const receivers = new Set([
+    ...route.queues,
+    ...routing.findReachableQueues(route.exchange, {routingKey: route.routingKey}),
+  ])
   const unavailableReceiver = unavailable.find(({name}) => receivers.has(name))
   if (unavailableReceiver) throw new QueueUnavailable(unavailableReceiver)
 }
 
 /**
- * Returns a predicate that tests whether the dead letters of a queue reach a queue without limits, directly or through
- * other queues.
+ * Returns a predicate that tests whether the dead letters of a queue certainly reach a queue without limits, directly or
+ * through other queues. Moved messages keep their routing keys, so these can be any, whatever the bindings of the queue.
  */
 export async function fetchDeadLetterPredicate(
   client: HttpClient,
@@ -120,13 +124,21 @@ export async function fetchDeadLetterPredicate(
   const limitsByName = new Map((await fetchQueueLimits(client, vhost, allQueues)).map((queue) => [queue.name, queue]))
   // The broker drops dead letters routed to a queue that is down.
   for (const {name} of unavailable) limitsByName.delete(name)
-  const retainsDeadLetters = (queue: QueueLimits, visited: readonly string[] = []): boolean =>
-    [...findDeadLetterQueues(queue, routing)].some((name) => {
-      const next = limitsByName.get(name)
-      if (!next || visited.includes(name)) return false
-      return !hasLimits(next) || retainsDeadLetters(next, [...visited, name])
-    })
-  return (queue) => retainsDeadLetters(queue)
+  const retainsDeadLetters = (
+    {name, retention}: QueueLimits,
+    key: string | undefined,
+    visited: readonly string[],
+  ): boolean => {
+    const exchange = retention.get('dead-letter-exchange')
+    if (exchange === undefined || visited.includes(name)) return false
+    const routingKey = retention.get('dead-letter-routing-key')?.toString() ?? key
+    const retains = (receiver: string) => {
+      const next = limitsByName.get(receiver)
+      return next !== undefined && (!hasLimits(next) || retainsDeadLetters(next, routingKey, [...visited, name]))
+    }
+    return routing.reachesQueue(String(exchange), {routingKey}, retains) === 'certainly'
+  }
+  return (queue) => retainsDeadLetters(queue, undefined, [])
 }
 
 /** Returns whether a queue has any limit that can make it reject or drop messages. */

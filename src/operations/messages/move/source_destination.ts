@@ -201,9 +201,7 @@ export async function openExchangeDestination(
   ).filter((binding) => binding.source === name)
   const alternate = await exchanges.findAlternateExchange(client, vhost, exchange)
   const routing = await Routing.fetch(client, vhost)
-  const receiverNames = new Set(
-    [name, alternate ?? name].flatMap((exchangeName) => [...routing.findReachableQueues(exchangeName)]),
-  )
+  const receiverNames = routing.findReachableQueues(name)
   await assertAvailable(client, vhost, [...receiverNames])
   if (outgoingBindings.length === 0 && alternate === undefined)
     throw new ToolError(
@@ -237,8 +235,9 @@ export async function openExchangeDestination(
   const isCaughtByAlternate =
     alternate !== undefined && routing.routesEveryMessage(alternate) && doDownstreamExchangesRouteAll
   // An auto-delete or exclusive queue can disappear with its consumer during the move.
-  const isAlwaysRouted =
-    routing.routesEveryMessage(name) && receiverQueues.some(({auto_delete, exclusive}) => !auto_delete && !exclusive)
+  const isLongLived = (receiver: string) =>
+    receiverQueues.some((queue) => queue.name === receiver && !queue.auto_delete && !queue.exclusive)
+  const isAlwaysRouted = routing.reachesQueue(name, {}, isLongLived) === 'certainly'
   if (isCaughtByAlternate || isAlwaysRouted || isLossAllowed) {
     if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receiverNames)
     await route.open(async () => route.bind(await route.addExchange('fanout'), {name, type: 'exchange'}))

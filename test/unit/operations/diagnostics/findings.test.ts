@@ -36,6 +36,12 @@ const exchange = (name: string, type: string, more: Partial<Exchange> = {}) => (
   ...more,
 })
 
+const deadLetterTo = (name: string) => ({'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': name})
+
+const bind = (source: string, destination: string, key = ''): Snapshot['bindings'][number] => ({
+  ...{vhost: '/', source, destination, destination_type: 'queue', routing_key: key, arguments: {}, properties_key: key},
+})
+
 /** The counters of a channel in steps of ten seconds, the newest first. */
 const samples = (...counts: number[]) => ({
   samples: counts.map((sample, i) => ({sample, timestamp: 1_800_000_000_000 - 10_000 * i})),
@@ -120,7 +126,7 @@ describe('the rules of doctor', () => {
       queue('clicks', {...waiting, type: 'stream'}),
       queue('answers', {...waiting, exclusive: true}),
       queue('mqtt-subscription-lamp', waiting),
-      queue('retry', {...waiting, arguments: {'x-message-ttl': 1000, 'x-dead-letter-exchange': ''}}),
+      queue('retry', {...waiting, arguments: {'x-message-ttl': 1000, ...deadLetterTo('busy')}}),
       queue('busy', {...waiting, consumers: 1}),
     ]
     expect(say({queues})).toEqual(['queue "orders" has 5 messages and no consumer'])
@@ -154,9 +160,28 @@ describe('the rules of doctor', () => {
     const bindings = [binding] as Snapshot['bindings']
     expect(say({queues, bindings, exchanges: [exchange('dlx', 'direct')]})).toEqual([
       'exchange "dlx" sends routing key "b.dead" to no queue, so the dead letters of queue "b" are lost',
+      'exchange "dlx" sends routing key "c" to no queue, so the dead letters of queue "c" are lost',
     ])
     expect(say({queues, bindings, exchanges: [exchange('dlx', 'fanout')]})).toEqual([])
     expect(say({queues, exchanges: [exchange('dlx', 'direct', {policy: 'alternate'})]})).toEqual([])
+  })
+
+  it.each([
+    ['direct', 'order', 'direct', 'other', 'error', 'sends routing key "order" to no queue'],
+    ['direct', 'order', 'direct', 'jobs', 'warning', 'sends routing key "order" to no queue'],
+    ['topic', 'order.*', 'topic', 'invoice.#', 'error', 'sends routing keys "order.*" to no queue'],
+    ['fanout', '', 'direct', 'jobs', 'warning', 'routes only some routing keys'],
+    ['direct', 'order', 'direct', 'order'],
+    ['topic', 'order.*', 'topic', 'order.#'],
+    ['direct', 'order', 'x-delayed-message', 'other'],
+  ])('judge a queue bound to %s "%s" whose dead letters go to %s "%s"', (type, key, deadType, deadKey, ...expected) => {
+    const [severity, problem] = expected as string[]
+    const findings = find({
+      queues: [queue('jobs', {arguments: {'x-dead-letter-exchange': 'dlx'}}), queue('dead')],
+      exchanges: [exchange('in', type), exchange('dlx', deadType)],
+      bindings: [bind('in', 'jobs', key), bind('dlx', 'dead', deadKey)],
+    })
+    expect(findings).toMatchObject(problem ? [{severity, message: expect.stringContaining(problem)}] : [])
   })
 
   it('tell a policy that another one hides from one for all other queues', () => {

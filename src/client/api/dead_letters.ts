@@ -1,0 +1,46 @@
+import type {Certainty, Messages} from './binding_match.js'
+import type {Retention} from './retention.js'
+import type {Routing} from './routing.js'
+
+/** Where the dead letters of a queue go. */
+export interface DeadLetterRoute {
+  exchange: string
+  /** The dead-letter routing key. Without one, dead letters keep their own. */
+  routingKey: string | undefined
+  /** The queues that possibly or certainly get dead letters. */
+  queues: string[]
+  /** Whether dead letters reach any queue. */
+  arrival: Certainty
+  /** The messages that bindings let into the queue and whose dead letters are not certain to arrive. */
+  doubts: {messages: Messages; arrival: Certainty}[]
+}
+
+/**
+ * Follows the dead letters of a queue. Without a dead-letter routing key, they have a key with which messages can
+ * reach the queue: that of a binding, or its name.
+ *
+ * @param exists whether a queue exists, which matters for the default exchange
+ * @returns `undefined` if the queue has no dead-letter exchange
+ * @see https://www.rabbitmq.com/docs/dlx#routing
+ */
+export function findDeadLetterRoute(
+  {name, retention}: {name: string; retention: Retention},
+  routing: Routing,
+  exists: (queue: string) => boolean = () => true,
+): DeadLetterRoute | undefined {
+  const exchange = retention.get('dead-letter-exchange')?.toString()
+  if (exchange === undefined) return undefined
+  const routingKey = retention.get('dead-letter-routing-key')?.toString()
+  const follow = (messages: Messages) => ({messages, arrival: routing.reachesQueue(exchange, messages, exists)})
+  const bound = routingKey === undefined ? routing.listBoundMessages(name).map(follow) : []
+  const own = follow({routingKey: routingKey ?? name})
+  const all = [own, ...bound]
+  const queues = new Set(all.flatMap(({messages}) => [...routing.findReachableQueues(exchange, messages)]))
+  return {
+    exchange,
+    routingKey,
+    queues: [...queues].filter(exists),
+    arrival: all.every(({arrival}) => arrival === own.arrival) ? own.arrival : 'possibly',
+    doubts: bound.filter(({arrival}) => arrival !== 'certainly'),
+  }
+}

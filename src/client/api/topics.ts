@@ -1,0 +1,46 @@
+/** A routing key or a topic pattern, split at its dots. */
+export type Words = readonly string[]
+
+/** Splits a routing key or a topic pattern. The empty key has no words, so `*` does not match it. */
+export const toWords = (text: string): Words => (text === '' ? [] : text.split('.'))
+
+/** Whether a topic pattern matches a routing key. `*` stands for exactly one word, and `#` for zero or more. */
+export const matchesKey = (pattern: Words, key: Words): boolean => matchesWords(pattern, key, () => true)
+
+/** Whether a topic pattern matches every key that another one matches. May be `false` for pairs such as `*.#` and `#.*`. */
+export const includesPattern = (pattern: Words, other: Words): boolean =>
+  matchesWords(pattern, other, (word) => word !== '#')
+
+function matchesWords(pattern: Words, words: Words, isOneWord: (word: string) => boolean): boolean {
+  return walk(pattern, words, (left, right) => {
+    if (left === '#') return [skipLeft, skipRight]
+    return right !== undefined && (left === '*' ? isOneWord(right) : left === right) ? [skipBoth] : []
+  })
+}
+
+/** Whether some routing key matches both topic patterns. */
+export function overlapsPattern(pattern: Words, other: Words): boolean {
+  return walk(pattern, other, (left, right) => {
+    if (left === '#' || right === '#') return [skipLeft, skipRight]
+    return left === '*' || right === '*' || left === right ? [skipBoth] : []
+  })
+}
+
+type Step = readonly [left: number, right: number]
+
+const skipLeft: Step = [1, 0]
+const skipRight: Step = [0, 1]
+const skipBoth: Step = [1, 1]
+
+/** Whether the allowed steps lead to the end of both lists. Each position is tried once, so many `#` stay cheap. */
+function walk(left: Words, right: Words, listSteps: (left?: string, right?: string) => Step[]): boolean {
+  const visited = new Set<number>()
+  const reachesEnd = (i: number, j: number): boolean => {
+    const position = i * (right.length + 1) + j
+    if (i > left.length || j > right.length || visited.has(position)) return false
+    if (i === left.length && j === right.length) return true
+    visited.add(position)
+    return listSteps(left[i], right[j]).some(([di, dj]) => reachesEnd(i + di, j + dj))
+  }
+  return reachesEnd(0, 0)
+}

@@ -1,0 +1,78 @@
+import type {Messages} from '../../../client/api/binding_match.js'
+import type {DeadLetterRoute} from '../../../client/api/dead_letters.js'
+import type {QueueSnapshot} from '../../../client/api/history.js'
+import {groupValues} from '../../../lib/collections.js'
+import {formatCount} from '../../../lib/numbers.js'
+import type {ClusterView} from '../cluster_view.js'
+import {type DiagnosticRule, type FindingSubject, queueCommandArgs} from '../finding.js'
+
+/** Why dead letters reach no queue. */
+interface DeadEnd {
+  object: FindingSubject
+  /** A clause that follows the object. */
+  problem: string
+  /** Whether it affects every dead letter, or only those with routing keys that may not be in use. */
+  isCertain: boolean
+}
+
+/**
+ * One policy can set the same dead-letter target for many queues, so findings are grouped by target instead of by
+ * queue.
+ */
+export const deadLettersRule: DiagnosticRule<ClusterView> = {
+  name: 'dead-letters',
+  level: 'lost',
+  find(cluster) {
+    const deadEnds = cluster.queues.flatMap((queue) => {
+      const deadEnd = findDeadEnd(cluster, queue)
+      return deadEnd ? [{deadEnd, queue}] : []
+    })
+    return groupValues(deadEnds, ({deadEnd}) => JSON.stringify(deadEnd)).map((group) => {
+      const [{deadEnd, queue}] = group
+      const [firstName = '', ...otherNames] = group.map(({queue: {name}}) => name).sort()
+      const othersSuffix = otherNames.length > 0 ? ` and ${formatCount(otherNames.length)} more` : ''
+      return {
+        severity: deadEnd.isCertain ? 'error' : 'warning',
+        objects: [deadEnd.object],
+        message: `${deadEnd.problem}, so the dead letters of queue ${JSON.stringify(firstName)}${othersSuffix} ${deadEnd.isCertain ? 'are' : 'may be'} lost`,
+        command: queueCommandArgs('describe_queue', {vhost: queue.vhost, name: firstName}),
+      }
+    })
+  },
+}
+
+/** Returns `undefined` if a queue has no dead-letter exchange, or if nothing suggests that dead letters are unroutable. */
+function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | undefined {
+  const route = cluster.deadLetterRoute(queue)
+  if (!route) return undefined
+  const {vhost} = queue
+  const object = {kind: 'exchange', vhost, name: route.exchange} as const
+  if (route.arrival === 'never') return {...explainNoArrival(cluster, queue, route), isCertain: true}
+  // The broker drops a message that returns to a queue without having been rejected in between.
+  if (route.queues.length === 1 && route.queues[0] === queue.name && cluster.retention(queue).isDelayQueue)
+    return {
+      object: {kind: 'queue', vhost, name: queue.name},
+      problem: 'dead-letters expired messages to itself, which is a cycle',
+      isCertain: route.arrival === 'certainly',
+    }
+  // Other exchange types filter on purpose, but a direct exchange needs a binding for every key.
+  const isDirect = cluster.findExchange(object)?.type === 'direct'
+  const doubt = route.doubts.find(({arrival}) => arrival === 'never' || isDirect)
+  if (!doubt) return undefined
+  const problem =
+    doubt.arrival === 'never' ? `sends ${describeKeys(doubt.messages)} to no queue` : 'routes only some routing keys'
+  return {object, problem, isCertain: false}
+}
+
+function explainNoArrival(cluster: ClusterView, {vhost, name}: QueueSnapshot, route: DeadLetterRoute) {
+  const {exchange, routingKey, doubts} = route
+  if (exchange === '')
+    return {object: {kind: 'queue', vhost, name: routingKey ?? name} as const, problem: 'does not exist'}
+  const object = {kind: 'exchange', vhost, name: exchange} as const
+  if (!cluster.findExchange(object)) return {object, problem: 'does not exist'}
+  if (cluster.routing(vhost).reachesQueue(exchange) === 'never') return {object, problem: 'leads to no queue'}
+  return {object, problem: `sends ${describeKeys(doubts[0]?.messages ?? {routingKey: routingKey ?? name})} to no queue`}
+}
+
+const describeKeys = ({routingKey, keyPattern = '#'}: Messages) =>
+  routingKey === undefined ? `routing keys ${JSON.stringify(keyPattern)}` : `routing key ${JSON.stringify(routingKey)}`
