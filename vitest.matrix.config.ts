@@ -18,6 +18,7 @@ const suites: Record<string, readonly BrokerVersion[]> = {
 const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/behaviour': ['3.13.7', '4.2.5', '4.3'],
   'safety/migration_behaviour': ['3.13.7'],
+  'safety/doctor': ['3.13.7', '4.2.5'],
   'safety/interrupted_requests': ['4.2.5'],
   'safety/failed_operations': ['3.13.7', '4.2.5'],
   'safety/faults': ['4.2.5'],
@@ -34,6 +35,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/started_node': ['3.13.7', '4.2.5'],
   'safety/upgrade': ['3.13.7'],
 
+  'cluster/doctor': ['3.13.7'],
   'cluster/failover': ['3.10.8'],
   'cluster/fleet': ['4.3'],
   'cluster/mirrors': ['3.10.8', '3.13.7'],

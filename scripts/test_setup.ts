@@ -15,7 +15,7 @@ import {type BrokerVersion, debianSuites} from '../test/helpers/broker/versions.
 
 const services = ['nginx', 'apache2', 'haproxy']
 const programs = ['ansible', 'bash', 'curl', 'debootstrap', 'fish', 'hyperfine', 'python3', 'tmux', 'zsh']
-const packages = [...services, ...programs, 'python3-kombu', 'python3-pika']
+const packages = [...services, ...programs, 'python3-celery', 'python3-kombu', 'python3-pika']
 
 /** Debian runs this script to decide whether a newly installed package may start its service. */
 const policyScript = '/usr/sbin/policy-rc.d'

@@ -7,8 +7,8 @@ import {type BrokerInfo, attachBroker as connectTools} from '../../test/helpers/
 interface ScenarioContext {
   /** The URI of the virtual host, for shovels. */
   uri: string
-  /** Opens a connection with the given connection name, and keeps it open. */
-  connect(name: string): Promise<ChannelModel>
+  /** Opens a connection with the given connection name, and keeps it open. `query` is that of an AMQP URI. */
+  connect(name: string, query?: string): Promise<ChannelModel>
   /**
    * Creates an object.
    *
@@ -23,6 +23,7 @@ interface ScenarioContext {
 interface FailureScenario {
   /** The `doctor` rule that detects the scenario. */
   rule: string
+  severity: 'error' | 'warning'
   /** The object that the finding names, unless it is the virtual host. */
   object?: string
   /** The application that causes the problem. */
@@ -33,6 +34,7 @@ interface FailureScenario {
 const quorumOptions = {durable: true, arguments: {'x-queue-type': 'quorum'}}
 const durableOptions = {durable: true}
 const body = Buffer.alloc(100, 'x')
+const deadLetterTo = (queue: string) => ({'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': queue})
 
 async function fillQueue(context: ScenarioContext, queue: string, count: number): Promise<void> {
   const connection = await context.connect('filler')
@@ -45,6 +47,7 @@ async function fillQueue(context: ScenarioContext, queue: string, count: number)
 export const failureScenarios: readonly FailureScenario[] = [
   {
     rule: 'stuck-consumer',
+    severity: 'error',
     object: 'invoices',
     client: 'billing-worker',
     async setUp(context) {
@@ -57,6 +60,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'growing-queue',
+    severity: 'error',
     object: 'thumbnails',
     client: 'image-resizer',
     async setUp(context) {
@@ -71,6 +75,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'unroutable',
+    severity: 'warning',
     object: 'events',
     client: 'web-shop',
     async setUp(context) {
@@ -81,6 +86,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'dead-letters',
+    severity: 'error',
     object: 'failed',
     async setUp(context) {
       const options = {durable: true, arguments: {'x-dead-letter-exchange': 'failed'}}
@@ -89,6 +95,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'dead-letters',
+    severity: 'error',
     object: 'graveyard',
     async setUp(context) {
       await context.put('exchanges', 'graveyard', {type: 'fanout', ...durableOptions})
@@ -97,6 +104,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'queue-full',
+    severity: 'error',
     object: 'sms',
     async setUp(context) {
       await context.put('queues', 'sms', {durable: true, arguments: {'x-max-length': 100}})
@@ -105,6 +113,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'no-consumer',
+    severity: 'error',
     object: 'billing.failed',
     async setUp(context) {
       await context.put('queues', 'billing.failed', durableOptions)
@@ -112,7 +121,86 @@ export const failureScenarios: readonly FailureScenario[] = [
     },
   },
   {
+    rule: 'no-consumer',
+    severity: 'error',
+    object: 'exports',
+    async setUp(context) {
+      await context.put('queues', 'exports.failed', durableOptions)
+      const args = {'x-message-ttl': 86_400_000, ...deadLetterTo('exports.failed')}
+      await context.put('queues', 'exports', {durable: true, arguments: args})
+      await fillQueue(context, 'exports', 500)
+    },
+  },
+  {
+    rule: 'redelivery-loop',
+    severity: 'error',
+    object: 'imports',
+    client: 'csv-importer',
+    async setUp(context) {
+      await context.put('queues', 'imports', durableOptions)
+      const channel = await (await context.connect('csv-importer')).createChannel()
+      channel.sendToQueue('imports', Buffer.from('poison'))
+      context.repeat(1, () => channel.sendToQueue('imports', body))
+      await channel.consume('imports', (message) => {
+        if (message?.content.equals(body)) channel.ack(message)
+        else if (message) context.schedule(0.1, () => channel.nack(message))
+      })
+    },
+  },
+  {
+    rule: 'stuck-dead-letters',
+    severity: 'error',
+    object: 'reminders',
+    async setUp(context) {
+      const strategy = {'x-dead-letter-strategy': 'at-least-once', 'x-overflow': 'reject-publish'}
+      const args = {...quorumOptions.arguments, ...strategy, 'x-message-ttl': 1, 'x-dead-letter-exchange': 'due'}
+      await context.put('queues', 'reminders', {durable: true, arguments: args})
+      await fillQueue(context, 'reminders', 20)
+    },
+  },
+  {
+    rule: 'queue-full',
+    severity: 'error',
+    object: 'logs',
+    async setUp(context) {
+      await context.put('queues', 'logs', {durable: true, arguments: {'x-max-length-bytes': 1050}})
+      await fillQueue(context, 'logs', 20)
+    },
+  },
+  {
+    rule: 'dead-letters',
+    severity: 'error',
+    object: 'undeliverable',
+    async setUp(context) {
+      await context.put('exchanges', 'undeliverable', {type: 'direct', ...durableOptions})
+      await context.put('queues', 'shipments', {durable: true, arguments: {'x-dead-letter-exchange': 'undeliverable'}})
+      await context.put('queues', 'shipments.failed', durableOptions)
+      const channel = await (await context.connect('setup')).createChannel()
+      await channel.bindQueue('shipments', 'amq.direct', 'shipment')
+      await channel.bindQueue('shipments.failed', 'undeliverable', 'failed')
+    },
+  },
+  {
+    rule: 'dead-letters',
+    severity: 'error',
+    object: 'postponed',
+    async setUp(context) {
+      const args = {'x-message-ttl': 60_000, 'x-dead-letter-exchange': ''}
+      await context.put('queues', 'postponed', {durable: true, arguments: args})
+    },
+  },
+  {
+    rule: 'channel-limit',
+    severity: 'error',
+    client: 'thread-pool',
+    async setUp(context) {
+      const connection = await context.connect('thread-pool', '?channelMax=8')
+      for (let i = 0; i < 8; i++) await connection.createChannel()
+    },
+  },
+  {
     rule: 'shovel-down',
+    severity: 'error',
     object: 'to-warehouse',
     async setUp(context) {
       await context.put('parameters/shovel', 'to-warehouse', {
@@ -125,6 +213,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'federation-link-down',
+    severity: 'error',
     object: 'prices',
     async setUp(context) {
       await context.put('exchanges', 'prices', {type: 'fanout', ...durableOptions})
@@ -135,6 +224,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'many-channels',
+    severity: 'warning',
     client: 'leaking-importer',
     async setUp(context) {
       const connection = await context.connect('leaking-importer')
@@ -143,6 +233,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'many-connections',
+    severity: 'warning',
     client: 'impatient-script',
     async setUp(context) {
       for (let i = 0; i < 250; i++) await context.connect('impatient-script')
@@ -150,6 +241,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'policy-without-effect',
+    severity: 'warning',
     object: 'limit-archive',
     async setUp(context) {
       await context.put('queues', 'archive', quorumOptions)
@@ -172,17 +264,20 @@ export async function setUpFailureScenarios(broker: BrokerInfo, vhost: string): 
   }
   const connections: ChannelModel[] = []
   const timers: NodeJS.Timeout[] = []
+  let isRunning = true
   const context: ScenarioContext = {
     uri: `amqp:///${vhostSegment}`,
-    async connect(name) {
-      const connection = await connect(`${broker.amqpUrl}/${vhostSegment}`, {clientProperties: {connection_name: name}})
+    async connect(name, query = '') {
+      const connection = await connect(`${broker.amqpUrl}/${vhostSegment}${query}`, {
+        clientProperties: {connection_name: name},
+      })
       connection.on('error', (error) => console.error(`${name}: ${error.message}`))
       connections.push(connection)
       return connection
     },
     put: (kind, name, body) => request('PUT', `/${kind}/${vhostSegment}/${encodeURIComponent(name)}`, body),
     repeat: (perSecond, action) => timers.push(setInterval(action, 1000 / perSecond)),
-    schedule: (seconds, action) => timers.push(setTimeout(action, 1000 * seconds)),
+    schedule: (seconds, action) => void setTimeout(() => isRunning && action(), 1000 * seconds).unref(),
   }
   // An earlier run may have been killed.
   await callApi(broker, 'DELETE', `/vhosts/${vhostSegment}`)
@@ -190,6 +285,7 @@ export async function setUpFailureScenarios(broker: BrokerInfo, vhost: string): 
   await request('PUT', `/permissions/${vhostSegment}/${broker.username}`, {configure: '.*', write: '.*', read: '.*'})
   for (const {setUp} of failureScenarios) await setUp(context)
   return async () => {
+    isRunning = false
     for (const timer of timers) clearInterval(timer)
     await Promise.allSettled(connections.map((connection) => connection.close()))
     await request('DELETE', `/vhosts/${vhostSegment}`)

@@ -4,6 +4,7 @@ import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {getDetails} from '../client/api/queue_details.js'
 import {takeSnapshot} from '../client/api/snapshot.js'
+import {addHistories} from '../operations/diagnostics/activity.js'
 import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {describeQueue} from '../operations/diagnostics/queue.js'
 import {formatQueueDescription, queueDescriptionToJson} from '../operations/diagnostics/queue_text.js'
@@ -28,7 +29,7 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
   protected override async work() {
     const {vhost} = this.flags
     const details = await getDetails(this.client, vhost, this.args.queue)
-    const snapshot = await takeSnapshot(this.client, vhost)
+    const snapshot = await addHistories(this.client, await takeSnapshot(this.client, vhost), details.name)
     const description = describeQueue(snapshot, details)
     const connectionArgs = toConnectionArgs(this.invocation.options)
     const report = {...description, findings: prependCommandFlags(description.findings, connectionArgs)}

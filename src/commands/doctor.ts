@@ -2,6 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../cli/base/config.js'
 import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {hasInaccessibleVhosts, takeSnapshot} from '../client/api/snapshot.js'
+import {addLimits} from '../client/api/snapshot_limits.js'
 import {addLinks} from '../client/api/snapshot_links.js'
 import {checkFilePermissions} from '../config/check.js'
 import {connect} from '../config/connect.js'
@@ -9,6 +10,7 @@ import {resolveSettings, type Settings} from '../config/resolve.js'
 import {groupBy} from '../lib/collections.js'
 import {ToolError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
+import {addHistories} from '../operations/diagnostics/activity.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
 import {type CheckResult, messageToResult} from '../operations/diagnostics/connectivity/check_results.js'
 import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
@@ -36,7 +38,7 @@ interface Check extends CheckResult {
 export default class Doctor extends ConfigCommand<typeof Doctor> {
   static override summary = 'Find out what is wrong with the broker or the connection'
   static override description =
-    'First check the configuration file and each endpoint step by step: name, TCP, TLS certificates, HTTP, release, clock, encoded slashes, user, tags and permissions. If the management API can be used, then look for what is wrong in the cluster: alarms, nodes and links that are down, consumers that have stopped working, messages that are lost or that nobody consumes. Each finding is an error or a warning, and comes with the applications concerned and a suggested command'
+    'First check the configuration file and each endpoint step by step: name, TCP, TLS certificates, HTTP, release, clock, encoded slashes, user, tags and permissions. If the management API can be used, then look for what is wrong in the cluster: alarms, nodes and links that are down, consumers that have stopped working, redelivery loops, limits that are reached, messages that are lost or that nobody consumes. Each finding is an error or a warning, and comes with the applications concerned and a suggested command'
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --profile prod --vhost orders',
@@ -97,7 +99,8 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const client = connect(this.io, settings)
     try {
       const {vhost} = this.flags
-      const snapshot = await addLinks(client, await takeSnapshot(client, vhost), vhost)
+      const withHistories = await addHistories(client, await takeSnapshot(client, vhost))
+      const snapshot = await addLinks(client, await addLimits(client, withHistories, vhost), vhost)
       const cluster = new ClusterView(snapshot)
       if (cluster.unknownMaintenanceReason) this.io.warn(`Note: ${cluster.unknownMaintenanceReason}.`)
       const findings = runRules(healthRules, cluster)

@@ -18,6 +18,7 @@ const details = {
     members: ['rabbit@one', 'rabbit@two', 'rabbit@zero'],
     online: ['rabbit@one', 'rabbit@zero'],
     consumers: 1,
+    message_bytes_ready: 120_000,
   },
   consumer_details: [
     {

@@ -404,7 +404,10 @@ const diagnostics: Record<string, Case | Case[]> = {
       exitCode: ({state}) => (state.statisticsSetting ? 0 : 69),
       shows: (scene) => new RegExp(describeIncident(scene) || '"orders" in vhost "shop" has 10 messages'),
     },
-    {when: ({user}) => user === 'monitoring', shows: /may not see them: virtual hosts without permissions/},
+    {
+      when: ({user}) => user === 'monitoring',
+      shows: /may not see them: (user limits, )?virtual hosts without permissions/,
+    },
   ],
   check_upgrade: {
     exitCode: ({state}) =>

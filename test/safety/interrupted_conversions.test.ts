@@ -6,6 +6,7 @@ import amqp from 'amqplib'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
+import {applySuggestion} from '../helpers/live/doctor.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -177,9 +178,8 @@ describe('messages that come between two runs', () => {
     await expect
       .poll(examine, {timeout: 30_000, interval: 1000})
       .toMatch(/^stuck +queue "jobs" .* still holds 5 messages/m)
-    const advice = String(/move_messages .*/.exec(await examine())).split(' ')
     const first = await drainQueue(broker, 'shop', 'jobs')
-    expect(await runRmqctl(broker, advice, asRmqctl)).toMatchObject({exitCode: 0})
+    await applySuggestion(broker, 'messages-left-behind')
     expect([...first, ...(await drainQueue(broker, 'shop', 'jobs'))]).toEqual([...numbers, ...Array(10).fill('late')])
   })
 

@@ -2,6 +2,7 @@ import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {temporaryObjectName} from '../../src/operations/recreate/item.js'
 import {callApi} from '../helpers/broker/api.js'
+import {applySuggestion} from '../helpers/live/doctor.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -57,6 +58,9 @@ describe('an exchange whose deletion was interrupted', () => {
   it('is named by doctor, and its mark is not dumped', async () => {
     expect((await rmqctl('doctor')).stdout).toMatch(/^stuck +exchange "events" .*cannot be created/m)
     expect(await rmqctl('dump')).toMatchObject({exitCode: 0, stdout: expect.not.stringContaining('events')})
+    await applySuggestion(broker, 'interrupted-deletion', 'marked')
+    await send('PUT', '/exchanges/marked/events', {type: 'direct'})
+    expect(await exists()).toBe(true)
   })
 
   it('does not stop convert_queues, if it is one of its own', async () => {

@@ -6,12 +6,12 @@ import {fileURLToPath} from 'node:url'
 import {expect, onTestFinished} from 'vitest'
 
 /** Other Python installations do not see Debian's packages. */
-const python = '/usr/bin/python3'
+export const python = '/usr/bin/python3'
 const script = fileURLToPath(new URL('../data/clients/worker.py', import.meta.url))
 
 export const pythonLibraries = ['pika', 'kombu']
 
-function assertInstalled(library: string): void {
+export function assertInstalled(library: string): void {
   if (spawnSync(python, ['-c', `import ${library}`]).status !== 0)
     throw new Error(`${python} cannot import ${library}: run \`npm run test:setup\`.`)
 }

@@ -4,28 +4,15 @@ import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from '../../scripts/demo/failure_scenarios.js'
 import {callApi} from '../helpers/broker/api.js'
 import {waitForBroker} from '../helpers/live/clients.js'
+import {type PrintedFinding, runDoctor, runSuggestion} from '../helpers/live/doctor.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const [troubled, healthy] = ['troubled ä/b "c"', 'healthy ä/b "c"']
 
-interface Found {
-  rule: string
-  severity: string
-  message: string
-  objects: {kind: string; name: string; vhost?: string}[]
-  clients: {name: string}[]
-  command: string
-}
-
-/** @param vhost undefined for all */
-async function doctor(vhost?: string, username?: string) {
-  const words = ['doctor', ...(vhost === undefined ? [] : ['-p', vhost]), '--formatter', 'json']
-  const env: Record<string, string> = username ? {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: 's3cret'} : {}
-  const {exitCode, stdout, stderr} = await runRmqctl(broker, words, {link: asRmqctl.link, env})
-  const {findings, hidden} = JSON.parse(stdout) as {findings: Found[]; hidden: string[]}
-  return {exitCode, stderr, findings, hidden}
-}
+const doctor = (vhost?: string, username?: string) =>
+  runDoctor(broker, vhost, username ? {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: 's3cret'} : {})
 
 const put = async (kind: string, name: string, body: object) => {
   const path = `/${kind}/${encodeURIComponent(healthy)}/${encodeURIComponent(name)}`
@@ -167,13 +154,14 @@ describe('doctor', () => {
     const contents = ['exchanges', 'operator policies', 'policies', 'queues']
     const visible = [
       'dead-letters',
-      'dead-letters',
+      'stuck-dead-letters',
+      'redelivery-loop',
       'growing-queue',
       'no-consumer',
       'policy-without-effect',
       'queue-full',
     ]
-    const ofConnections = ['many-channels', 'many-connections', 'stuck-consumer', 'unroutable']
+    const ofConnections = ['channel-limit', 'many-channels', 'many-connections', 'stuck-consumer', 'unroutable']
     for (const [tag, hasAccess, vhost, hidden, rules] of [
       ['management', true, troubled, [ofOthers, ...ofNodes], visible],
       // It does not see the virtual host /, but nobody has asked for that.
@@ -187,11 +175,13 @@ describe('doctor', () => {
       if (hasAccess) await callApi(broker, 'PUT', `/permissions/${encodeURIComponent(troubled)}/${user}`, grant)
       const found = await doctor(vhost, user)
       const own = found.findings.filter(({objects: [object]}) => [object?.vhost, object?.name].includes(troubled))
-      expect({tag, vhost, hidden: found.hidden}).toEqual({tag, vhost, hidden})
+      // From 4.3.3 on, only administrators may list the limits of all users.
+      const expected = [...hidden, ...(isVersionAtLeast('4.3') ? ['user limits'] : [])].sort()
+      expect({tag, vhost, hidden: found.hidden}).toEqual({tag, vhost, hidden: expected})
       // Rates can be zero for a moment, so one may be missing.
       expect(own.length).toBeGreaterThan(1)
       expect(rules).toEqual(expect.arrayContaining(own.map(({rule}) => rule)))
-      expect(found.stderr).toContain(`Not looked at, since the user may not see them: ${hidden.join(', ')}.\n`)
+      expect(found.stderr).toContain(`Not looked at, since the user may not see them: ${expected.join(', ')}.\n`)
       await callApi(broker, 'DELETE', `/users/${user}`)
     }
   })
@@ -199,16 +189,17 @@ describe('doctor', () => {
   it('names the clients that an alarm blocks', async () => {
     const end = await raiseMemoryAlarm(broker)
     try {
-      let alarm: Found | undefined
+      let alarm: PrintedFinding | undefined
       await waitForBroker('block publishers', async () => {
         alarm = (await doctor(troubled)).findings.find(({rule}) => rule === 'alarm')
-        return Number(alarm?.clients.length) >= 2
+        return Number(alarm?.clients.length) >= 3
       })
       expect(alarm).toMatchObject({
         objects: [{kind: 'node', name: broker.node}],
         message: expect.stringMatching(/^has a memory alarm \(.* used, .* allowed\), so publishers on all nodes wait$/),
       })
-      expect(alarm?.clients.map(({name}) => name).toSorted()).toEqual(['uploads', 'web-shop'])
+      expect(alarm?.clients.map(({name}) => name).toSorted()).toEqual(['csv-importer', 'uploads', 'web-shop'])
+      if (alarm) await runSuggestion(broker, alarm)
     } finally {
       await end()
     }

@@ -40,6 +40,8 @@ export interface MonitoredNode extends Partial<ClusterNode> {
   disk_free_limit?: number
   fd_used?: number
   fd_total?: number
+  proc_used?: number
+  proc_total?: number
 }
 
 export interface MonitoredQueue extends Partial<Queue> {

@@ -21,7 +21,13 @@ const statisticsFields = [
   ...['node', 'leader', 'members', 'online', 'slave_nodes', 'synchronised_slave_nodes', 'consumers', 'memory'],
   // Only the statistics have the counts of a stream.
   ...totalFields,
-  ...['message_bytes', 'consumer_details', 'messages_details.samples', 'message_stats.publish_details.avg_rate'],
+  ...[
+    'message_bytes',
+    'messages_dlx',
+    'consumer_details',
+    'messages_details.samples',
+    'message_stats.publish_details.avg_rate',
+  ],
   ...['publish', 'deliver_get', 'ack'].map((name) => `message_stats.${name}_details.rate`),
 ]
 

@@ -9,13 +9,13 @@ import type {Consumer} from './consumers.js'
 import type {Exchange} from './exchanges.js'
 import type * as federation from './federation.js'
 import * as health from './health.js'
-import * as history from './history.js'
 import {type ChannelSnapshot, type QueueSnapshot, type RateStats, recentRatesQuery} from './history.js'
 import {listUnsynchronised} from './mirrors.js'
 import type {MonitoredNode} from './monitor.js'
 import {list as listNodes} from './nodes.js'
 import * as overview from './overview.js'
 import type {NamedPolicy} from './policies.js'
+import {pollFields} from './polling.js'
 import type {Queue} from './queue.js'
 import {isAvailable} from './queue_counts.js'
 import {listWithTotals} from './queues.js'
@@ -26,7 +26,7 @@ import {hasStatistics} from './statistics.js'
 
 /**
  * A point-in-time view of the parts of a cluster that are visible to the user. Rates cover the last 20 seconds and are
- * absent without traffic. A few channels and queues also have samples of the last minutes.
+ * absent without traffic.
  */
 export interface Snapshot {
   version: string
@@ -43,12 +43,23 @@ export interface Snapshot {
   operatorPolicies: NamedPolicy[]
   shovels: shovels.Shovel[]
   links: federation.FederationLink[]
+  /** The limits of virtual hosts and users. Filled in by `addLimits`. */
+  limits?: LimitUsage[]
   /** The mirrored queues that have an unsynchronised mirror. */
   unsynchronisedQueues?: Queue[]
   /** The resources that the user may not list, such as `nodes`. */
   hidden: string[]
   /** Whether statistics are disabled, so that consumers, channels, rates and the details of nodes are unknown. */
   lacksStatistics?: boolean
+}
+
+/** A limit of a virtual host or a user, and how much of it is in use. */
+export interface LimitUsage {
+  owner: {kind: 'vhost' | 'user'; name: string}
+  resource: 'connection' | 'channel' | 'queue'
+  limit: number
+  /** A lower bound if the user cannot see all connections. */
+  used: number
 }
 
 export type ConsumerSnapshot = Omit<Consumer, 'queue'> & {queue: {name: string; vhost: string}}
@@ -61,13 +72,21 @@ const columns = {
   queues: 'vhost,name,type,state,node,members,online,durable,exclusive,auto_delete,arguments,messages,messages_ready',
   consumers: 'queue.vhost,queue.name,ack_required,prefetch_count,channel_details',
   exchanges:
-    'vhost,name,type,arguments,policy,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
+    'vhost,name,type,auto_delete,arguments,policy,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
   bindings: ['vhost', ...bindingFields].join(),
-  channels:
-    'vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.publish_details.avg_rate,message_stats.drop_unroutable_details.avg_rate,message_stats.ack_details.rate',
-  connections: ['vhost', 'type', 'protocol', 'state', 'channels', 'frame_max', ...applicationFields].join(),
+  channels: `vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.publish_details.avg_rate,message_stats.drop_unroutable_details.avg_rate,message_stats.ack_details.rate,${pollFields.join()}`,
+  connections: [
+    'vhost',
+    'type',
+    'protocol',
+    'state',
+    'channels',
+    'channel_max',
+    'frame_max',
+    ...applicationFields,
+  ].join(),
   nodes:
-    'name,type,running,being_drained,applications.name,applications.version,enabled_plugins,mem_used,mem_limit,disk_free,disk_free_limit,partitions,fd_used,fd_total',
+    'name,type,running,being_drained,applications.name,applications.version,enabled_plugins,mem_used,mem_limit,disk_free,disk_free_limit,partitions,fd_used,fd_total,proc_used,proc_total',
 }
 
 /**
@@ -91,7 +110,7 @@ export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, 
   (await findIfVisible(resource, request, hidden)) ?? []
 
 /**
- * Takes a snapshot of a cluster in about a dozen requests, plus at most twenty small ones for histories:
+ * Takes a snapshot of a cluster in about a dozen requests:
  * `GET /api/overview`, `/api/nodes`, `/api/connections`, `/api/channels` and `/api/health/checks/alarms`, and
  * `GET /api/{resource}[/{vhost}]` for queues, consumers, exchanges, policies and operator policies. Bindings are
  * requested only if dead lettering is in use.
@@ -140,8 +159,8 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
     hidden: hidden.sort(),
     lacksStatistics: !hasStats,
     unsynchronisedQueues,
-    queues: await history.addQueueHistories(client, queuesWithConsumers),
-    channels: await history.addChannelHistories(client, channels),
+    queues: queuesWithConsumers,
+    channels,
     // Filled in by `addLinks`.
     shovels: [],
     links: [],

@@ -3,6 +3,7 @@ import type {Connection} from '../../client/api/connections.js'
 import {type DeadLetterRoute, findDeadLetterRoute} from '../../client/api/dead_letters.js'
 import {type EffectivePolicy, type PolicyRules, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
 import type {QueueSnapshot} from '../../client/api/history.js'
+import {findPollingChannels} from '../../client/api/polling.js'
 import {isAvailable} from '../../client/api/queue_counts.js'
 import {Retention} from '../../client/api/retention.js'
 import {Routing} from '../../client/api/routing.js'
@@ -59,6 +60,13 @@ export class ClusterView {
 
   findConnection(name: string | undefined): Connection | undefined {
     return this.#connections.get(name ?? '')
+  }
+
+  /** Returns the applications that consume from a queue, or else those that may poll it. */
+  findWorkers(queue: QueueSnapshot): ClientApplication[] {
+    if (queue.consumers) return this.findConsumingApplications([queue])
+    const channels = findPollingChannels(queue, this.snapshot.channels)
+    return this.findApplications(channels.map(({connection_details: connection}) => connection?.name))
   }
 
   /**

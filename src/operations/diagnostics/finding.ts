@@ -1,10 +1,11 @@
 import type {ClientApplication} from '../../client/api/clients.js'
 
-/** An object that a finding is about. Nodes have no virtual host. */
+/** An object that a finding is about. Nodes and users have no virtual host. */
 export type FindingSubject = {
   kind:
     | 'node'
     | 'vhost'
+    | 'user'
     | 'queue'
     | 'exchange'
     | 'policy'
@@ -68,6 +69,13 @@ export interface Finding {
 export const queueCommandArgs = (command: string, {vhost, name}: {vhost: string; name: string}, ...flags: string[]) =>
   name.startsWith('-') ? [command, '-p', vhost, ...flags, '--', name] : [command, '-p', vhost, name, ...flags]
 
+/** Returns a finding about one queue that suggests `describe_queue`. */
+export const queueFinding = ({vhost, name}: {vhost: string; name: string}, message: string): RuleFinding => ({
+  objects: [{kind: 'queue', vhost, name}],
+  message,
+  command: queueCommandArgs('describe_queue', {vhost, name}),
+})
+
 /** Detects one kind of problem. `find` works on data that was fetched beforehand, and sends no requests. */
 export interface DiagnosticRule<Input> {
   name: string
@@ -85,6 +93,7 @@ export const runRules = <Input>(rules: readonly DiagnosticRule<Input>[], input: 
     find(input).map((finding) => ({level, severity: severities[level], rule: name, clients: [], ...finding})),
   )
 
+/** Whether a finding fails the command that reports it. */
 export const isError = ({severity}: Finding): boolean => severity === 'error'
 
 /** Prepends connection flags to the suggested commands, so that they target the broker that was checked. */

@@ -10,9 +10,9 @@ import type {Snapshot} from '../../client/api/snapshot.js'
 import type {JsonObject} from '../../lib/json.js'
 import {ClusterView} from './cluster_view.js'
 import {type Finding, runRules} from './finding.js'
+import {computeGrowthRate} from './health/backlog.js'
 import {queueRules} from './health/index.js'
 import {formatPolicyBlocker} from './health/policies.js'
-import {computeGrowthRate} from './health/queues.js'
 
 /** The data that `describe_queue` prints. */
 export interface QueueDescription {
@@ -48,11 +48,20 @@ export interface ConsumerDescription {
 export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueDescription {
   const {vhost, name, type} = details
   const hasKnownActivity = isAvailable(details) && !snapshot.lacksStatistics
+  const listed = snapshot.queues.find((candidate) => candidate.name === name)
   // A new queue has no statistics, and so no count, until its first consumer would be listed too.
   const queue: QueueSnapshot = hasKnownActivity
-    ? {consumers: details.consumer_details?.length ?? 0, ...details}
+    ? {
+        ...listed,
+        consumers: details.consumer_details?.length ?? 0,
+        ...details,
+        message_stats: {...details.message_stats, ...listed?.message_stats},
+      }
     : details
-  const cluster = new ClusterView(snapshot, [queue])
+  const cluster = new ClusterView(
+    {...snapshot, queues: [queue, ...snapshot.queues.filter((other) => other !== listed)]},
+    [queue],
+  )
   const rules = cluster.policyRules(vhost)
   const {policy, operatorPolicy, definition} = cluster.resolvePolicy(queue)
   const retention = cluster.retention(queue)

@@ -31,9 +31,10 @@ export function formatQueueDescription(
 function formatMessageCounts(queue: QueueDescription['queue']): string {
   const [messages, ready] = [countOf(queue), countOf(queue, 'messages_ready')]
   if (messages === 'unknown' || ready === 'unknown') return 'unknown'
-  return messages === 0
-    ? 'none'
-    : `${formatCount(messages)}: ${formatCount(ready)} ready, ${formatCount(messages - ready)} held by consumers`
+  if (messages === 0) return 'none'
+  const {messages_unacknowledged: unacked = messages - ready} = queue
+  const deadLetters = queue.messages_dlx ? `, ${formatQuantity(queue.messages_dlx, 'unconfirmed dead letter')}` : ''
+  return `${formatCount(messages)}: ${formatCount(ready)} ready, ${formatCount(unacked)} held by consumers${deadLetters}`
 }
 
 const getRates = ({message_stats: stats}: QueueDescription['queue']) => ({

@@ -1,10 +1,10 @@
 import {type ClientApplication, groupByApplication} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
 import type {ChannelSnapshot} from '../../../client/api/history.js'
-import {groupBy} from '../../../lib/collections.js'
+import {groupBy, groupValues} from '../../../lib/collections.js'
 import {formatApproximateDuration, formatQuantity} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, subjectsOrVhost, vhostSubject} from '../finding.js'
+import {type DiagnosticRule, type RuleFinding, subjectsOrVhost, vhostSubject} from '../finding.js'
 
 interface Inactivity {
   ms: number
@@ -34,40 +34,75 @@ function measureInactivity({message_stats: stats}: ChannelSnapshot): Inactivity 
 }
 
 /**
- * How long a consumer may hold messages before it is reported. Processing can take minutes, but a consumer that is at
- * its prefetch limit and has never acknowledged a message has probably omitted the acknowledgement.
- */
-function stuckThresholdMs(channel: ChannelSnapshot, prefetchLimit: number): number {
-  const isAtLimit = prefetchLimit > 1 && (channel.messages_unacknowledged ?? 0) >= prefetchLimit
-  return isAtLimit && channel.message_stats?.ack_details?.samples?.[0]?.sample === 0 ? 30_000 : 300_000
-}
-
-/**
  * Returns whether a connection is blocked because it published during a resource alarm. Until the alarm clears, the
  * broker does not read its acknowledgements either.
  */
 export const isBlocked = (connection: Connection | undefined) => connection?.state === 'blocked'
 
+/** Celery connects with py-amqp. So does any other program that uses kombu. */
+export const mayBeCelery = (connection: Connection | undefined) => connection?.client_properties?.product === 'py-amqp'
+
+/** How long a consumer that has omitted the acknowledgement, and any other consumer, may hold messages unreported. */
+const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
+
+/**
+ * A hung consumer looks like one with a long job, or like a Celery worker with countdown tasks. So it is an error only if
+ * the consumer has never acknowledged a message, and keeps others waiting because it is at a prefetch limit of several.
+ */
 export const stuckConsumerRule: DiagnosticRule<ClusterView> = {
   name: 'stuck-consumer',
   level: 'stuck',
-  find: (cluster) =>
-    cluster.snapshot.channels.flatMap((channel) => {
-      const {vhost, connection_details: {name: connection} = {}, messages_unacknowledged: unackedCount = 0} = channel
-      const client = cluster.findConnection(connection)
-      const {ms: inactiveMs, isLowerBound} = measureInactivity(channel)
-      if (unackedCount === 0 || inactiveMs < 30_000 || isBlocked(client)) return []
-      const consumers = cluster.snapshot.consumers.filter(({channel_details: {name}}) => name === channel.name)
-      const prefetchLimit = Math.max(...[channel, ...consumers].map(({prefetch_count: count}) => count ?? 0))
-      if (unackedCount < prefetchLimit || inactiveMs < stuckThresholdMs(channel, prefetchLimit)) return []
-      const queues = [...new Set(consumers.map(({queue}) => queue.name))]
-      return {
-        objects: subjectsOrVhost('queue', vhost, queues),
-        message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${formatQuantity(unackedCount, 'message')} for ${isLowerBound ? 'at least ' : ''}${formatApproximateDuration(inactiveMs)} and acknowledged none`,
-        clients: cluster.findApplications([connection]),
-        ...(connection !== undefined && {command: ['close_connection', connection, 'stuck consumer']}),
-      }
-    }),
+  find: (cluster) => cluster.snapshot.channels.flatMap((channel) => findStuckConsumer(cluster, channel) ?? []),
+}
+
+function findStuckConsumer(cluster: ClusterView, channel: ChannelSnapshot): RuleFinding | undefined {
+  const {vhost, connection_details: {name: connection} = {}, messages_unacknowledged: unackedCount = 0} = channel
+  const client = cluster.findConnection(connection)
+  const {ms: inactiveMs, isLowerBound} = measureInactivity(channel)
+  if (unackedCount === 0 || inactiveMs < thresholdsMs.neverAcknowledged || isBlocked(client)) return undefined
+  const consumers = cluster.snapshot.consumers.filter(({channel_details: {name}}) => name === channel.name)
+  const limits = [channel.global_prefetch_count, ...[channel, ...consumers].map(({prefetch_count: count}) => count)]
+  const prefetchLimit = Math.max(...limits.map((limit) => limit ?? 0))
+  if (unackedCount < prefetchLimit) return undefined
+  const queues = [...new Set(consumers.map(({queue}) => queue.name))]
+  const isCelery = mayBeCelery(client)
+  const hasOmittedAck = !isCelery && prefetchLimit > 1 && channel.message_stats?.ack_details?.samples?.[0]?.sample === 0
+  if (!hasOmittedAck && inactiveMs < thresholdsMs.other) return undefined
+  const duration = `${isLowerBound ? 'at least ' : ''}${formatApproximateDuration(inactiveMs)}`
+  const finding = {
+    objects: subjectsOrVhost('queue', vhost, queues),
+    message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${formatQuantity(unackedCount, 'message')} for ${duration} and acknowledged none`,
+    clients: cluster.findApplications([connection]),
+  }
+  const hasBacklog = queues.some((name) => cluster.findQueue({vhost, name})?.messages_ready)
+  if (hasOmittedAck && hasBacklog && connection !== undefined)
+    return {...finding, command: ['close_connection', connection, 'stuck consumer']}
+  const pattern = isCelery ? 'Celery tasks with a countdown or an ETA' : 'long jobs'
+  return {
+    ...finding,
+    severity: 'warning',
+    message: `${finding.message}, which is normal for ${pattern}`,
+    command: ['list_consumers', '-p', vhost],
+  }
+}
+
+/** Channels get their counts a few seconds after they were opened. Those without consumers come and go all the time. */
+export const uncheckedConsumersRule: DiagnosticRule<ClusterView> = {
+  name: 'unchecked-consumers',
+  level: 'unknown',
+  find(cluster) {
+    const {channels, consumers} = cluster.snapshot
+    const consuming = new Set(consumers.map(({channel_details: {name}}) => name))
+    const unchecked = channels.filter(
+      (channel) =>
+        channel.lacksHistory || (channel.messages_unacknowledged === undefined && consuming.has(channel.name)),
+    )
+    return groupValues(unchecked, ({vhost}) => vhost).map((group) => ({
+      objects: [vhostSubject(group[0].vhost)],
+      message: `has ${formatQuantity(group.length, 'channel')} that could not be checked for stuck consumers: ${group.some(({lacksHistory}) => lacksHistory) ? 'too many channels hold messages' : 'there are no statistics yet'}`,
+      clients: cluster.findApplications(group.map(({connection_details: connection}) => connection?.name)),
+    }))
+  },
 }
 
 /** This many connections from one host, or channels on one connection, are unlikely to be intended. */
@@ -96,7 +131,7 @@ export const manyChannelsRule: DiagnosticRule<ClusterView> = {
   level: 'many',
   find: (cluster) =>
     cluster.snapshot.connections
-      .filter(({channels = 0}) => channels >= leakThreshold)
+      .filter(({channels = 0, channel_max: limit}) => channels >= leakThreshold && channels !== limit)
       .map(({name, vhost, channels}) => ({
         objects: [vhostSubject(vhost)],
         message: `has a client with ${channels} channels on one connection`,

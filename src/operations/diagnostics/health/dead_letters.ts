@@ -1,10 +1,12 @@
 import type {Messages} from '../../../client/api/binding_match.js'
 import type {DeadLetterRoute} from '../../../client/api/dead_letters.js'
 import type {QueueSnapshot} from '../../../client/api/history.js'
+import {describeState, isAvailable} from '../../../client/api/queue_counts.js'
 import {groupValues} from '../../../lib/collections.js'
-import {formatCount} from '../../../lib/numbers.js'
+import {formatCount, formatQuantity} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, type FindingSubject, queueCommandArgs} from '../finding.js'
+import {type DiagnosticRule, type FindingSubject, queueCommandArgs, queueFinding} from '../finding.js'
+import {findReachedLimit} from './limits.js'
 
 /** Why dead letters reach no queue. */
 interface DeadEnd {
@@ -24,7 +26,8 @@ export const deadLettersRule: DiagnosticRule<ClusterView> = {
   level: 'lost',
   find(cluster) {
     const deadEnds = cluster.queues.flatMap((queue) => {
-      const deadEnd = findDeadEnd(cluster, queue)
+      // Those that a queue still holds are not lost. See `stuckDeadLettersRule`.
+      const deadEnd = queue.messages_dlx ? undefined : findDeadEnd(cluster, queue)
       return deadEnd ? [{deadEnd, queue}] : []
     })
     return groupValues(deadEnds, ({deadEnd}) => JSON.stringify(deadEnd)).map((group) => {
@@ -39,6 +42,41 @@ export const deadLettersRule: DiagnosticRule<ClusterView> = {
       }
     })
   },
+}
+
+/**
+ * With the `at-least-once` strategy, a quorum queue holds its dead letters until every target has confirmed them, and
+ * retries every few minutes.
+ *
+ * @see https://www.rabbitmq.com/docs/quorum-queues#dead-lettering
+ */
+export const stuckDeadLettersRule: DiagnosticRule<ClusterView> = {
+  name: 'stuck-dead-letters',
+  level: 'stuck',
+  find: (cluster) =>
+    cluster.queues.flatMap((queue) => {
+      if (!queue.messages_dlx) return []
+      const obstacle = findObstacle(cluster, queue)
+      // A busy queue always has some in flight.
+      if (!obstacle && Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= queue.messages_dlx) return []
+      const held = `holds ${formatQuantity(queue.messages_dlx, 'dead letter')}`
+      const message = obstacle
+        ? `${held} that it cannot deliver: ${obstacle}`
+        : `${held} that no target has confirmed yet`
+      return {...queueFinding(queue, message), severity: obstacle ? 'error' : 'warning'}
+    }),
+}
+
+/** Returns, as a sentence, what keeps the dead letters of a queue from being confirmed. */
+function findObstacle(cluster: ClusterView, queue: QueueSnapshot): string | undefined {
+  const deadEnd = findDeadEnd(cluster, queue)
+  if (deadEnd) return `${deadEnd.object.kind} ${JSON.stringify(deadEnd.object.name)} ${deadEnd.problem}`
+  for (const target of cluster.findDeadLetterQueues(queue)) {
+    const subject = `queue ${JSON.stringify(target.name)}`
+    if (!isAvailable(target)) return `${subject} ${describeState(target)}`
+    if (findReachedLimit(cluster, target) && !cluster.retention(target).dropsOldest) return `${subject} is full`
+  }
+  return undefined
 }
 
 /** Returns `undefined` if a queue has no dead-letter exchange, or if nothing suggests that dead letters are unroutable. */

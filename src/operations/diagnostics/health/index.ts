@@ -1,10 +1,13 @@
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
-import {manyChannelsRule, manyConnectionsRule, stuckConsumerRule} from './clients.js'
-import {deadLettersRule} from './dead_letters.js'
+import {growingQueueRule, noConsumerRule} from './backlog.js'
+import {manyChannelsRule, manyConnectionsRule, stuckConsumerRule, uncheckedConsumersRule} from './clients.js'
+import {deadLettersRule, stuckDeadLettersRule} from './dead_letters.js'
+import {channelLimitRule, limitReachedRule, queueFullRule} from './limits.js'
 import {federationLinkDownRule, shovelDownRule} from './links.js'
 import {
   alarmRule,
+  erlangProcessesRule,
   fileDescriptorsRule,
   maintenanceRule,
   mixedVersionsRule,
@@ -13,7 +16,7 @@ import {
   partitionRule,
 } from './nodes.js'
 import {ineffectivePolicyRule} from './policies.js'
-import {growingQueueRule, noConsumerRule, queueDownRule, queueFullRule, unsynchronisedMirrorRule} from './queues.js'
+import {queueDownRule, redeliveryLoopRule, uncheckedQueuesRule, unsynchronisedMirrorRule} from './queues.js'
 import {unroutableRule} from './routing.js'
 
 /** The rules for a running cluster, most severe first. */
@@ -25,12 +28,17 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   queueDownRule,
   unroutableRule,
   deadLettersRule,
+  stuckDeadLettersRule,
   stuckConsumerRule,
+  redeliveryLoopRule,
   shovelDownRule,
   federationLinkDownRule,
   queueFullRule,
+  limitReachedRule,
+  channelLimitRule,
   growingQueueRule,
   fileDescriptorsRule,
+  erlangProcessesRule,
   manyConnectionsRule,
   manyChannelsRule,
   noConsumerRule,
@@ -38,15 +46,20 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   unsynchronisedMirrorRule,
   mixedVersionsRule,
   noStatisticsRule,
+  uncheckedQueuesRule,
+  uncheckedConsumersRule,
 ]
 
 /** The rules that apply to a single queue. */
 export const queueRules: readonly DiagnosticRule<ClusterView>[] = [
   queueDownRule,
   stuckConsumerRule,
+  redeliveryLoopRule,
   deadLettersRule,
+  stuckDeadLettersRule,
   queueFullRule,
   growingQueueRule,
   noConsumerRule,
   noStatisticsRule,
+  uncheckedQueuesRule,
 ]

@@ -98,18 +98,25 @@ export const partitionRule: DiagnosticRule<ClusterView> = {
       })),
 }
 
-/** The fraction of file descriptors in use at which a node is about to stop accepting connections. */
-const fdUsageThreshold = 0.9
+/** The fraction of file descriptors or Erlang processes in use at which a node is about to run out of them. */
+const usageThreshold = 0.9
 
-export const fileDescriptorsRule: DiagnosticRule<ClusterView> = {
-  name: 'file-descriptors',
+/** Each connection takes a file descriptor and several Erlang processes. */
+const createNodeLimitRule = (name: string, field: 'fd' | 'proc', noun: string): DiagnosticRule<ClusterView> => ({
+  name,
   level: 'full',
   find: ({snapshot}) =>
-    snapshot.nodes
-      .filter(({fd_used: used = 0, fd_total: total = 0}) => total > 0 && used >= total * fdUsageThreshold)
-      .map(({name, fd_used: used, fd_total: total}) => ({
-        objects: [{kind: 'node', name}],
-        message: `uses ${used} of ${total} file descriptors, and soon accepts no more connections`,
+    snapshot.nodes.flatMap((node) => {
+      const [used = 0, total = 0] = [node[`${field}_used`], node[`${field}_total`]]
+      if (total === 0 || used < total * usageThreshold) return []
+      return {
+        objects: [{kind: 'node', name: node.name}],
+        message: `uses ${used} of ${total} ${noun}, and soon accepts no more connections`,
         command: ['list_connections', 'user', 'user_provided_name', 'peer_host', 'channels'],
-      })),
-}
+      }
+    }),
+})
+
+export const fileDescriptorsRule = createNodeLimitRule('file-descriptors', 'fd', 'file descriptors')
+
+export const erlangProcessesRule = createNodeLimitRule('erlang-processes', 'proc', 'Erlang processes')

@@ -1,8 +1,17 @@
 import type {QueueSnapshot} from '../../../client/api/history.js'
 import {describeState, isAvailable} from '../../../client/api/queue_counts.js'
-import {formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
+import {groupValues} from '../../../lib/collections.js'
+import {formatCount, formatQuantity} from '../../../lib/numbers.js'
+import {selectPlural} from '../../../lib/text.js'
+import {
+  hasBeenDrainedByPolling,
+  hasHadConsumer,
+  listRecentIncreases,
+  recentSeconds,
+  sumRecentIncreases,
+} from '../activity.js'
 import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, type Finding, queueCommandArgs} from '../finding.js'
+import {type DiagnosticRule, type Finding, queueCommandArgs, queueFinding} from '../finding.js'
 
 const queueSubjects = ({vhost, name}: QueueSnapshot): Finding['objects'] => [{kind: 'queue', vhost, name}]
 
@@ -26,102 +35,53 @@ export const unsynchronisedMirrorRule: DiagnosticRule<ClusterView> = {
     })),
 }
 
-/** Returns the `max-length` of a queue if the queue has reached it, otherwise `undefined`. */
-function findReachedLimit(cluster: ClusterView, queue: QueueSnapshot): number | undefined {
-  const maxLength = cluster.retention(queue).limit('max-length')
-  return maxLength > 0 && Number(queue.messages_ready) >= maxLength ? maxLength : undefined
-}
+/** A consumer that reconnects causes one burst of redeliveries. A loop causes them in several intervals. */
+const minRedeliveryIntervals = 3
 
-export const queueFullRule: DiagnosticRule<ClusterView> = {
-  name: 'queue-full',
-  level: 'full',
+/**
+ * Reports a queue that keeps delivering the same messages: its redeliveries go on, and are several times as many as its
+ * first deliveries and its acknowledgements. The broker has no counters for single messages.
+ */
+export const redeliveryLoopRule: DiagnosticRule<ClusterView> = {
+  name: 'redelivery-loop',
+  level: 'stuck',
   find: (cluster) =>
     cluster.queues.flatMap((queue) => {
-      const maxLength = findReachedLimit(cluster, queue)
-      if (maxLength === undefined) return []
-      const retention = cluster.retention(queue)
-      const hasDeadLetterExchange = retention.get('dead-letter-exchange') !== undefined
-      const overflowText = retention.dropsOldest
-        ? `${hasDeadLetterExchange ? 'moves' : 'drops'} its oldest message for each new one`
-        : 'refuses new messages'
+      const {message_stats: stats} = queue
+      const redelivered = sumRecentIncreases(stats?.redeliver_details)
+      const acknowledged = sumRecentIncreases(stats?.ack_details)
+      const firstDelivered = sumRecentIncreases(stats?.deliver_get_details) - redelivered
+      const intervals = listRecentIncreases(stats?.redeliver_details).filter((increase) => increase > 0).length
+      if (intervals < minRedeliveryIntervals || redelivered <= 2 * Math.max(firstDelivered, acknowledged)) return []
+      const counts = `${formatCount(redelivered)} redeliveries and ${formatQuantity(acknowledged, 'acknowledgement')}`
       return {
-        objects: queueSubjects(queue),
-        message: `has reached its limit of ${formatQuantity(maxLength, 'message')}${queue.consumers ? '' : ' without a consumer'}, and ${overflowText}`,
-        clients: cluster.findConsumingApplications([queue]),
-        command: queueCommandArgs('describe_queue', queue),
+        ...queueFinding(
+          queue,
+          `has had ${counts} in ${recentSeconds} seconds: a client keeps requeueing the same messages`,
+        ),
+        // A monitoring tool that peeks at messages with basic.get requeues them too.
+        severity: hasHadConsumer(queue) || hasBeenDrainedByPolling(queue) ? 'error' : 'warning',
+        clients: cluster.findWorkers(queue),
       }
     }),
 }
 
-/**
- * Returns the queue length samples of the last minute, newest first. The most recent sample may be premature, and is
- * omitted.
- */
-const lengthSamples = ({messages_details: details}: Pick<QueueSnapshot, 'messages_details'>) =>
-  details?.samples?.slice(1) ?? []
-
-/**
- * Returns the growth of a queue in messages per second, negative if it is shrinking, or `undefined` if there are too
- * few samples.
- */
-export function computeGrowthRate(queue: Pick<QueueSnapshot, 'messages_details'>): number | undefined {
-  const [newest, ...older] = lengthSamples(queue)
-  const oldest = older.at(-1)
-  return newest && oldest && ((newest.sample - oldest.sample) * 1000) / (newest.timestamp - oldest.timestamp)
-}
-
-/** Consumers that need longer than this to clear the backlog are too slow. */
-const maxBacklogSeconds = 300
-
-/**
- * Temporary growth is normal. Reports a queue only if it grew in every sample and its backlog exceeds
- * `maxBacklogSeconds`.
- */
-export const growingQueueRule: DiagnosticRule<ClusterView> = {
-  name: 'growing-queue',
-  level: 'grows',
-  find: (cluster) =>
-    cluster.queues.flatMap((queue) => {
-      const samples = lengthSamples(queue)
-      const [newest] = samples
-      const growth = computeGrowthRate(queue)
-      const isGrowingSteadily = samples.every(
-        ({sample}, index) => index === 0 || sample < Number(samples[index - 1]?.sample),
-      )
-      if (!newest || growth === undefined || !isGrowingSteadily) return []
-      const publishRate = Number(queue.message_stats?.publish_details?.avg_rate ?? 0)
-      const consumeRate = publishRate - growth
-      if (consumeRate <= 0 || newest.sample / consumeRate < maxBacklogSeconds) return []
-      return {
-        objects: queueSubjects(queue),
-        message: `has ${formatQuantity(newest.sample, 'message')} and grows: ${formatPerSecond(publishRate)} a second arrive, and its consumers take ${formatPerSecond(consumeRate)}`,
-        clients: cluster.findConsumingApplications([queue]),
-        command: queueCommandArgs('describe_queue', queue),
-      }
-    }),
-}
-
-/**
- * Streams keep their messages regardless of consumers. Delay queues and MQTT subscription queues hold messages on
- * purpose, until a retry or until a device reconnects. An exclusive queue belongs to a connected client.
- */
-const needsConsumer = (cluster: ClusterView, queue: QueueSnapshot) =>
-  queue.type !== 'stream' &&
-  !queue.exclusive &&
-  !queue.name.startsWith('mqtt-subscription-') &&
-  !cluster.retention(queue).isDelayQueue &&
-  findReachedLimit(cluster, queue) === undefined
-
-export const noConsumerRule: DiagnosticRule<ClusterView> = {
-  name: 'no-consumer',
-  level: 'idle',
-  find: (cluster) =>
-    cluster.queues
-      .filter((queue) => queue.messages && queue.consumers === 0 && needsConsumer(cluster, queue))
-      .sort((a, b) => Number(b.messages) - Number(a.messages))
-      .map((queue) => ({
-        objects: queueSubjects(queue),
-        message: `has ${formatQuantity(Number(queue.messages), 'message')} and no consumer`,
-        command: queueCommandArgs('describe_queue', queue),
-      })),
+/** New queues have no statistics for a few seconds. Exclusive ones come and go all the time. */
+export const uncheckedQueuesRule: DiagnosticRule<ClusterView> = {
+  name: 'unchecked-queues',
+  level: 'unknown',
+  find({queues, snapshot}) {
+    if (snapshot.lacksStatistics) return []
+    const unchecked = queues.filter(
+      (queue) =>
+        isAvailable(queue) &&
+        !queue.exclusive &&
+        queue.type !== 'stream' &&
+        (queue.messages === undefined || queue.lacksHistory),
+    )
+    return groupValues(unchecked, ({vhost}) => vhost).map((group) => ({
+      objects: group.flatMap(queueSubjects),
+      message: `${selectPlural(group, 'has', 'have')} no statistics yet, and could not be fully checked: try again in a few seconds`,
+    }))
+  },
 }

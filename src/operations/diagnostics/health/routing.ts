@@ -1,8 +1,10 @@
 import type {ChannelSnapshot} from '../../../client/api/history.js'
+import type {ExchangeSnapshot} from '../../../client/api/snapshot.js'
 import {groupBy} from '../../../lib/collections.js'
 import {formatPerSecond} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, subjectsOrVhost} from '../finding.js'
+import {mayBeCelery} from './clients.js'
 
 const dropRate = ({message_stats: stats}: ChannelSnapshot) => Number(stats?.drop_unroutable_details?.avg_rate ?? 0)
 
@@ -13,38 +15,74 @@ const minDropRatio = 0.8
  * Reports only channels whose messages are all unroutable, because clients routinely publish events without subscribers
  * and replies to clients that have disconnected. MQTT is excluded, since topics without subscribers are normal there.
  *
- * The broker reports which channels publish unroutable messages, but not to which exchange.
+ * It is an error for a direct exchange, whose messages have an addressee. Any other may just have no subscriber.
  */
 export const unroutableRule: DiagnosticRule<ClusterView> = {
   name: 'unroutable',
   level: 'lost',
   find(cluster) {
-    const {channels, exchanges} = cluster.snapshot
-    const droppingChannels = channels.filter(
+    const droppingChannels = cluster.snapshot.channels.filter(
       (channel) =>
         dropRate(channel) > 0 &&
         dropRate(channel) >= minDropRatio * Number(channel.message_stats?.publish_details?.avg_rate ?? 0) &&
         !cluster.findConnection(channel.connection_details?.name)?.protocol?.startsWith('MQTT'),
     )
-    return [...groupBy(droppingChannels, ({vhost}) => vhost)].map(([vhost, vhostChannels]) => {
-      const totalDropRate = vhostChannels.reduce((sum, channel) => sum + dropRate(channel), 0)
-      // Exchange statistics are not sampled simultaneously, so an exchange that drops nothing can briefly appear to.
-      const suspectExchanges = exchanges.filter(
-        ({message_stats: {publish_in_details: publishIn, publish_out_details: publishOut} = {}, ...exchange}) =>
-          exchange.vhost === vhost &&
-          Number(publishIn?.avg_rate ?? 0) > 0 &&
-          Number(publishIn?.avg_rate) <= 2 * totalDropRate &&
-          Number(publishOut?.avg_rate ?? 0) === 0,
+    return [...groupBy(droppingChannels, ({vhost}) => vhost)].flatMap(([vhost, vhostChannels]) => {
+      const exchanges = cluster.snapshot.exchanges.filter(
+        (exchange) => exchange.vhost === vhost && routesNothing(exchange),
       )
-      const names = suspectExchanges.map(({name}) => name)
+      const channels = withoutCeleryEvents(cluster, vhostChannels, exchanges)
+      if (channels.length === 0) return []
+      const totalDropRate = sumDropRates(channels)
+      // The broker reports which channels publish unroutable messages, but not to which exchange.
+      const suspects = exchanges.filter(
+        (exchange) => !isCeleryBroadcast(exchange) && mayExplain(totalDropRate, publishRate(exchange)),
+      )
       return {
-        objects: subjectsOrVhost('exchange', vhost, names),
-        message: `${suspectExchanges.length > 1 ? 'get' : 'gets'} ${formatPerSecond(totalDropRate)} messages a second that reach no queue`,
-        clients: cluster.findApplications(vhostChannels.map(({connection_details: connection}) => connection?.name)),
-        // `trace_tail` prints the routing keys, which are needed to add a binding.
-        command:
-          names.length === 1 ? ['trace_tail', '-p', vhost, '--exchange', ...names] : ['list_bindings', '-p', vhost],
+        severity: suspects.some(({type}) => type === 'direct') ? 'error' : 'warning',
+        objects: subjectsOrVhost(
+          'exchange',
+          vhost,
+          suspects.map(({name}) => name),
+        ),
+        message: `${suspects.length > 1 ? 'get' : 'gets'} ${formatPerSecond(totalDropRate)} messages a second that reach no queue`,
+        clients: cluster.findApplications(channels.map(({connection_details: connection}) => connection?.name)),
+        command: suggestCommand(vhost, suspects),
       }
     })
   },
+}
+
+const sumDropRates = (channels: readonly ChannelSnapshot[]) =>
+  channels.reduce((sum, channel) => sum + dropRate(channel), 0)
+
+const publishRate = ({message_stats: stats}: ExchangeSnapshot) => Number(stats?.publish_in_details?.avg_rate ?? 0)
+
+const routesNothing = (exchange: ExchangeSnapshot) =>
+  publishRate(exchange) > 0 && Number(exchange.message_stats?.publish_out_details?.avg_rate ?? 0) === 0
+
+/** Whether one rate may account for another. Channels and exchanges are not sampled simultaneously. */
+const mayExplain = (rate: number, otherRate: number) => otherRate <= 2 * rate
+
+/** Celery publishes heartbeats, events and remote control commands whether or not anything listens. */
+const isCeleryBroadcast = ({name}: ExchangeSnapshot) => name === 'celeryev' || name.endsWith('.pidbox')
+
+/** Omits the channels of Celery, unless they drop more than its broadcasts account for. */
+function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], exchanges: ExchangeSnapshot[]) {
+  const isCelery = (channel: ChannelSnapshot) => mayBeCelery(cluster.findConnection(channel.connection_details?.name))
+  const broadcastRate = exchanges.filter(isCeleryBroadcast).reduce((sum, exchange) => sum + publishRate(exchange), 0)
+  const isExplained = mayExplain(broadcastRate, sumDropRates(channels.filter(isCelery)))
+  return isExplained ? channels.filter((channel) => !isCelery(channel)) : channels
+}
+
+/** `trace_tail` prints the routing keys, which are needed to add a binding, but cannot tap every exchange. */
+function suggestCommand(vhost: string, [exchange, ...others]: readonly ExchangeSnapshot[]): string[] {
+  const canTap =
+    exchange?.type === 'topic' &&
+    !exchange.auto_delete &&
+    !exchange.policy &&
+    !('alternate-exchange' in exchange.arguments)
+  return canTap && others.length === 0
+    ? ['trace_tail', '-p', vhost, '--exchange', exchange.name, '--count', '5']
+    : ['list_bindings', '-p', vhost]
 }

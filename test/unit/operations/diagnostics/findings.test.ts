@@ -9,14 +9,9 @@ import {ClusterView} from '../../../../src/operations/diagnostics/cluster_view.j
 import {runRules} from '../../../../src/operations/diagnostics/finding.js'
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
 import {formatFindingSentence, formatFindings} from '../../../../src/operations/diagnostics/text.js'
+import {emptySnapshot} from '../../../helpers/unstaged_findings.js'
 
-const empty: Snapshot = {
-  version: '4.3.6',
-  ...{alarms: [], nodes: [], queues: [], consumers: [], channels: [], connections: [], exchanges: [], bindings: []},
-  ...{policies: [], operatorPolicies: [], shovels: [], links: [], hidden: []},
-}
-
-const find = (facts: Partial<Snapshot>) => runRules(healthRules, new ClusterView({...empty, ...facts}))
+const find = (facts: Partial<Snapshot>) => runRules(healthRules, new ClusterView({...emptySnapshot, ...facts}))
 
 /** What is found, in sentences. */
 const say = (facts: Partial<Snapshot>) => find(facts).map(formatFindingSentence)
@@ -113,10 +108,101 @@ describe('the rules of doctor', () => {
     ['works slowly', held(5, 5, [9, 9, 9, 9, 9, 8, 8], [14, 14, 14, 14, 14, 13, 13]), undefined],
     ['collects messages', held(30, 100, minutes(9, 0), minutes(9, 30)), undefined],
   ])('judge a consumer that %s', (_what, channel, found) => {
-    const expected =
-      found === undefined ? [] : [`vhost "/" has a consumer that has held ${found} and acknowledged none`]
+    const expected = found === undefined ? [] : [expect.stringContaining(`has held ${found} and acknowledged none`)]
     expect(say({channels: [channel], connections: [connection]})).toEqual(expected)
     expect(say({channels: [channel], connections: [{...connection, state: 'blocked'}]})).toEqual([])
+  })
+
+  const celery = {...connection, client_properties: {product: 'py-amqp'}}
+  const [closing, listing] = [
+    ['error', 'close_connection'],
+    ['warning', 'list_consumers'],
+  ]
+  it.each<[string, ChannelSnapshot, Connection, number, string[] | undefined]>([
+    ['omits acknowledgements', held(50, 50, minutes(1, 0), minutes(1, 50)), connection, 9, closing],
+    ['keeps no message waiting', held(50, 50, minutes(1, 0), minutes(1, 50)), connection, 0, listing],
+    ['may have long jobs', held(5, 5, minutes(9, 7), minutes(9, 12)), connection, 9, listing],
+    ['has countdown tasks', held(20, 0, minutes(9, 0), minutes(9, 20)), celery, 0, listing],
+    ['has countdown tasks up to its limit', held(4, 4, minutes(9, 0), minutes(9, 4)), celery, 9, listing],
+    [
+      'is below its global limit',
+      {...held(20, 0, minutes(9, 0), minutes(9, 20)), global_prefetch_count: 24},
+      celery,
+      0,
+      undefined,
+    ],
+  ])('advise closing a connection only for an error: a consumer that %s', (_, channel, client, ready, expected) => {
+    const consumers = [
+      {queue: {name: 'jobs', vhost: '/'}, channel_details: {name: channel.name}},
+    ] as Snapshot['consumers']
+    const queues = [queue('jobs', {consumers: 1, messages_ready: ready})]
+    const findings = find({channels: [channel], connections: [client], consumers, queues})
+    expect(findings.map(({severity, command}) => [severity, command?.[0]])).toEqual(expected ? [expected] : [])
+  })
+
+  it('warn about queues and consumers without counts', () => {
+    const {messages: _, ...uncounted} = queue('new')
+    const {messages_unacknowledged: __, ...channel} = held(0, 0, [], [])
+    const consumers = [
+      {queue: {name: 'new', vhost: '/'}, channel_details: {name: channel.name}},
+    ] as Snapshot['consumers']
+    expect(find({queues: [uncounted], channels: [channel], consumers})).toMatchObject([
+      {rule: 'unchecked-queues', severity: 'warning', objects: [{name: 'new'}]},
+      {rule: 'unchecked-consumers', severity: 'warning', message: expect.stringContaining('no statistics')},
+    ])
+    expect(say({channels: [channel]})).toEqual([])
+    expect(say({channels: [{...held(5, 5, [], []), lacksHistory: true}]})).toEqual([
+      expect.stringContaining('too many'),
+    ])
+  })
+
+  const day = 86_400_000
+  it.each<[string, number | undefined, Partial<QueueSnapshot>, number, string | undefined]>([
+    ['a short TTL and a consumed target', 60_000, {}, 1, undefined],
+    ['a long TTL and a consumed target', day, {}, 1, 'warning'],
+    ['no TTL and a consumed target', undefined, {}, 1, 'warning'],
+    ['a long TTL and an abandoned target', day, {}, 0, 'error'],
+    ['a short TTL and a former consumer', 60_000, {message_stats: {deliver: 3}}, 1, 'error'],
+  ])('judge a backlog with %s', (_, ttl, more, consumers, severity) => {
+    const args = {...deadLetterTo('next'), ...(ttl && {'x-message-ttl': ttl})}
+    const queues = [queue('a', {messages: 500, arguments: args, ...more}), queue('next', {consumers})]
+    expect(find({queues})).toMatchObject(severity ? [{rule: 'no-consumer', severity}] : [])
+  })
+
+  it('follow a chain of delay queues, and only warn about a dead-letter queue that nobody consumes', () => {
+    const delay = (name: string, next: string) =>
+      queue(name, {messages: 5, arguments: {'x-message-ttl': 1000, ...deadLetterTo(next)}})
+    const work = queue('work', {consumers: 1, arguments: deadLetterTo('dead')})
+    expect(find({queues: [delay('a', 'b'), delay('b', 'work'), work, queue('dead', {messages: 1})]})).toMatchObject([
+      {severity: 'warning', objects: [{name: 'dead'}], message: expect.stringContaining('dead-letter queue')},
+    ])
+    const findings = find({queues: [{...delay('a', 'work'), messages: 0}, queue('work', {messages: 1})]})
+    expect(findings).toMatchObject([{severity: 'error', objects: [{name: 'work'}]}])
+  })
+
+  it.each<[string, number[], number[], number[], boolean]>([
+    ['a poison message', [90, 60, 30, 0], [93, 62, 31, 0], [3, 2, 1, 0], true],
+    ['a consumer that has reconnected', [90, 90, 90, 0], [90, 90, 90, 0], [0, 0, 0, 0], false],
+    ['a consumer that works off redelivered messages', [90, 60, 30, 0], [90, 60, 30, 0], [90, 60, 30, 0], false],
+    ['a few retries among many messages', [9, 6, 3, 0], [99, 66, 33, 0], [90, 60, 30, 0], false],
+  ])('tell whether %s is a redelivery loop', (_, redelivered, delivered, acknowledged, isLoop) => {
+    const message_stats = {
+      ...{deliver: 1, redeliver_details: samples(...redelivered)},
+      ...{deliver_get_details: samples(...delivered), ack_details: samples(...acknowledged)},
+    }
+    const findings = find({queues: [queue('a', {messages: 1, consumers: 1, message_stats})]})
+    expect(findings).toMatchObject(isLoop ? [{rule: 'redelivery-loop', severity: 'error'}] : [])
+  })
+
+  it.each<[string, Partial<QueueSnapshot>, string | undefined]>([
+    ['has no room for another message', {arguments: {'x-max-length-bytes': 1050}}, 'error'],
+    ['has room for one', {arguments: {'x-max-length-bytes': 1100}}, undefined],
+    ['is a stream', {type: 'stream', arguments: {'x-max-length-bytes': 1000}}, undefined],
+    ['keeps the last value', {messages_ready: 1, arguments: {'x-max-length': 1}}, 'warning'],
+  ])('judge the limit of a queue that %s', (_, more, severity) => {
+    const content = {messages: 10, messages_ready: 10, message_bytes_ready: 1000, averageMessageBytes: 100}
+    const findings = find({queues: [queue('a', {...content, consumers: 1, ...more})]})
+    expect(findings).toMatchObject(severity ? [{rule: 'queue-full', severity}] : [])
   })
 
   it('tell queues that wait for a consumer from those that need none', () => {

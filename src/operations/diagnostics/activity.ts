@@ -1,0 +1,60 @@
+import {addChannelHistories, addQueueHistories, type QueueSnapshot} from '../../client/api/history.js'
+import type {MetricDetails} from '../../client/api/monitor.js'
+import {countPolls, findPollingChannels} from '../../client/api/polling.js'
+import {isAvailable} from '../../client/api/queue_counts.js'
+import type {Snapshot} from '../../client/api/snapshot.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {ClusterView} from './cluster_view.js'
+
+/**
+ * Adds the histories that the health rules need to a snapshot: those of stalled channels, of queues that have messages,
+ * and of their dead-letter queues.
+ *
+ * @param queueName restricts the queues to this one and its dead-letter queues
+ */
+export async function addHistories(client: HttpClient, snapshot: Snapshot, queueName?: string): Promise<Snapshot> {
+  if (snapshot.lacksStatistics) return snapshot
+  const cluster = new ClusterView(snapshot)
+  const reached = new Set(snapshot.queues.filter(({name, messages}) => messages && (queueName ?? name) === name))
+  for (const queue of reached) for (const next of cluster.findDeadLetterQueues(queue)) reached.add(next)
+  const selected = new Set([...reached].filter((queue) => queue.type !== 'stream' && isAvailable(queue)))
+  const [queues, channels] = await Promise.all([
+    addQueueHistories(client, snapshot.queues, selected),
+    addChannelHistories(client, snapshot.channels),
+  ])
+  return {...snapshot, queues, channels}
+}
+
+/** The period that `listRecentIncreases` covers. */
+export const recentSeconds = 30
+
+/** Returns by how much a counter of a queue has increased in each five seconds of `recentSeconds`, newest first. */
+export function listRecentIncreases(details: MetricDetails | undefined): number[] {
+  const values = details?.samples?.slice(0, recentSeconds / 5 + 1).map(({sample}) => sample) ?? []
+  return values.slice(1).map((older, index) => Number(values[index]) - older)
+}
+
+/** Returns by how much a counter of a queue has increased in `recentSeconds`. */
+export const sumRecentIncreases = (details: MetricDetails | undefined): number =>
+  listRecentIncreases(details).reduce((sum, increase) => sum + increase, 0)
+
+/** Whether a consumer has ever got a message from a queue, as far as its statistics reach back. */
+export const hasHadConsumer = ({message_stats: stats}: QueueSnapshot): boolean =>
+  Boolean(stats?.deliver || stats?.deliver_no_ack)
+
+/** Whether `basic.get` has ever been used to drain a queue. Peeking at messages requeues them, and does not count. */
+export const hasBeenDrainedByPolling = ({message_stats: stats}: QueueSnapshot): boolean =>
+  Boolean(stats?.get_no_ack || (stats?.get && stats.ack && !stats.deliver))
+
+/** Whether a queue has a consumer, or a worker that polls it. A polling worker may connect for each message. */
+export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean {
+  if (queue.consumers) return true
+  const {message_stats: stats} = queue
+  if (countPolls(queue) === 0) return false
+  const takesMessages = sumRecentIncreases(stats?.get_no_ack ? stats.deliver_get_details : stats?.ack_details) > 0
+  const pollers = findPollingChannels(queue, cluster.snapshot.channels)
+  // Such a worker is busy with a message, or has nothing to do.
+  return (
+    takesMessages || (pollers.length > 0 && (queue.messages_ready === 0 || queue.messages_ready !== queue.messages))
+  )
+}

@@ -1,0 +1,122 @@
+import type {QueueSnapshot} from '../../../client/api/history.js'
+import {formatDuration, formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
+import {hasBeenDrainedByPolling, hasHadConsumer, isConsumed} from '../activity.js'
+import type {ClusterView} from '../cluster_view.js'
+import {type DiagnosticRule, queueFinding, type Severity} from '../finding.js'
+import {findReachedLimit} from './limits.js'
+
+/**
+ * Returns the queue length samples of the last minute, newest first. The most recent sample may be premature, and is
+ * omitted.
+ */
+const lengthSamples = ({messages_details: details}: Pick<QueueSnapshot, 'messages_details'>) =>
+  details?.samples?.slice(1) ?? []
+
+/**
+ * Returns the growth of a queue in messages per second, negative if it is shrinking, or `undefined` if there are too
+ * few samples.
+ */
+export function computeGrowthRate(queue: Pick<QueueSnapshot, 'messages_details'>): number | undefined {
+  const [newest, ...older] = lengthSamples(queue)
+  const oldest = older.at(-1)
+  return newest && oldest && ((newest.sample - oldest.sample) * 1000) / (newest.timestamp - oldest.timestamp)
+}
+
+/** Consumers that need longer than this to clear the backlog are too slow. */
+const maxBacklogSeconds = 300
+
+/**
+ * Temporary growth is normal. Reports a queue only if it grew in every sample and its backlog exceeds
+ * `maxBacklogSeconds`.
+ */
+export const growingQueueRule: DiagnosticRule<ClusterView> = {
+  name: 'growing-queue',
+  level: 'grows',
+  find: (cluster) =>
+    cluster.queues.flatMap((queue) => {
+      const samples = lengthSamples(queue)
+      const [newest] = samples
+      const growth = computeGrowthRate(queue)
+      const isGrowingSteadily = samples.every(
+        ({sample}, index) => index === 0 || sample < Number(samples[index - 1]?.sample),
+      )
+      if (!newest || growth === undefined || !isGrowingSteadily || !isConsumed(cluster, queue)) return []
+      const publishRate = Number(queue.message_stats?.publish_details?.avg_rate ?? 0)
+      const consumeRate = publishRate - growth
+      if (consumeRate <= 0 || newest.sample / consumeRate < maxBacklogSeconds) return []
+      const rates = `${formatPerSecond(publishRate)} a second arrive, and its consumers take ${formatPerSecond(consumeRate)}`
+      return {
+        ...queueFinding(queue, `has ${formatQuantity(newest.sample, 'message')} and grows: ${rates}`),
+        clients: cluster.findWorkers(queue),
+      }
+    }),
+}
+
+/**
+ * Streams keep their messages regardless of consumers, and MQTT subscription queues until a device reconnects. An
+ * exclusive queue belongs to a connected client.
+ */
+const needsConsumer = ({type, exclusive, name}: QueueSnapshot) =>
+  type !== 'stream' && !exclusive && !name.startsWith('mqtt-subscription-')
+
+/** Dead letters that await confirmation count as messages, but no consumer can get them. */
+const countBacklog = ({messages = 0, messages_dlx: deadLetters = 0}: QueueSnapshot) => messages - deadLetters
+
+export const noConsumerRule: DiagnosticRule<ClusterView> = {
+  name: 'no-consumer',
+  level: 'idle',
+  find(cluster) {
+    // What a delay queue forwards is work, not a failure.
+    const workQueues = cluster.snapshot.queues.filter(
+      (queue) => !cluster.retention(queue).isDelayQueue || isConsumed(cluster, queue),
+    )
+    const deadLetterQueues = new Set(
+      workQueues.flatMap((queue) => cluster.findDeadLetterQueues(queue).filter((next) => next !== queue)),
+    )
+    return cluster.queues
+      .filter((queue) => countBacklog(queue) > 0 && queue.consumers === 0 && needsConsumer(queue))
+      .filter((queue) => !isConsumed(cluster, queue) && findReachedLimit(cluster, queue) === undefined)
+      .sort((a, b) => countBacklog(b) - countBacklog(a))
+      .flatMap((queue) => {
+        const verdict = judgeBacklog(cluster, queue, deadLetterQueues.has(queue))
+        if (!verdict) return []
+        const backlog = `has ${formatQuantity(countBacklog(queue), 'message')} and no consumer`
+        const message = [backlog, verdict.note].filter(Boolean).join('; ')
+        return {...queueFinding(queue, message), severity: verdict.severity}
+      })
+  },
+}
+
+/** With a longer TTL, a queue is as likely to be a work queue that discards old messages as a delay queue. */
+const maxUsualDelayMs = 3_600_000
+
+/** Judges a queue that has messages and no consumer. Returns `undefined` for a delay queue. */
+function judgeBacklog(
+  cluster: ClusterView,
+  queue: QueueSnapshot,
+  getsDeadLetters: boolean,
+): {severity: Severity; note?: string} | undefined {
+  const ttl = cluster.retention(queue).limit('message-ttl')
+  const expiry = Number.isFinite(ttl) && `they expire after ${formatDuration(ttl)}`
+  const successor = hasHadConsumer(queue) ? undefined : findConsumedSuccessor(cluster, queue)
+  if (successor) {
+    const isRetryLoop = cluster.findDeadLetterQueues(successor).some(({name}) => name === queue.name)
+    if (isRetryLoop || ttl <= maxUsualDelayMs) return undefined
+    const route = `${expiry || 'those that expire go'} to ${JSON.stringify(successor.name)}`
+    return {severity: 'warning', note: `${route}, so it may be a delay queue`}
+  }
+  if (hasBeenDrainedByPolling(queue))
+    return {severity: 'warning', note: 'a worker has polled it with basic.get, but not recently'}
+  if (getsDeadLetters) return {severity: 'warning', note: 'it is a dead-letter queue'}
+  return {severity: 'error', ...(expiry && {note: expiry})}
+}
+
+/** Returns a consumed queue that the messages of a queue reach when they expire, directly or through delay queues. */
+function findConsumedSuccessor(cluster: ClusterView, queue: QueueSnapshot): QueueSnapshot | undefined {
+  const reached = new Set(cluster.findDeadLetterQueues(queue))
+  for (const next of reached) {
+    if (isConsumed(cluster, next)) return next
+    if (cluster.retention(next).isDelayQueue) for (const later of cluster.findDeadLetterQueues(next)) reached.add(later)
+  }
+  return undefined
+}

@@ -1,0 +1,89 @@
+import type {QueueSnapshot} from '../../../client/api/history.js'
+import type {LimitUsage} from '../../../client/api/snapshot.js'
+import {formatQuantity, formatSize} from '../../../lib/numbers.js'
+import {isConsumed} from '../activity.js'
+import type {ClusterView} from '../cluster_view.js'
+import {type DiagnosticRule, queueFinding, type Severity, vhostSubject} from '../finding.js'
+
+/** A limit of 0 or 1 is meant to be reached: it blocks a user, or keeps only the last value or a single instance. */
+const severityOfLimit = (limit: number): Severity => (limit > 1 ? 'error' : 'warning')
+
+/**
+ * Returns the length limit that a queue has reached, if any. A queue stays below `max-length-bytes`, and is full when
+ * another message of average size does not fit. For a stream, that setting is its retention.
+ *
+ * @see https://www.rabbitmq.com/docs/maxlength
+ */
+export function findReachedLimit(
+  cluster: ClusterView,
+  queue: QueueSnapshot,
+): {limit: number; text: string} | undefined {
+  const {type, messages_ready: ready = 0, messages_dlx: deadLetters = 0, message_bytes_ready: bytes = 0} = queue
+  if (type === 'stream' || ready + deadLetters === 0) return undefined
+  const retention = cluster.retention(queue)
+  const [maxLength, maxBytes] = [retention.limit('max-length'), retention.limit('max-length-bytes')]
+  if (ready + deadLetters >= maxLength) return {limit: maxLength, text: formatQuantity(maxLength, 'message')}
+  if (bytes + (queue.averageMessageBytes ?? 0) > maxBytes) return {limit: maxBytes, text: formatSize(maxBytes)}
+  return undefined
+}
+
+export const queueFullRule: DiagnosticRule<ClusterView> = {
+  name: 'queue-full',
+  level: 'full',
+  find: (cluster) =>
+    cluster.queues.flatMap((queue) => {
+      const reached = findReachedLimit(cluster, queue)
+      if (!reached) return []
+      const {dropsOldest} = cluster.retention(queue)
+      const arrival = cluster.deadLetterRoute(queue)?.arrival ?? 'never'
+      const overflowText = dropsOldest
+        ? `${arrival === 'never' ? 'drops' : 'dead-letters'} its oldest message for each new one`
+        : 'refuses new messages'
+      const consumerText = queue.consumers === 0 && !isConsumed(cluster, queue) ? ' without a consumer' : ''
+      return {
+        ...queueFinding(queue, `has reached its limit of ${reached.text}${consumerText}, and ${overflowText}`),
+        severity: severityOfLimit(reached.limit),
+        clients: cluster.findWorkers(queue),
+      }
+    }),
+}
+
+/** The limits of virtual hosts and users. */
+export const limitReachedRule: DiagnosticRule<ClusterView> = {
+  name: 'limit-reached',
+  level: 'full',
+  find: (cluster) =>
+    (cluster.snapshot.limits ?? [])
+      .filter(({used, limit}) => used >= limit)
+      .map((usage) => {
+        const {owner, resource, limit} = usage
+        const connections = cluster.snapshot.connections.filter((connection) => connection[owner.kind] === owner.name)
+        return {
+          severity: severityOfLimit(limit),
+          objects: [owner],
+          message: `has reached its limit of ${formatQuantity(limit, resource)} (max-${resource}s), so new ones are refused`,
+          clients: resource === 'queue' ? [] : cluster.findApplications(connections.map(({name}) => name)),
+          command: toListCommand(usage),
+        }
+      }),
+}
+
+const toListCommand = ({owner: {kind, name}, resource}: LimitUsage) =>
+  resource === 'queue'
+    ? ['list_queues', '-p', name, 'name', 'messages', 'consumers']
+    : ['list_connections', '--where', `${kind}=${name}`, 'user_provided_name', 'name', 'channels']
+
+/** `channel_max` is negotiated for each connection. 0 means unlimited. */
+export const channelLimitRule: DiagnosticRule<ClusterView> = {
+  name: 'channel-limit',
+  level: 'full',
+  find: (cluster) =>
+    cluster.snapshot.connections
+      .filter(({channels = 0, channel_max: limit = 0}) => limit > 1 && channels >= limit)
+      .map(({name, vhost, channel_max: limit}) => ({
+        objects: [vhostSubject(vhost)],
+        message: `has a connection that has reached its limit of ${limit} channels (channel_max), so it cannot open another`,
+        clients: cluster.findApplications([name]),
+        command: ['list_channels', 'name', 'consumer_count', 'messages_unacknowledged'],
+      })),
+}

@@ -1,0 +1,49 @@
+import {afterAll, expect, it} from 'vitest'
+
+import {shellJoin} from '../../src/lib/shell_quote.js'
+import type {Broker} from '../helpers/broker/index.js'
+import {startNodes} from '../helpers/live/dedicated_brokers.js'
+import {applySuggestion, runSuggestion, waitForFinding} from '../helpers/live/doctor.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {sendRequest} from '../helpers/live/requests.js'
+
+const cluster = await startNodes(3)
+afterAll(() => cluster.stop())
+const [first, , third] = cluster.nodes as [Broker, Broker, Broker]
+
+const ids = Array.from({length: 20}, (_, id) => `${id}`)
+
+async function declare(node: Broker, name: string, args: object = {}): Promise<void> {
+  await sendRequest(node, 'PUT', `/queues/%2F/${name}`, {durable: true, arguments: args})
+  await fillQueue(node, '/', name, ids.length)
+}
+
+it('the command of doctor synchronises a mirror', async () => {
+  await declare(first, 'mirrored')
+  await sendRequest(first, 'PUT', '/policies/%2F/ha', {pattern: '^mirrored$', definition: {'ha-mode': 'all'}})
+  await applySuggestion(first, 'unsynchronised-mirror')
+  expect(await drainQueue(first, '/', 'mirrored')).toEqual(ids)
+})
+
+it('the command of doctor revives a drained node, given a way to its CLI tools', async () => {
+  await declare(third, 'replicated', {'x-queue-type': 'quorum'})
+  expect(await third.tool('rabbitmq-upgrade', ['drain'])).toMatchObject({exitCode: 0})
+  const {prefix, bin, env} = first.tools
+  const settings = Object.entries({...env, PATH: `${bin}:${env.PATH}`}).map(([name, value]) => `${name}=${value}`)
+  await applySuggestion(first, 'maintenance', undefined, {RMQCTL_VIA: shellJoin(['env', '-i', ...settings, ...prefix])})
+  expect(await drainQueue(third, '/', 'replicated')).toEqual(ids)
+})
+
+it('doctor names a stopped node, its queue and the dead letters that wait for it, with commands that work', async () => {
+  await declare(third, 'dead')
+  expect(await third.rabbitmqctl('stop_app')).toMatchObject({exitCode: 0})
+  await declare(first, 'expiring', {
+    ...{'x-queue-type': 'quorum', 'x-dead-letter-strategy': 'at-least-once', 'x-overflow': 'reject-publish'},
+    ...{'x-message-ttl': 1, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'},
+  })
+  for (const rule of ['node-down', 'queue-down', 'stuck-dead-letters']) {
+    const finding = await waitForFinding(first, rule)
+    expect(finding.severity, rule).toBe('error')
+    expect((await runSuggestion(first, finding)).stdout, rule).toContain(third.node)
+  }
+})

@@ -1,0 +1,38 @@
+import {readFileSync} from 'node:fs'
+import {expect, it} from 'vitest'
+
+import {failureScenarios} from '../../../../scripts/demo/failure_scenarios.js'
+import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
+import {unstagedFindings} from '../../../helpers/unstaged_findings.js'
+
+const read = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8')
+
+/** The files that wait for the finding of a rule on a broker, and run its command. */
+const testFiles: Record<string, string> = {
+  'node-down': 'test/cluster/doctor.test.ts',
+  'queue-down': 'test/cluster/doctor.test.ts',
+  maintenance: 'test/cluster/doctor.test.ts',
+  'unsynchronised-mirror': 'test/cluster/doctor.test.ts',
+  'limit-reached': 'test/safety/doctor.test.ts',
+  'interrupted-replacement': 'test/safety/doctor.test.ts',
+  'messages-left-behind': 'test/safety/interrupted_conversions.test.ts',
+  'interrupted-deletion': 'test/safety/interrupted_requests.test.ts',
+}
+
+const exemptions: Record<string, string> = {
+  'no-statistics': 'suggests no command',
+  'unchecked-queues': 'suggests no command',
+  'unchecked-consumers': 'suggests no command',
+}
+
+it('every rule of doctor has a test that runs its command on a broker, or a reason why not', () => {
+  const interruptedRules = read('src/operations/recreate/interrupted.ts').match(/(?<=name: ')[\w-]+(?=',\s+level:)/g)
+  const rules = [...healthRules.map(({name}) => name), ...(interruptedRules ?? [])]
+  const covered = [
+    ...failureScenarios.map(({rule}) => rule),
+    ...[unstagedFindings, testFiles, exemptions].flatMap(Object.keys),
+  ]
+  expect(new Set(covered)).toEqual(new Set(rules))
+  for (const [rule, path] of Object.entries(testFiles))
+    expect(read(path).includes(`'${rule}`), `${rule} in ${path}`).toBe(true)
+})
