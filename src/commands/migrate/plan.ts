@@ -1,7 +1,8 @@
 import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
+import {formatApplication} from '../../client/api/clients.js'
 import {groupValues} from '../../lib/collections.js'
 import {formatList} from '../../lib/text.js'
-import {formatApplication, formatSubjects} from '../../operations/diagnostics/text.js'
+import {formatSubjects} from '../../operations/diagnostics/text.js'
 import {listQueueUsage} from '../../operations/migrate/progress.js'
 import type {MigrationStep} from '../../operations/migrate/requirements.js'
 

@@ -1,8 +1,8 @@
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
+import {formatApplication} from '../../client/api/clients.js'
 import {formatCount} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
-import {formatApplication} from '../../operations/diagnostics/text.js'
 import {findFailingLinks, listLinks} from '../../operations/migrate/links.js'
 import {fetchLinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
 

@@ -1,3 +1,4 @@
+import {formatApplication} from '../../client/api/clients.js'
 import type {DeadLetterRoute} from '../../client/api/dead_letters.js'
 import {countOf} from '../../client/api/queue_counts.js'
 import type {RetentionLimit} from '../../client/api/retention.js'
@@ -5,7 +6,7 @@ import type {JsonObject} from '../../lib/json.js'
 import {formatCount, formatDuration, formatPerSecond, formatQuantity, formatSize} from '../../lib/numbers.js'
 import {type DescriptionListItem, formatDescriptionList} from '../../output/description_list.js'
 import type {ConsumerDescription, QueueDescription} from './queue.js'
-import {type FindingStyle, findingToJson, formatApplication, formatFindingsBySeverity} from './text.js'
+import {type FindingStyle, findingToJson, formatFindingsBySeverity} from './text.js'
 
 /** Formats a queue description as human-readable sections. */
 export function formatQueueDescription(

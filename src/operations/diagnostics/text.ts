@@ -1,4 +1,4 @@
-import type {ClientApplication} from '../../client/api/clients.js'
+import {formatApplication} from '../../client/api/clients.js'
 import {groupValues} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
@@ -77,16 +77,6 @@ export function formatSubjects(objects: readonly FindingSubject[]): string {
   const nameList = names.slice(0, maxListed).join(', ') + remainder
   const noun = names.length > 1 ? `${kind.replace(/y$/, 'ie')}s` : kind
   return `${noun} ${nameList}${vhost === undefined || vhost === '/' ? '' : ` in vhost ${JSON.stringify(vhost)}`}`
-}
-
-/** Formats an application, such as `billing-worker (pika 1.3.2, user billing, 10.0.0.5:50123)`. */
-export function formatApplication({name, product, user, host, connections}: ClientApplication): string {
-  const [firstConnection = ''] = connections
-  // A connection inside the broker has no address.
-  const address = host === '' ? '' : (firstConnection.split(' -> ')[0] ?? host)
-  const location = connections.length === 1 ? address : `${host}, ${connections.length} connections`
-  const [title, ...details] = [name, product, user && `user ${user}`, location].filter((text) => text !== '')
-  return details.length > 0 ? `${title} (${details.join(', ')})` : (title ?? firstConnection)
 }
 
 /** Formats arguments as a shell-quoted `rmqctl` command line. */
