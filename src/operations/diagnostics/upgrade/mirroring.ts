@@ -1,7 +1,8 @@
 import {type NamedPolicy, withoutMirroring} from '../../../client/api/policies.js'
-import {retentionLimits} from '../../../client/api/retention.js'
+import type {Queue} from '../../../client/api/queue.js'
 import {groupValues} from '../../../lib/collections.js'
-import {formatList, selectPlural} from '../../../lib/text.js'
+import {selectPlural} from '../../../lib/text.js'
+import {compareSettings} from '../../behaviour/compare.js'
 import {ClusterView} from '../cluster_view.js'
 import type {Finding, RuleFinding} from '../finding.js'
 import {formatSubjects} from '../text.js'
@@ -63,12 +64,12 @@ function groupMirroringPolicies(kind: 'policy' | 'operator policy', policies: re
 
 /** The removal command affects all virtual hosts, so it is not suggested if any queue could lose messages. */
 function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'command'> {
-  const affectedQueue = findNewLimit(cluster)
-  if (affectedQueue) {
-    const {vhost, name, settings} = affectedQueue
+  const loss = findLossWithoutMirroring(cluster)
+  if (loss) {
+    const {vhost, name} = loss.queue
     const queue = formatSubjects([{kind: 'queue', vhost, name}])
     return {
-      message: `without the ha-* keys, ${queue} would get a new ${formatList(settings)} and may lose messages, so adjust the policies before you run ${removeCommand}`,
+      message: `without the ha-* keys, ${queue} may lose messages (${loss.message}), so adjust the policies before you run ${removeCommand}`,
       command: ['list_policies', '-p', vhost],
     }
   }
@@ -82,21 +83,24 @@ function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'co
 }
 
 /**
- * Finds a queue that would get a new limit if mirroring were removed. A policy with only `ha-*` keys is deleted, so the
+ * Finds a queue that could lose messages if mirroring were removed. A policy with only `ha-*` keys is deleted, so the
  * next matching policy applies. Any other policy starts to apply to quorum queues and streams, which ignored it because
  * of `ha-mode`.
  */
-function findNewLimit(cluster: ClusterView): {vhost: string; name: string; settings: string[]} | undefined {
+function findLossWithoutMirroring(cluster: ClusterView): {queue: Queue; message: string} | undefined {
   const clusterWithoutMirroring = new ClusterView({
     ...cluster.snapshot,
     policies: stripMirroring(cluster.snapshot.policies),
     operatorPolicies: stripMirroring(cluster.snapshot.operatorPolicies),
   })
   for (const queue of cluster.snapshot.queues) {
-    const current = cluster.resolvePolicy(queue).definition
-    const next = clusterWithoutMirroring.resolvePolicy(queue).definition
-    const settings = retentionLimits.filter((setting) => setting in next && next[setting] !== current[setting])
-    if (settings.length > 0) return {vhost: queue.vhost, name: queue.name, settings}
+    // The policy that the broker reports would not apply any more.
+    const {policy: _, ...definition} = queue
+    const loss = compareSettings(
+      {queue: definition, rules: cluster.policyRules(queue.vhost)},
+      {queue: definition, rules: clusterWithoutMirroring.policyRules(queue.vhost)},
+    ).find(({impact}) => impact === 'loss')
+    if (loss) return {queue, message: loss.message}
   }
   return undefined
 }

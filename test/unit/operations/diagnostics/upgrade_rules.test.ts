@@ -363,14 +363,14 @@ const found: Record<string, Case[]> = {
       from: '3.13.7',
       to: '4.2',
       now: {queues: [queue('q')], policies: [...mirroring, {...policy({'max-length': 5}), name: 'r', priority: -1}]},
-      says: /queue "q" would get a new max-length and may lose messages, so adjust the policies before you run remove_/,
+      says: /queue "q" may lose messages \(max-length changes from none to \d+\), so adjust the policies before you run remove_/,
       command: 'list_policies -p /',
     },
     {
       from: '3.13.7',
       to: '4.2',
       now: {queues: [queue('q', {type: 'quorum'})], policies: [policy({'ha-mode': 'all', 'message-ttl': 5})]},
-      says: /queue "q" would get a new message-ttl/,
+      says: /queue "q" may lose messages \(message-ttl changes/,
       command: 'list_policies -p /',
     },
     {
