@@ -1,8 +1,10 @@
 import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
 import {formatApplication} from '../../client/api/clients.js'
+import * as overview from '../../client/api/overview.js'
 import {groupValues} from '../../lib/collections.js'
 import {formatList} from '../../lib/text.js'
-import {formatSubjects} from '../../operations/diagnostics/text.js'
+import {createFindingStyle, formatFindings, formatSubjects} from '../../operations/diagnostics/text.js'
+import {findApplicationChanges} from '../../operations/diagnostics/upgrade/index.js'
 import {listQueueUsage} from '../../operations/migrate/progress.js'
 import type {MigrationStep} from '../../operations/migrate/requirements.js'
 
@@ -33,5 +35,11 @@ export default class Plan extends MigrationCommand<typeof Plan> {
         subjects.length > 0 ? `consumes from ${formatList(subjects)}` : 'is connected, and consumes from no queue'
       this.io.warn(`On ${this.old.name}, ${formatApplication(application)} ${use}.`)
     }
+    const {rabbitmq_version: version} = await overview.get(this.client)
+    const findings = await findApplicationChanges(this.old.client, version)
+    if (findings.length > 0)
+      this.io.warn(
+        `On RabbitMQ ${version}:\n${formatFindings(findings, createFindingStyle(this.io.stderr, false)).trimEnd()}`,
+      )
   }
 }

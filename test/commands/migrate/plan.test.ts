@@ -156,6 +156,18 @@ describe('migrate plan', () => {
     })
   })
 
+  it('names the applications that the version of the new cluster breaks, as check_upgrade does', async () => {
+    const connection = {name: 'c', type: 'network', protocol: 'AMQP 0-9-1', vhost: '/', user: 'web', frame_max: 4096}
+    mockClusters({
+      blue: {'/api/vhosts': [{name: '/'}], '/api/connections': [{...connection, user_provided_name: 'shop'}]},
+      green: {'/api/overview': {cluster_name: 'green', rabbitmq_version: '4.2.5', node: 'n', exchange_types: []}},
+    })
+    expect(await runMigrate('plan')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringMatching(/On RabbitMQ 4\.2\.5:\n.*frames below 8192 bytes.*shop/s),
+    })
+  })
+
   it('asks for the old cluster', async () => {
     expect(await run('migrate', 'plan')).toMatchObject({exitCode: 64, stderr: expect.stringContaining('--from')})
   })

@@ -1,5 +1,9 @@
+import * as versions from '../../../client/api/versions.js'
+import {isAtLeast} from '../../../client/capabilities.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {type Finding, runRules} from '../finding.js'
 import * as clients from './clients.js'
+import {fetchPreUpgradeState} from './cluster_state.js'
 import * as mirroring from './mirroring.js'
 import * as nodes from './nodes.js'
 import * as permissions from './permissions.js'
@@ -64,4 +68,28 @@ export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
     return runRules([...readinessRules, unfinishedUpgradeRule, unknown.skippedChecksRule], upgrade)
   const rules = upgradeRules.filter(({since}) => since === undefined || crossesVersion(upgrade, since))
   return runRules(rules, upgrade)
+}
+
+/** The rules about applications, which also hold if they move to a new cluster instead. */
+const applicationRules: readonly UpgradeRule[] = [
+  permissions.passiveDeclaresRule,
+  clients.smallFramesRule,
+  clients.globalPrefetchRule,
+  unknown.xDeathRule,
+  clients.amqpAddressV1Rule,
+  clients.amqpDurabilityRule,
+  permissions.possiblePassiveDeclaresRule,
+]
+
+/**
+ * Finds what breaks or changes for the applications of a cluster when they move to a cluster of another version.
+ *
+ * @param to the version of the new cluster, such as `4.2.5`
+ */
+export async function findApplicationChanges(oldClient: HttpClient, to: string): Promise<Finding[]> {
+  const [from = ''] = await versions.list(oldClient)
+  if (isAtLeast(from, to)) return []
+  const rules = applicationRules.filter(({since}) => since === undefined || crossesVersion({from, to}, since))
+  // What the old cluster permits says nothing about the new one.
+  return runRules(rules, {...(await fetchPreUpgradeState(oldClient)), permittedFeatures: undefined, to, path: [to]})
 }
