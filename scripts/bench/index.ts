@@ -5,6 +5,7 @@ import {join} from 'node:path'
 
 import {type Broker, startBroker} from '../../test/helpers/broker/index.js'
 import {measureChanges} from './changes.js'
+import {measureConversion} from './conversion.js'
 import {measureDefinitions} from './definitions.js'
 import {getHyperfineVersion} from './hyperfine.js'
 import {measureListing, measureStubListing} from './listing.js'
@@ -18,7 +19,7 @@ const [beginMarker, endMarker] = [
 ]
 
 /**
- * Starts a broker, measures startup, lists and changes, prints the tables, and writes them to docs/performance.md.
+ * Starts a broker, measures startup, lists, changes and conversions, prints the tables, and writes them to docs/performance.md.
  *
  * @param filters only tables whose titles contain one of these are measured; all if empty
  * @returns the exit code
@@ -38,6 +39,7 @@ export async function bench(filters: readonly string[]): Promise<number> {
     ['Lists', () => measureListing(broker, runtimes, [100, 1000, 10_000])],
     ['Definitions of 10,000 queues and 10,000 bindings', () => measureDefinitions(broker, defaultRuntime.file, 10_000)],
     ['A long list from a simulated broker', () => measureStubListing(broker, runtimes, 100_000)],
+    ['Conversion to quorum queues', () => measureConversionOnOwnBroker(defaultRuntime)],
   ]
   try {
     const [before = '', afterMarker = ''] = readFileSync(pagePath, 'utf8').split(beginMarker)
@@ -56,6 +58,13 @@ export async function bench(filters: readonly string[]): Promise<number> {
   } finally {
     await broker.stop()
   }
+}
+
+/** The other sections leave 10,000 queues on their broker, which would slow down the floor. */
+async function measureConversionOnOwnBroker({file}: NodejsRuntime): Promise<string> {
+  const workloads = [0, 10].flatMap((messagesPerQueue) => [200, 1000].map((queueCount) => ({queueCount, messagesPerQueue})))
+  const broker = await startBroker({version: '4.2.5', hasDefaultIntervals: true})
+  return measureConversion(broker, file, workloads).finally(() => broker.stop())
 }
 
 /** Returns the existing table of a section that is not measured in this run. */
