@@ -27,9 +27,9 @@ import {moveChunk} from '../messages/move/shovel.js'
 import {listBindingCopies, moveBindings} from './bindings.js'
 import {finishPendingMoves} from './block_clients.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
-import {removeOrphanedQueue} from './orphaned_queue.js'
+import {removeOrphanedQueue} from './queues/orphaned_queue.js'
 import {LeftoverMessagesError, replaceOrRollBack} from './rollback.js'
-import {prepareTemporaryQueue} from './temporary_queue.js'
+import {prepareTemporaryQueue} from './queues/temporary_queue.js'
 
 /** The state that the steps of one queue replacement share. */
 interface QueueReplacement {

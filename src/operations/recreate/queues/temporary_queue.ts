@@ -1,11 +1,11 @@
-import * as policies from '../../client/api/policies.js'
-import type {Queue} from '../../client/api/queue.js'
-import type * as queues from '../../client/api/queues.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
-import type {Json} from '../../lib/json.js'
-import {emptyVolume, fetchLimits, findDropReason, findLossReason} from '../messages/move/capacity.js'
-import {fetchDepth, fetchMessageBytes, type ResourceRef} from '../messages/move/counts.js'
+import * as policies from '../../../client/api/policies.js'
+import type {Queue} from '../../../client/api/queue.js'
+import type * as queues from '../../../client/api/queues.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
+import type {Json} from '../../../lib/json.js'
+import {emptyVolume, fetchLimits, findDropReason, findLossReason} from '../../messages/move/capacity.js'
+import {fetchDepth, fetchMessageBytes, type ResourceRef} from '../../messages/move/counts.js'
 
 /** The delivery limit of the temporary queue. */
 const deliveryLimit = 1_000_000
