@@ -39,6 +39,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/failover': ['3.10.8'],
   'cluster/fleet': ['4.3'],
   'cluster/mirrors': ['3.10.8', '3.13.7'],
+  'cluster/placement': ['3.13.7', '4.2.5'],
   'cluster/replicas': ['3.10.8', '4.0.5', '4.2.5', '4.3'],
   'cluster/clustering_guide': ['3.10.8', '4.0.5'],
   // These choose their versions themselves.

@@ -188,6 +188,7 @@ export class FakeBroker {
       ...{state: 'running', node: 'rabbit@one', consumers: this.consumedQueues.has(name) ? 1 : 0},
       ...{messages: messages.length, messages_ready: messages.length, messages_unacknowledged: 0},
       ...{message_bytes: messages.map(({payload}) => payload).join('').length, message_stats: {publish: publishCount}},
+      consumer_details: this.consumedQueues.has(name) ? [{channel_details: {name: 'worker (1)'}}] : [],
       ...overrides,
     }
   }
@@ -236,6 +237,9 @@ export class FakeBroker {
         return [201]
       case 'DELETE global-parameters':
         return this.globalParameters.delete(name) ? [204] : [404, notFound]
+      case 'PUT parameters':
+        this.#runShovel(segments[0] ?? '', body.value as Fields)
+        return [201]
       case 'DELETE parameters':
         return this.shovels.delete(segments[0] ?? '') ? [204] : [404, notFound]
       case 'POST definitions':

@@ -1,3 +1,4 @@
+import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
@@ -7,6 +8,7 @@ import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctlInNewProcess, spawnRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
+import {runUntil} from './interruptions.js'
 import {PythonWorker, pythonLibraries} from './python_worker.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
@@ -15,7 +17,8 @@ import {Worker} from './worker.js'
 const release = inject('release')
 const isOld = release === '3.10.8'
 afterAll(async () => {
-  for (const vhost of ['upgraded', 'typed', 'shared', 'killed']) await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
+  for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy'])
+    await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
   await callApi(broker, 'DELETE', '/users/worker')
 })
 
@@ -139,14 +142,51 @@ describe('convert_queues', {timeout: 600_000}, () => {
     expect(stderr).toContain('it needs --disconnect and --allow-data-loss')
   })
 
+  it('keeps what a client that is not blocked publishes to empty queues through an exchange', async () => {
+    await createVhost(broker, 'busy')
+    const names = Array.from({length: 10}, (_, at) => `empty-${at}`)
+    for (const name of names) {
+      await send('PUT', `/queues/busy/${name}`, {durable: true})
+      await send('POST', `/bindings/busy/e/amq.fanout/q/${name}`, {})
+    }
+    const confirmed: string[] = []
+    let isRunning = true
+    const publish = async () => {
+      const connection = await amqp.connect(`${broker.amqpUrl}/busy`)
+      const channel = await connection.createConfirmChannel()
+      for (let id = 0; isRunning; id++) {
+        channel.publish('amq.fanout', '', Buffer.from(`${id}`), {persistent: true})
+        await channel.waitForConfirms().then(
+          () => confirmed.push(`${id}`),
+          () => {},
+        )
+        await sleep(20)
+      }
+      await connection.close()
+    }
+    let publisher: Promise<void> | undefined
+    // The queues have been found empty by then.
+    const {exitCode, output} = await runUntil(broker, ['convert_queues', '-p', 'busy'], /^PUT \/api\/policies/, () => {
+      publisher = publish()
+    })
+    isRunning = false
+    await publisher
+    expect(exitCode, output).toBe(0)
+    expect(confirmed).not.toEqual([])
+    for (const name of names) {
+      const arrived = new Set(await drainQueue(broker, 'busy', name))
+      expect([name, confirmed.filter((id) => !arrived.has(id))]).toEqual([name, []])
+    }
+  })
+
   it('loses nothing if it is killed, and goes on', async ({annotate}) => {
     const vhost = 'killed'
     const names = await build(vhost)
     const before = await bindingsOf(vhost)
     const killer = new RandomKiller()
     const watched = await killer.proxy(broker)
-    // Five kinds are converted, with more than 20 changes for each queue, so neither run can finish.
-    const changes = 5 * times * 10
+    // Five kinds are converted, with more than 16 changes for each queue, so neither run can finish.
+    const changes = 5 * times * 8
     for (let kill = 0; kill < 2; kill++) {
       const {moment, stderr} = await killer.kill(
         spawnRmqctl(watched, ['convert_queues', '-p', vhost], asRmqctl),

@@ -5,13 +5,14 @@ import {promisify} from 'node:util'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, it} from 'vitest'
 
+import {consumeConcurrently} from '../../src/lib/parallel.js'
 import {callApi} from '../helpers/broker/api.js'
 import {applySuggestion} from '../helpers/live/doctor.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
-import {FaultProxy, isLeaseRenewal} from './fault_proxy.js'
+import {FaultProxy, isLeaseRenewal, isWriteRequest} from './fault_proxy.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'interrupted-'))
 afterAll(async () => {
@@ -24,19 +25,22 @@ const words = ['convert_queues', '-p', 'shop']
 const convert = () => runRmqctl(broker, words, asRmqctl)
 const numbers = Array.from({length: 50}, (_, at) => `${at}`)
 
-/** All objects by their names, and the bindings. */
-const readState = () =>
-  Promise.all([
-    ...['/queues/shop', '/exchanges/shop', '/policies/shop', '/parameters', '/global-parameters'].map((path) =>
-      send('GET', `${path}?columns=name&disable_stats=true`),
+/** All objects of a virtual host by their names, its bindings and its journals. */
+async function readState(vhost = 'shop') {
+  const journals: {value: {vhost?: string}}[] = await send('GET', '/global-parameters')
+  return Promise.all([
+    ...['queues', 'exchanges', 'policies', 'parameters/shovel'].map((path) =>
+      send('GET', `/${path}/${vhost}?columns=name&disable_stats=true`),
     ),
-    send('GET', '/bindings/shop'),
+    send('GET', `/bindings/${vhost}`),
+    journals.filter(({value}) => value.vhost === vhost),
   ])
+}
 
 /** The statistics may still show a publisher, which would have to be kept out. */
-const untilNobodyIsSeen = () =>
+const untilNobodyIsSeen = (vhost = 'shop') =>
   expect
-    .poll(() => send('GET', '/vhosts/shop/channels'), {timeout: 30_000})
+    .poll(() => send('GET', `/vhosts/${vhost}/channels`), {timeout: 30_000, interval: 250})
     .not.toContainEqual(expect.objectContaining({user: broker.username}))
 
 /** Makes one classic queue with messages and a binding. */
@@ -50,8 +54,8 @@ async function build(own = {}) {
 }
 
 /** Publishes through the binding. @returns how many messages the broker has accepted */
-async function publishLate(count = 1) {
-  const connection = await amqp.connect(`${broker.amqpUrl}/shop`)
+async function publishLate(count: number, vhost = 'shop') {
+  const connection = await amqp.connect(`${broker.amqpUrl}/${vhost}`)
   const channel = await connection.createConfirmChannel()
   const publish = promisify(channel.publish.bind(channel))
   let accepted = 0
@@ -61,41 +65,77 @@ async function publishLate(count = 1) {
       () => {},
     )
   await connection.close()
-  await untilNobodyIsSeen()
+  await untilNobodyIsSeen(vhost)
   return accepted
 }
 
-async function listLeases() {
-  const all: {name: string}[] = await send('GET', '/queues/shop?columns=name&disable_stats=true')
+async function listLeases(vhost = 'shop') {
+  const all: {name: string}[] = await send('GET', `/queues/${vhost}?columns=name&disable_stats=true`)
   return all.filter(({name}) => name.startsWith('rmqctl-replacing-'))
 }
 
 /** Saves the seconds after which the broker would do the same. */
-async function endLeases() {
-  for (const {name} of await listLeases()) await callApi(broker, 'DELETE', `/queues/shop/${name}`)
+async function endLeases(vhost = 'shop') {
+  for (const {name} of await listLeases(vhost)) await callApi(broker, 'DELETE', `/queues/${vhost}/${name}`)
+}
+
+/**
+ * Returns a function that names each write of a run in a way that is the same in all runs, although the requests for
+ * different queues come in any order: `PUT /api/global-parameters/rmqctl-replacing #3`.
+ */
+function createWriteNamer(vhost: string): (request: string) => string | undefined {
+  const seen: string[] = []
+  return (request) => {
+    if (!isWriteRequest(request)) return undefined
+    const name = request.replace(`/${vhost}`, '').replace(/(policies\/rmqctl-queue|rmqctl-(replacing|move))-.*/, '$1')
+    seen.push(name)
+    return `${name} #${seen.filter((each) => each === name).length}`
+  }
+}
+
+/**
+ * Converts a group that has a queue with messages, an empty one with a binding and an empty one without. If a write
+ * matches, kills rmqctl after it, publishes through the bindings, and runs the command again.
+ */
+async function convertGroup(vhost: string, isTarget: (write: string) => boolean): Promise<void> {
+  const args = ['convert_queues', '-p', vhost]
+  const names = ['idle', 'jobs', 'unbound']
+  await createVhost(broker, vhost)
+  for (const name of names) await send('PUT', `/queues/${vhost}/${name}`, {durable: true})
+  for (const name of ['idle', 'jobs'])
+    await send('POST', `/bindings/${vhost}/e/amq.topic/q/${name}`, {routing_key: 'job.#'})
+  await fillQueue(broker, vhost, 'jobs', numbers.length)
+  await untilNobodyIsSeen(vhost)
+  const before = await readState(vhost)
+  const [wire, toName] = [new FaultProxy(), createWriteNamer(vhost)]
+  const child = spawnRmqctl(await wire.proxy(broker), args, asRmqctl)
+  const {request, outcome} = await wire.signalOnRequest(child, 'SIGKILL', (each) => {
+    const write = toName(each)
+    return write !== undefined && isTarget(write)
+  })
+  await outcome
+  await publishLate(1, vhost)
+  await endLeases(vhost)
+  const {exitCode, stdout, stderr} = await (request ? runRmqctl(broker, args, asRmqctl) : outcome)
+  expect(exitCode, `${request}: ${stderr}${stdout}`).toBe(0)
+  expect(await readState(vhost), request).toEqual(before)
+  for (const name of names) expect((await send('GET', `/queues/${vhost}/${name}`)).type, request).toBe('quorum')
+  // Only what is published while two queues have the binding comes twice.
+  expect((await drainQueue(broker, vhost, 'jobs')).join(), request).toMatch(new RegExp(`^${numbers}(,late){1,2}$`))
+  expect((await drainQueue(broker, vhost, 'idle')).join(), request).toMatch(/^late(,late)?$/)
+  await send('DELETE', `/vhosts/${vhost}`)
 }
 
 describe('convert_queues', {timeout: 1_200_000}, () => {
   it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
-    const wire = new FaultProxy()
-    const wired = await wire.proxy(broker)
-    const requests: string[] = []
-    for (;;) {
-      const before = await build()
-      const request = await wire.killAt(requests.length + 1, spawnRmqctl(wired, words, asRmqctl))
-      if (request === undefined) break
-      requests.push(request)
-      await publishLate()
-      await endLeases()
-      const {exitCode, stdout, stderr} = await convert()
-      expect(exitCode, `${request}: ${stderr}${stdout}`).toBe(0)
-      expect(await readState(), request).toEqual(before)
-      expect((await send('GET', '/queues/shop/jobs')).type, request).toBe('quorum')
-      // Only what is published while two queues have the binding comes twice.
-      const all = await drainQueue(broker, 'shop', 'jobs')
-      expect(all.join(), request).toMatch(new RegExp(`^${numbers}(,late){1,2}$`))
-    }
-    expect(requests.length).toBeGreaterThan(20)
+    const writes: string[] = []
+    await convertGroup('whole', (write) => writes.push(write) === 0)
+    expect(writes.length).toBeGreaterThan(30)
+    const killedAt: string[] = []
+    await consumeConcurrently([...writes.entries()], ([index, target]) =>
+      convertGroup(`killed-${index}`, (write) => write === target && killedAt.push(write) > 0),
+    )
+    expect(killedAt.toSorted()).toEqual(writes.toSorted())
   })
 
   for (const [when, isMeant] of [
@@ -128,7 +168,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
     const {outcome} = await wire.signalOnRequest(child, 'SIGSTOP', (request) =>
       request.startsWith('DELETE /api/queues/shop/jobs'),
     )
-    await expect.poll(listLeases, {interval: 500}).toEqual([])
+    await expect.poll(() => listLeases(), {interval: 500}).toEqual([])
     expect(await runRmqctl(broker, ['doctor'], asRmqctl)).toMatchObject({
       exitCode: 69,
       stdout: expect.stringMatching(/^stuck +vhost "shop" is half changed, .* replaced "jobs"/m),

@@ -38,7 +38,7 @@ afterAll(async () => {
 const e = encodeURIComponent
 const [count, kills] = process.env.RMQCTL_TEST_FULL ? [1000, 20] : [300, 3]
 /** Replacing the ten queues and two exchanges takes more changes than this. */
-const minChanges = 300
+const minChanges = 240
 const numbers = Array.from({length: count}, (_, at) => `${at}`)
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)

@@ -1,6 +1,6 @@
 import {countBy} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
-import type {HttpClient} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import type {Queue} from './queue.js'
 import {isAvailable} from './queue_counts.js'
 import * as queues from './queues.js'
@@ -46,6 +46,24 @@ function listWithStreams(client: HttpClient, vhost: string, fields: string[]): P
     return client.list<Consumer>(path, {columns}, consumerShape)
   }
   return vhosts.listContentsOrEmpty(client, vhost, 'consumers', fetchConsumers, ({queue}) => queue.vhost)
+}
+
+/**
+ * Lists the consumers of one queue: `GET /api/queues/{vhost}/{name}`. New consumers appear within five seconds.
+ *
+ * @throws HttpError (404) if the queue does not exist
+ * @throws UnexpectedResponse (69) if statistics are disabled
+ */
+export async function listOfQueue(
+  client: HttpClient,
+  {vhost, name}: {vhost: string; name: string},
+): Promise<Consumer[]> {
+  const queue = await client.get<{consumer_details: Consumer[]}>(
+    path`/queues/${vhost}/${name}`,
+    {columns: 'consumer_details'},
+    {consumer_details: 'list'},
+  )
+  return queue.consumer_details
 }
 
 /** Lists the queue and connection name of each consumer in all virtual hosts: `GET /api/consumers`. */

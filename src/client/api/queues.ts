@@ -453,6 +453,21 @@ export async function find(
 export const findWithCounts = (client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> =>
   findWithTotals(client, vhost, name, ['vhost', 'name', ...totalFields, ...availabilityFields])
 
+/**
+ * A shortcut for `findWithCounts`, whose filtered listing scans every queue in the virtual host:
+ * `GET /api/queues/{vhost}/{name}`.
+ *
+ * @returns `undefined` unless the queue exists and reports its counts this way, so the caller must then ask
+ *   `findWithCounts`
+ */
+export async function findIfCounted(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
+  if (!(await nodeSupports(client, 'singleQueueTotals'))) return undefined
+  const query = {columns: ['vhost', 'name', ...totalFields, ...availabilityFields].join(), ...queueTotalsOnly}
+  // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
+  const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
+  return queue && countOf(queue) !== 'unknown' ? queue : undefined
+}
+
 /** See `listWithTotals` for the second request. */
 const findWithTotals = async (client: HttpClient, vhost: string, name: string, columns: string[]) =>
   (await findInListing(client, vhost, name, columns, queueTotalsOnly)) ??

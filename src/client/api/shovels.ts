@@ -72,15 +72,23 @@ export const toLocalUri = (vhost: string) => `amqp:///${encodeURIComponent(vhost
  * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`, or `POST /api/definitions` for an
  * administrator, who then needs no permissions in the virtual host.
  *
+ * @param hasPermissions whether the user is known to have them. That avoids the import, after which the broker runs
+ *   the garbage collector on all its processes.
  * @throws ToolError (69) if the shovel plugin is disabled or the broker rejects the shovel
  * @throws UnknownOutcome if the response was lost and the shovel may have run already
  */
-export async function start(client: HttpClient, vhost: string, name: string, value: ShovelDefinition): Promise<void> {
+export async function start(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  value: ShovelDefinition,
+  {hasPermissions = false} = {},
+): Promise<void> {
   const parameterPath = path`/parameters/shovel/${vhost}/${name}`
   // The shovel may have finished and deleted itself, and a retry would run it again.
   const outcomeIfLost = async () => ((await parameterExists(client, parameterPath)) ? 'done' : 'unknown')
   try {
-    if (session.isAdministrator(await session.whoami(client)))
+    if (!hasPermissions && session.isAdministrator(await session.whoami(client)))
       await client.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {outcomeIfLost})
     else await client.put(parameterPath, {value}, {outcomeIfLost})
   } catch (error) {

@@ -1,16 +1,15 @@
-import type {Count} from '../../client/api/queue_counts.js'
+import {type Count, countOf} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
 import {isTimeoutOrRateLimit, ToolError} from '../../lib/errors.js'
-import {consumeConcurrently} from '../../lib/parallel.js'
-import {fetchCountIfKnown, type ResourceRef} from '../messages/move/counts.js'
-import {assertRequirements} from '../preflight.js'
+import {quorumRefreshMs, type ResourceRef} from '../messages/move/counts.js'
 import {unblockClients, usesItem} from './block_clients.js'
 import {abortExchange} from './exchange.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
 import {describeJournal, type Journal, type JournalFilter, listJournals, ReplacementRun} from './journal.js'
-import {abortQueue} from './queue.js'
+import {type AbortOutcome, abortQueues} from './queues/abort.js'
 import {ForeignRunError, IncompleteReplacementError, LeaseLostError} from './rollback.js'
 
 /** The state in which an abort leaves one queue or exchange. */
@@ -20,7 +19,7 @@ export interface AbortedItem extends ResourceRef {
    * `replaced` if the new object existed already, `changed` if another client has deleted or declared it, `unfinished`
    * if the rollback failed.
    */
-  result: 'rolled back' | 'replaced' | 'changed' | 'unfinished'
+  result: AbortOutcome | 'unfinished'
   /** Why it is unfinished. */
   error?: string
   /** The queues that hold its messages: the queue itself and its temporary queue, as far as they exist. */
@@ -80,40 +79,37 @@ export async function resumeAbort(run: ReplacementRun): Promise<void> {
 /** The lease is a queue in the run's virtual host, which may be down or at its queue limit. Users need neither. */
 async function unblockWithoutLease(
   client: HttpClient,
-  {items, keptOut}: Journal,
+  {vhost, items, keptOut}: Journal,
   cause: ToolError,
   result: AbortResult,
 ) {
   result.unblockedUsers.push(...(await unblockClients(client, {keptOut, shovels: []})))
-  for (const item of items)
-    result.items.push(await toAbortedItem(client, item, {result: 'unfinished', error: cause.message}))
+  const outcomes = new Map(items.map((item) => [item, cause]))
+  result.items.push(...(await toAbortedItems(client, vhost, outcomes)))
 }
+
+/** What has become of each item; the error if it could not be rolled back. */
+type Outcomes = Map<ReplacementItem, AbortOutcome | ToolError>
 
 async function abortRun(run: ReplacementRun, result: AbortResult, signal?: AbortSignal): Promise<void> {
   const {client, journal, saveJournal} = run
   const {items, keptOut, shovels, defaultType} = journal
-  const outcomes = new Map<ReplacementItem, AbortedItem['result']>()
-  const abort = async (item: ReplacementItem) => {
-    const outcome = await abortItem(client, item, {signal, saveJournal})
-    outcomes.set(item, outcome.result)
-    result.items.push(await toAbortedItem(client, item, outcome))
-  }
+  const outcomes: Outcomes = new Map()
   try {
     journal.isAborted = true
     await saveJournal()
     // Exchanges may be bound to each other.
-    for (const item of items.filter(({kind}) => kind === 'exchange')) await abort(item)
-    await consumeConcurrently(
-      items.filter(({kind}) => kind === 'queue'),
-      abort,
-    )
+    for (const item of items.filter(({kind}) => kind === 'exchange'))
+      outcomes.set(item, await tryToAbortExchange(client, item))
+    await abortQueues(run, signal, (item, outcome) => outcomes.set(item, outcome))
     // With the old default, clients that omit the queue type could not declare the new queues.
     if (defaultType !== undefined && items.every((item) => outcomes.get(item) === 'replaced'))
       await vhosts.update(client, journal.vhost, {default_queue_type: defaultType})
   } finally {
     result.unblockedUsers.push(...(await unblockClients(client, {keptOut, shovels: []})))
+    result.items.push(...(await toAbortedItems(client, journal.vhost, outcomes)))
   }
-  const unfinished = items.filter((item) => outcomes.get(item) === 'unfinished')
+  const unfinished = items.filter((item) => outcomes.get(item) instanceof ToolError)
   // A shovel would declare a missing queue with its own settings.
   const stoppedShovels = shovels.filter((shovel) => unfinished.some((item) => usesItem(shovel, item)))
   await unblockClients(client, {keptOut: [], shovels: shovels.filter((shovel) => !stoppedShovels.includes(shovel))})
@@ -123,43 +119,39 @@ async function abortRun(run: ReplacementRun, result: AbortResult, signal?: Abort
   run.keepsJournal = true
 }
 
-type ItemOutcome = Pick<AbortedItem, 'result' | 'error'>
-
-async function toAbortedItem(client: HttpClient, item: ReplacementItem, outcome: ItemOutcome): Promise<AbortedItem> {
-  const {kind, vhost, name} = item
-  return {kind, vhost, name, ...outcome, queues: await locateMessages(client, item)}
-}
-
-async function abortItem(
-  client: HttpClient,
-  item: ReplacementItem,
-  options: Parameters<typeof abortQueue>[2],
-): Promise<ItemOutcome> {
+async function tryToAbortExchange(client: HttpClient, item: ReplacementItem): Promise<AbortOutcome | ToolError> {
   try {
-    if (item.kind === 'exchange') return {result: (await abortExchange(client, item)) ? 'replaced' : 'rolled back'}
-    if (await queues.exists(client, item.vhost, temporaryObjectName(item)))
-      await assertRequirements(client, {
-        purpose: 'move the messages back',
-        plugins: ['rabbitmq_shovel'],
-        publishes: true,
-      })
-    return {result: await abortQueue(client, item, options)}
+    return (await abortExchange(client, item)) ? 'replaced' : 'rolled back'
   } catch (error) {
     if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
-    return {result: 'unfinished', error: error.message}
+    return error
   }
 }
 
-async function locateMessages(client: HttpClient, item: ReplacementItem): Promise<AbortedItem['queues']> {
-  const {kind, vhost} = item
-  const locate = async (name: string): Promise<AbortedItem['queues']> => {
-    try {
-      const exists = (await queues.findWithCounts(client, vhost, name)) !== undefined
-      return exists ? [{name, messages: await fetchCountIfKnown(client, {vhost, name})}] : []
-    } catch (error) {
-      if (!(error instanceof ToolError)) throw error
-      return [{name, messages: 'unknown'}]
-    }
+async function toAbortedItems(client: HttpClient, vhost: string, outcomes: Outcomes): Promise<AbortedItem[]> {
+  const listQueueNames = (item: ReplacementItem) =>
+    item.kind === 'queue' ? [item.name, temporaryObjectName(item)] : []
+  const counts = await countMessages(client, vhost, new Set([...outcomes.keys()].flatMap(listQueueNames)))
+  return [...outcomes].map(([item, outcome]) => ({
+    kind: item.kind,
+    vhost,
+    name: item.name,
+    ...(outcome instanceof ToolError ? {result: 'unfinished', error: outcome.message} : {result: outcome}),
+    queues: listQueueNames(item)
+      .filter((name) => counts.has(name))
+      .map((name) => ({name, messages: counts.get(name) ?? 'unknown'})),
+  }))
+}
+
+/** Returns the up-to-date counts of those queues that exist, or may exist because they cannot be listed. */
+async function countMessages(client: HttpClient, vhost: string, names: Set<string>): Promise<Map<string, Count>> {
+  const list = async () => (await queues.listWithCounts(client, vhost)).filter(({name}) => names.has(name))
+  try {
+    let listed = names.size > 0 ? await list() : []
+    if (listed.some(({type}) => type === 'quorum')) listed = await clock.sleep(quorumRefreshMs).then(list)
+    return new Map(listed.map((queue) => [queue.name, queue.type === 'stream' ? 'unknown' : countOf(queue)]))
+  } catch (error) {
+    if (!(error instanceof ToolError)) throw error
+    return new Map([...names].map((name) => [name, 'unknown']))
   }
-  return kind === 'queue' ? (await Promise.all([item.name, temporaryObjectName(item)].map(locate))).flat() : []
 }

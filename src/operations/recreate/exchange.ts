@@ -13,7 +13,7 @@ import {replaceOrRollBack} from './rollback.js'
 
 /**
  * Replaces an exchange and preserves its bindings and topic permissions, which a temporary exchange holds in the
- * meantime. Like `replaceQueue`, it can be called again after an interruption. Requires the administrator tag.
+ * meantime. Like `replaceQueues`, it can be called again after an interruption. Requires the administrator tag.
  *
  * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings
  * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
@@ -35,7 +35,7 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem)
 }
 
 /**
- * Ends an interrupted replacement, like `abortQueue`.
+ * Ends an interrupted replacement, like `abortQueues`.
  *
  * @returns whether the exchange is the new one
  */

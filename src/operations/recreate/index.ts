@@ -3,7 +3,6 @@ import {assertNoNewline} from '../../client/api/session.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import {InvalidName, isPartialFailure, ToolError} from '../../lib/errors.js'
-import {consumeConcurrently} from '../../lib/parallel.js'
 import type {Io} from '../../output/io.js'
 import {isTemporary} from '../messages/move/temporary.js'
 import {assertRequirements} from '../preflight.js'
@@ -12,19 +11,15 @@ import {areConflicting, blockClients, listShovelsToStop, unblockClients} from '.
 import {replaceExchange} from './exchange.js'
 import type {ReplacementItem} from './item.js'
 import {describeJournal, type JournalFilter, ReplacementRun} from './journal.js'
-import {replaceQueue} from './queue.js'
+import {type ProgressOptions, replaceQueues} from './queues/replace.js'
 import {toResumeRequirements} from './requirements.js'
 import {IncompleteReplacementError, LeaseLostError, LeftoverMessagesError} from './rollback.js'
 
-export interface ReplaceOptions {
+export interface ReplaceOptions extends ProgressOptions {
   /** Users whose clients are disconnected and blocked until the run has finished. */
   blockedUsers?: readonly string[]
   /** The default queue type to set on the virtual host if all queues are replaced. */
   defaultType?: string | undefined
-  /** Once it is aborted, no further replacement is begun. Those in flight are finished. */
-  signal?: AbortSignal
-  /** Called after each item, with the error if its replacement failed. */
-  onItemDone?: (item: ReplacementItem, error?: ToolError) => void
 }
 
 /**
@@ -142,30 +137,26 @@ async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessages
 }
 
 /** Replaces the items while their clients are blocked, and then unblocks them. */
-async function replaceItems(run: ReplacementRun, {signal, onItemDone = () => {}}: ReplaceOptions) {
+async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   const {client} = run
-  // Exchanges may be bound to each other, so they are replaced sequentially.
-  const exchangeItems = run.journal.items.filter(({kind}) => kind === 'exchange')
-  const queueItems = run.journal.items.filter(({kind}) => kind === 'queue')
-  let fatalError: ToolError | undefined
   let remainingCount = run.journal.items.length
-  const shouldContinue = () => fatalError === undefined && !signal?.aborted
-  const replace = async (item: ReplacementItem): Promise<void> => {
+  const onItemDone = (item: ReplacementItem, error?: ToolError) => {
+    if (!error) remainingCount--
+    options.onItemDone?.(item, error)
+  }
+  // Exchanges may be bound to each other, so they are replaced sequentially.
+  for (const item of run.journal.items.filter(({kind}) => kind === 'exchange')) {
+    if (options.signal?.aborted) break
     try {
-      await (item.kind === 'queue'
-        ? replaceQueue(client, item, {signal, saveJournal: run.saveJournal})
-        : replaceExchange(client, item))
-      remainingCount--
+      await replaceExchange(client, item)
       onItemDone(item)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
-      if (error instanceof IncompleteReplacementError || error instanceof LeaseLostError) fatalError = error
       onItemDone(item, error)
+      if (error instanceof IncompleteReplacementError || error instanceof LeaseLostError) throw error
     }
   }
-  for (const exchange of exchangeItems) if (shouldContinue()) await replace(exchange)
-  await consumeConcurrently(queueItems, replace, shouldContinue)
-  if (fatalError !== undefined) throw fatalError
+  await replaceQueues(run, {...options, onItemDone})
   const {vhost, defaultType} = run.journal
   // With a different default, clients that omit the queue type could not declare the new queues.
   if (remainingCount === 0 && defaultType !== undefined)

@@ -35,7 +35,7 @@ export interface ReplacementItem {
   discardsIfUnavailable?: boolean
   /** The bindings of a discarded queue, kept until the new queue has them. */
   bindings?: BindingIdentity[]
-  /** The last request that may have been interrupted. rmqctl has not moved any messages into its queue since. */
+  /** A request that may have been interrupted. rmqctl has not moved any messages into its queue since. */
   pending?: PendingRequest
 }
 

@@ -60,7 +60,7 @@ export class ReplacementRun {
 
   private constructor(
     client: HttpClient,
-    private readonly name: string,
+    readonly name: string,
     private readonly lease: Lease,
     readonly journal: Journal,
   ) {

@@ -1,4 +1,3 @@
-import {concurrency} from '../../lib/parallel.js'
 import type {Requirements} from '../preflight.js'
 import type {Journal} from './journal.js'
 /** The messages wait in a quorum queue, and shovels move them. */
@@ -13,9 +12,12 @@ export const queueReplacementRequirements: Requirements = {
   publishes: true,
 }
 
-/** Returns how many queues a run adds at most: its lease, and a temporary queue for each replacement in flight. */
+/** How many queues are replaced together if `max-queues` leaves no room for more temporary queues. */
+export const minGroupSize = 8
+
+/** Returns how many more queues a run needs room for: its lease, and the temporary queues of one group. */
 export const countAdditionalQueues = (replacedQueueCount: number): number =>
-  1 + Math.min(replacedQueueCount, concurrency)
+  1 + Math.min(replacedQueueCount, minGroupSize)
 
 /** Returns what is needed to finish an interrupted run. The broker may have changed since its plan. */
 export const toResumeRequirements = ({items, keptOut}: Journal): Requirements => ({

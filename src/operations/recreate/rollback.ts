@@ -33,27 +33,29 @@ interface ReplacementSteps {
  *
  * @throws ToolError the original error, after a successful rollback
  * @throws IncompleteReplacementError (3) if the rollback fails, for example because the broker is unreachable
- * @throws LeftoverMessagesError (3) or LeaseLostError (3) from `replace`, without a rollback
+ * @throws LeaseLostError (3) from `replace`, without a rollback
  */
 export async function replaceOrRollBack(
-  {kind, name}: ReplacementItem,
+  item: ReplacementItem,
   {replace, rollBack, isReplaced}: ReplacementSteps,
 ): Promise<void> {
   try {
     await replace()
   } catch (error) {
-    if (!(error instanceof ToolError) || error instanceof LeftoverMessagesError || error instanceof LeaseLostError)
-      throw error
+    if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
     const isRolledBack = await rollBack().then(
       async () => !(await isReplaced()),
       () => undefined,
     )
     if (isRolledBack) throw error
-    if (isRolledBack === undefined)
-      throw new IncompleteReplacementError(
-        `${error.message} The ${kind} '${name}' is half replaced. Nothing is lost: run the command again to finish it, or with --abort to roll it back and unblock its users.`,
-        'partial',
-        {cause: error},
-      )
+    if (isRolledBack === undefined) throw createIncompleteError(item, error)
   }
 }
+
+/** @param error why the replacement failed, before its rollback failed too */
+export const createIncompleteError = ({kind, name}: ReplacementItem, error: ToolError) =>
+  new IncompleteReplacementError(
+    `${error.message} The ${kind} '${name}' is half replaced. Nothing is lost: run the command again to finish it, or with --abort to roll it back and unblock its users.`,
+    'partial',
+    {cause: error},
+  )

@@ -150,14 +150,16 @@ export const hasLimits = ({retention}: QueueLimits): boolean =>
  * dead-lettered message does not count as lost if another queue retains it.
  *
  * @param isIdle whether the queue has no consumers
+ * @param fetchPredicate lets the checks of many queues share one `fetchDeadLetterPredicate`
  */
 export async function findLossReason(
   client: HttpClient,
   queue: QueueLimits,
   incoming: MessageVolume,
   {isIdle, ...current}: MessageVolume & {isIdle: boolean},
+  fetchPredicate = () => fetchDeadLetterPredicate(client, queue.vhost),
 ): Promise<string | undefined> {
-  const {name, vhost, retention} = queue
+  const {name, retention} = queue
   const expires = retention.limit('expires')
   if (isIdle && Number.isFinite(expires))
     return `'${name}' is deleted with its messages when nobody has used it for ${formatDuration(expires)}`
@@ -166,7 +168,7 @@ export async function findLossReason(
     isIdle && Number.isFinite(ttl)
       ? `'${name}' has no consumer and deletes messages after ${formatDuration(ttl)}`
       : await findDropReason(queue, incoming, current)
-  if (reason === undefined || (await fetchDeadLetterPredicate(client, vhost))(queue)) return undefined
+  if (reason === undefined || (await fetchPredicate())(queue)) return undefined
   return reason
 }
 

@@ -27,7 +27,7 @@ export type QueueDepth = Pick<Required<Queue>, 'type' | 'messages' | 'messages_r
  * @throws UnsupportedFeature (69) before 3.8
  */
 export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef): Promise<QueueDepth> {
-  const queue = await queues.findWithCounts(client, vhost, name)
+  const queue = (await queues.findIfCounted(client, vhost, name)) ?? (await queues.findWithCounts(client, vhost, name))
   if (!queue) throw queues.notFoundError(vhost, name)
   if (queue[countsFromStatistics]) await assertSupported(client, ['currentCounts'])
   const [messages, ready] = [countOf(queue), countOf(queue, 'messages_ready')]
@@ -60,7 +60,7 @@ export const findQueue = (client: HttpClient, {vhost, name}: ResourceRef, fields
   })
 
 /** Quorum queues refresh their counts every 5 seconds. */
-const quorumRefreshMs = 5500
+export const quorumRefreshMs = 5500
 
 /**
  * Fetches up-to-date message counts. For a quorum queue, polls until the counts change or the refresh interval has

@@ -22,6 +22,8 @@ export interface BindingDestination {
  * stay in the source. They also stay there if the node of the queue goes down; see `#ensureGuard`.
  */
 export class TemporaryRoute {
+  /** The entry exchange, to which the shovel publishes. */
+  readonly exchange: string
   readonly #declaredExchanges: string[] = []
   readonly #declaredQueues: string[] = []
   #sourceNodes: readonly string[] = []
@@ -32,14 +34,17 @@ export class TemporaryRoute {
   /**
    * @param source the queue that the shovel consumes from; `undefined` for a publisher that is notified of unroutable
    *   messages
-   * @param exchange the name of the entry exchange, to which the shovel publishes
+   * @param name of the entry exchange, if the caller cleans up after killed runs itself. Otherwise the name is
+   *   generated, and `open` deletes abandoned exchanges with such names.
    */
   constructor(
     private readonly client: HttpClient,
     private readonly source: ResourceRef | undefined,
     readonly vhost: string,
-    readonly exchange = generateTemporaryName('move'),
-  ) {}
+    private readonly name?: string,
+  ) {
+    this.exchange = name ?? generateTemporaryName('move')
+  }
 
   /** Opens a route to a single queue. */
   static async toQueue(
@@ -53,10 +58,9 @@ export class TemporaryRoute {
     return route
   }
 
-  /** Deletes exchanges abandoned by killed runs, then calls `declare` to build the route. Rolls back if that fails. */
+  /** Calls `declare` to build the route. Rolls back if that fails. */
   async open(declare: () => Promise<unknown>): Promise<void> {
-    const existing = await exchanges.list(this.client, this.vhost, ['name'])
-    for (const {name} of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
+    if (this.name === undefined) await this.#deleteAbandonedExchanges()
     if (this.source) this.#sourceNodes = await fetchSourceNodes(this.client, this.source)
     try {
       await declare()
@@ -64,6 +68,11 @@ export class TemporaryRoute {
       await this.close()
       throw error
     }
+  }
+
+  async #deleteAbandonedExchanges(): Promise<void> {
+    const existing = await exchanges.list(this.client, this.vhost, ['name'])
+    for (const {name} of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
   }
 
   /**

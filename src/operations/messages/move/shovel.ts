@@ -26,6 +26,10 @@ export interface ChunkOptions {
   size: number | 'queue-length'
   /** The message counts of the source before the shovel starts. */
   initialDepth: QueueDepth
+  /** The name of the shovel, which no running shovel may have. By default, a new one is generated. */
+  name?: string
+  /** See `shovels.start`. */
+  hasPermissions?: boolean
   /** Called after each poll with the number of ready messages in the source. */
   onProgress?: (ready: number) => void
   /** Ends the wait for a broker that does not respond. */
@@ -62,8 +66,8 @@ const outageTimeoutMs = 120_000
  * @see https://www.rabbitmq.com/docs/shovel-dynamic
  */
 export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
-  const shovel = {vhost: chunk.source.vhost, name: generateTemporaryName('move')}
-  const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, toShovelDefinition(chunk)).then(
+  const shovel = {vhost: chunk.source.vhost, name: chunk.name ?? generateTemporaryName('move')}
+  const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, toShovelDefinition(chunk), chunk).then(
     () => false,
     (error) => {
       if (!UnknownOutcome.findInCauses(error)) throw error

@@ -87,7 +87,7 @@ describe('replacing a queue', () => {
     const queue = broker.addQueue('orders', createMessages(3), quorum)
     queue.overrides = {messages: 0, messages_ready: 0}
     let isPublished = false
-    broker.on(/^GET \/consumers/, () => {
+    broker.on(/^GET \/queues\/orders\/bindings/, () => {
       if (!isPublished) queue.messages.push({payload: 'late'})
       isPublished = true
     })

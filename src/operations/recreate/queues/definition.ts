@@ -1,0 +1,44 @@
+import type {Queue} from '../../../client/api/queue.js'
+import {assertAvailable} from '../../../client/api/unavailable_queues.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
+import {toCanonicalJson} from '../../../lib/json.js'
+import type {ReplacementItem, ResourceDefinition} from '../item.js'
+import type {QueueReplacement} from './group.js'
+
+/** The fields of a queue that `matchesDefinition` compares, and its name. */
+export const definitionFields = ['name', 'type', 'durable', 'auto_delete', 'arguments']
+
+/** Whether a queue is as defined. A definition without a queue type matches any type. */
+export function matchesDefinition(queue: Queue, definition: ResourceDefinition): boolean {
+  const {'x-queue-type': type = queue.type, ...desiredArgs} = definition.arguments
+  const {'x-queue-type': _, ...liveArgs} = queue.arguments
+  const hasSameFlags = queue.durable === definition.durable && queue.auto_delete === definition.auto_delete
+  return hasSameFlags && queue.type === type && toCanonicalJson(liveArgs) === toCanonicalJson(desiredArgs)
+}
+
+/** Whether the new queue exists. */
+export const isReplaced = ({queue, item}: QueueReplacement): boolean =>
+  queue !== undefined && matchesDefinition(queue, item.to)
+
+/** Whether a queue has to be deleted before the new one can be declared. */
+export const hasOldQueue = (replacement: QueueReplacement): boolean =>
+  replacement.queue !== undefined && !isReplaced(replacement)
+
+/** Describes a queue that need not exist, for computing its policies and limits. */
+export const toPlannedQueue = (name: string, {arguments: args}: ResourceDefinition) => ({
+  name,
+  type: String(args['x-queue-type'] ?? 'classic'),
+  arguments: args,
+})
+
+/**
+ * What the plan allowed does not hold for a queue that another client has declared since, such as a stream.
+ *
+ * @throws ToolError (2) if the queue differs from the one in the plan, or QueueUnavailable (69) if it is also down
+ */
+export async function assertAsPlanned(client: HttpClient, item: ReplacementItem, queue: Queue): Promise<void> {
+  if (matchesDefinition(queue, item.from)) return
+  await assertAvailable(client, item.vhost, [item.name])
+  throw new ToolError(`another client has declared '${item.name}' with other properties since the plan.`, 'differs')
+}

@@ -1,0 +1,90 @@
+import * as consumers from '../../../client/api/consumers.js'
+import {clock} from '../../../lib/clock.js'
+import {ToolError} from '../../../lib/errors.js'
+import {poll} from '../../../lib/poll.js'
+import {fetchDepth, quorumRefreshMs} from '../../messages/move/counts.js'
+import {moveBindings} from '../bindings.js'
+import {hasOldQueue} from './definition.js'
+import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
+import {countReady, moveMessages} from './moves.js'
+
+/** How long to wait for clients to return their unacknowledged messages. */
+const drainTimeoutMs = 10_000
+
+/** The run was interrupted before it had moved anything out of the queue. */
+export class CancelledError extends ToolError {}
+
+/**
+ * Moves the messages and then the bindings of the old queues to their temporary queues. Once the run is interrupted,
+ * the members that have not begun fail with CancelledError.
+ */
+export async function drainOldQueues(group: QueueGroup): Promise<void> {
+  await group.forEach(group.members.filter(hasOldQueue), async (member) => {
+    if (group.context.signal?.aborted) throw new CancelledError('the run was interrupted.', 'partial')
+    if (!member.hasTempQueue) return
+    await sleepUntil(member.durableAt)
+    await moveListedMessages(group, member)
+    await moveBindings(group.client, member.item, member.tempQueue.name)
+    // Messages may have arrived before the last binding was moved.
+    if (member.queue?.type === 'classic') await moveListedMessages(group, member)
+    else if (member.queue?.type === 'quorum') member.countedAt = clock.now() + quorumRefreshMs
+  })
+}
+
+/**
+ * Waits until the counts of the old quorum queues show that they are empty. The journal may announce the deletion of a
+ * quorum queue only after that; see `removeOrphanedQueue`.
+ */
+export async function confirmQuorumQueuesEmpty(group: QueueGroup): Promise<void> {
+  const members = group.members.filter((member) => hasOldQueue(member) && member.queue?.type === 'quorum')
+  await group.forEach(members, (member) => drainUntil(group, member, () => isEmptyAndUnused(group, member)))
+}
+
+/** Starts a shovel only if the counts show a ready message. Those of a quorum queue may be stale. */
+async function moveListedMessages(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
+  if (member.queue?.type === 'stream') return false
+  return (await fetchDepth(group.client, member.item)).messages_ready > 0 && moveOut(group, member)
+}
+
+function moveOut(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
+  member.hasBacklog = true
+  return moveMessages(group, member, 'out')
+}
+
+/**
+ * Moves what still reaches an old queue to its temporary queue, until `isDone` holds.
+ *
+ * @throws ToolError (69) after a timeout, because clients still use the queue
+ */
+export async function drainUntil(group: QueueGroup, member: QueueReplacement, isDone: () => Promise<boolean>) {
+  const {client} = group
+  const {item, queue, tempQueue} = member
+  const drainAgain = async (resetTimeout: () => void) => {
+    await moveBindings(client, item, tempQueue.name)
+    const isQuorum = queue?.type === 'quorum'
+    if (await (isQuorum ? moveOut(group, member) : moveListedMessages(group, member))) resetTimeout()
+    if (isQuorum) member.countedAt = clock.now() + quorumRefreshMs
+    return isDone()
+  }
+  if (await isDone()) return
+  const isDrained = await client.waitFor(`queue '${item.name}' to become empty and unused`, () =>
+    poll(drainAgain, {until: Boolean, intervalMs: 250, timeoutMs: drainTimeoutMs}),
+  )
+  if (isDrained) return
+  const channelNames = (await consumers.listOfQueue(client, item)).map(({channel_details: {name}}) => name)
+  const clientList = channelNames.length > 0 ? `: ${channelNames.slice(0, 5).join(', ')}` : ''
+  const message = `'${item.name}' was not replaced, because clients still use it${clientList}. It is as before.`
+  throw new ToolError(message, 'unavailable')
+}
+
+/**
+ * Checks what the broker does not check when it deletes an old queue: `if-empty` ignores unacknowledged messages, and
+ * a quorum queue supports neither it nor `if-unused`.
+ */
+export async function isEmptyAndUnused({client}: QueueGroup, {item, queue, countedAt}: QueueReplacement) {
+  if (queue?.type === 'stream') return true
+  await sleepUntil(countedAt)
+  if ((await fetchDepth(client, item)).messages > 0) return false
+  if (queue?.type === 'classic') return true
+  return (await consumers.listOfQueue(client, item)).length === 0 && (await countReady(client, item)) === 0
+}

@@ -1,0 +1,134 @@
+import * as overview from '../../../client/api/overview.js'
+import type {Queue} from '../../../client/api/queue.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
+import {ToolError} from '../../../lib/errors.js'
+import {consumeConcurrently} from '../../../lib/parallel.js'
+import type {ResourceRef} from '../../messages/move/counts.js'
+import {type PendingRequest, type ReplacementItem, temporaryObjectName} from '../item.js'
+import type {ReplacementRun} from '../journal.js'
+import {LeaseLostError} from '../rollback.js'
+import type {ShovelScheduler} from './shovel_scheduler.js'
+
+/** What the phases know about one queue. It is not stored: another run reads it from the broker again. */
+export interface QueueReplacement {
+  readonly item: ReplacementItem
+  /** The queue that holds the messages and bindings in the meantime. */
+  readonly tempQueue: ResourceRef
+  /** The queue that has the item's name, old or new, as last listed. */
+  queue?: Queue | undefined
+  hasTempQueue?: boolean
+  /** Whether the queue needs a temporary queue even if it looks empty and unbound. */
+  needsTempQueue?: boolean
+  /** Whether the temporary queue may have messages other than those that its bindings have routed during this run. */
+  hasBacklog?: boolean
+  /** Whether the old queue has been deleted, even if a rollback has declared it again. */
+  wasDeleted?: boolean
+  /** Whether another client has deleted the queue or its temporary queue. */
+  wasDeletedByOthers?: boolean
+  /** The `clock` time from which the queues that were declared for the item can hold messages safely. */
+  durableAt: number
+  /** The `clock` time from which the counts of the old queue include the last move. */
+  countedAt: number
+}
+
+export const toReplacement = (item: ReplacementItem): QueueReplacement => ({
+  item,
+  tempQueue: {vhost: item.vhost, name: temporaryObjectName(item)},
+  durableAt: 0,
+  countedAt: 0,
+})
+
+/** What all groups of a run share. */
+export interface GroupContext {
+  run: ReplacementRun
+  shovels: ShovelScheduler
+  /** Ends the wait for a broker that does not respond. */
+  signal: AbortSignal | undefined
+}
+
+type Step = (replacement: QueueReplacement) => Promise<unknown>
+
+/**
+ * Queues that pass through each phase together, so that they share its listings, journal writes and waits. A queue
+ * whose step fails leaves the group, and the others go on.
+ */
+export class QueueGroup {
+  /** The queues that have left the group, and why. */
+  readonly failures = new Map<QueueReplacement, ToolError>()
+  readonly client: HttpClient
+  readonly vhost: string
+  /** Called after each successful step. */
+  onStepDone: (replacement: QueueReplacement) => void = () => {}
+
+  constructor(
+    readonly context: GroupContext,
+    private readonly replacements: readonly QueueReplacement[],
+  ) {
+    this.client = context.run.client
+    this.vhost = context.run.journal.vhost
+  }
+
+  /** The queues that have not failed. */
+  get members(): QueueReplacement[] {
+    return this.replacements.filter((replacement) => !this.failures.has(replacement))
+  }
+
+  /**
+   * Runs a phase. If a request for the whole group fails, all members fail.
+   *
+   * @throws LeaseLostError (3) if another run has taken over
+   */
+  async runPhase(phase: (group: QueueGroup) => Promise<unknown>): Promise<void> {
+    if (this.members.length === 0) return
+    await phase(this).catch((error) => this.#fail(this.members, error))
+  }
+
+  /**
+   * Runs a step for some members, with limited concurrency.
+   *
+   * @throws ToolError if a step has failed because the broker is unreachable, so that the others need not time out too
+   */
+  async forEach(replacements: readonly QueueReplacement[], step: Step): Promise<void> {
+    const members = replacements.filter((replacement) => !this.failures.has(replacement))
+    await consumeConcurrently(members, async (replacement) => {
+      try {
+        await step(replacement)
+        this.onStepDone(replacement)
+      } catch (error) {
+        this.#fail([replacement], error)
+        await overview.getClusterName(this.client)
+      }
+    })
+  }
+
+  /**
+   * Like `forEach`, for a step that declares or deletes a queue. The journal has the requests of all members while any
+   * of them may be in flight, so that another run can clean up after them.
+   */
+  async forEachJournaled(
+    replacements: readonly QueueReplacement[],
+    toRequest: (replacement: QueueReplacement) => PendingRequest,
+    step: Step,
+  ): Promise<void> {
+    const members = replacements.filter((replacement) => !this.failures.has(replacement))
+    if (members.length === 0) return
+    for (const member of members) member.item.pending = toRequest(member)
+    await this.context.run.saveJournal()
+    await this.forEach(members, async (member) => {
+      await step(member)
+      delete member.item.pending
+    })
+    await this.context.run.saveJournal()
+  }
+
+  #fail(replacements: readonly QueueReplacement[], error: unknown): void {
+    if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
+    for (const replacement of replacements) this.failures.set(replacement, error)
+  }
+}
+
+/** Waits until a `clock` time, unless it has passed. */
+export async function sleepUntil(time: number): Promise<void> {
+  if (time > clock.now()) await clock.sleep(time - clock.now())
+}

@@ -1,0 +1,67 @@
+import {ignoreNotFound} from '../../../client/api/broker_errors.js'
+import * as exchanges from '../../../client/api/exchanges.js'
+import type {Queue} from '../../../client/api/queue.js'
+import * as queues from '../../../client/api/queues.js'
+import type {PendingRequest} from '../item.js'
+import {definitionFields, isReplaced} from './definition.js'
+import type {QueueGroup, QueueReplacement} from './group.js'
+import {removeOrphanedQueue} from './orphaned_queue.js'
+
+/** Lists the queues of the virtual host, and updates what the members know about theirs. */
+export async function refreshQueues(group: QueueGroup): Promise<Map<string, Queue>> {
+  const listedQueues = await queues.list(group.client, group.vhost, [...definitionFields, 'node'])
+  const queuesByName = new Map(listedQueues.map((queue) => [queue.name, {...queue, vhost: group.vhost}]))
+  for (const member of group.members) {
+    member.queue = queuesByName.get(member.item.name)
+    member.hasTempQueue = queuesByName.has(member.tempQueue.name)
+    member.wasDeleted ||= member.queue === undefined
+  }
+  return queuesByName
+}
+
+/**
+ * The first phase: reads how far each replacement has come, and cleans up after an interrupted or failed attempt. No
+ * temporary shovel may be running.
+ */
+export async function inspectQueues(group: QueueGroup): Promise<void> {
+  const queuesByName = await refreshQueues(group)
+  for (const member of group.members) {
+    const {item, queue, hasTempQueue = false} = member
+    const isDeletionJournaled = item.bindings !== undefined || item.pending?.queue === item.name
+    member.wasDeletedByOthers = !queue && !hasTempQueue && !isDeletionJournaled
+    member.hasBacklog ??= hasTempQueue
+  }
+  if (!group.members.some(({item, hasTempQueue}) => item.pending || hasTempQueue)) return
+  await recoverPendingRequests(group, queuesByName)
+  await deleteRoutes(group, [...queuesByName.keys()])
+}
+
+/** Must run before any message is moved: the stored journal must not call a queue with messages empty. */
+async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<string, Queue>): Promise<void> {
+  const pendingMembers = group.members.filter(({item}) => item.pending)
+  await group.forEach(pendingMembers, async (member) => {
+    const request = toLastRequest(member)
+    if (queuesByName.get(request.queue)?.type === 'quorum')
+      await removeOrphanedQueue(group.client, group.vhost, request)
+    delete member.item.pending
+  })
+  await group.context.run.saveJournal()
+  if (pendingMembers.length > 0) await refreshQueues(group)
+}
+
+/** The deletion of an old queue is followed by the declaration of the new one without another journal write. */
+function toLastRequest(member: QueueReplacement): PendingRequest {
+  const request = member.item.pending as PendingRequest
+  return request.queue === member.item.name && isReplaced(member) ? {...request, action: 'create'} : request
+}
+
+/** Deletes the exchanges and queues of the routes that were left open. They are named after the temporary queue. */
+async function deleteRoutes(group: QueueGroup, queueNames: readonly string[]): Promise<void> {
+  const {client, vhost} = group
+  const exchangeNames = (await exchanges.list(client, vhost, ['name'])).map(({name}) => name)
+  await group.forEach(group.members, async ({tempQueue}) => {
+    const isInRoute = (name: string) => name.startsWith(`${tempQueue.name}-`)
+    for (const name of exchangeNames.filter(isInRoute)) await ignoreNotFound(exchanges.remove(client, vhost, name))
+    for (const name of queueNames.filter(isInRoute)) await ignoreNotFound(queues.remove(client, vhost, name, []))
+  })
+}

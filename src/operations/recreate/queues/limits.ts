@@ -1,0 +1,67 @@
+import type {Queue} from '../../../client/api/queue.js'
+import {
+  emptyVolume,
+  fetchDeadLetterPredicate,
+  fetchQueueLimits,
+  findDropReason,
+  findLossReason,
+  type QueueLimits,
+} from '../../messages/move/capacity.js'
+import {fetchDepth, fetchMessageBytes} from '../../messages/move/counts.js'
+import {isReplaced, toPlannedQueue} from './definition.js'
+import type {QueueGroup, QueueReplacement} from './group.js'
+import {countReady} from './moves.js'
+
+type QueueDefinition = Pick<Queue, 'name' | 'type' | 'arguments'>
+
+/** Computes the limits of one queue for each of some members, with one listing of the policies. */
+export async function fetchLimitsOf(
+  {client, vhost}: QueueGroup,
+  members: readonly QueueReplacement[],
+  toQueue: (member: QueueReplacement) => QueueDefinition,
+): Promise<(member: QueueReplacement) => QueueLimits> {
+  const limits = members.length > 0 ? await fetchQueueLimits(client, vhost, members.map(toQueue)) : []
+  return (member) => limits[members.indexOf(member)] as QueueLimits
+}
+
+/** Returns a function that calls `fetchDeadLetterPredicate` at most once, since that lists all queues and bindings. */
+export function shareDeadLetterPredicate({client, vhost}: QueueGroup) {
+  let predicate: ReturnType<typeof fetchDeadLetterPredicate> | undefined
+  return () => (predicate ??= fetchDeadLetterPredicate(client, vhost))
+}
+
+/** Returns, as a clause, why a queue would drop messages of the temporary queue that the old queue retained. */
+export type CapacityCheck = (member: QueueReplacement) => Promise<string | undefined>
+
+/**
+ * Reads the policies for checking the limits again: messages may have arrived since the plan, especially after an
+ * interruption, and arguments or policies may have changed.
+ *
+ * @param destination whether to check the queues that the plan has, or those that were last listed
+ */
+export async function prepareCapacityCheck(group: QueueGroup, destination: 'planned' | 'live'): Promise<CapacityCheck> {
+  const {client} = group
+  const members = group.members.filter(({hasTempQueue}) => hasTempQueue)
+  const oldLimits = await fetchLimitsOf(group, members, ({item}) => toPlannedQueue(item.name, item.from))
+  const newLimits = await fetchLimitsOf(
+    group,
+    members,
+    ({item, queue}) => (destination === 'live' && queue) || toPlannedQueue(item.name, item.to),
+  )
+  const fetchPredicate = shareDeadLetterPredicate(group)
+  return async (member) => {
+    const {item, tempQueue, hasTempQueue} = member
+    const isPlanned = destination === 'planned' || isReplaced(member)
+    if (!hasTempQueue || (item.allowsLoss && isPlanned)) return undefined
+    const limits = newLimits(member)
+    if (limits.retention.listDroppingLimits(oldLimits(member).retention).length === 0) return undefined
+    const incoming = {messages: await countReady(client, tempQueue), bytes: () => fetchMessageBytes(client, tempQueue)}
+    if (incoming.messages === 0) return undefined
+    if (destination === 'planned') return findDropReason(limits, incoming, emptyVolume)
+    const current = {messages: (await fetchDepth(client, item)).messages, bytes: () => fetchMessageBytes(client, item)}
+    // The plan has shown the TTL of the new queue, but not that of a queue that another client has declared.
+    return isPlanned
+      ? findDropReason(limits, incoming, current)
+      : findLossReason(client, limits, incoming, {...current, isIdle: true}, fetchPredicate)
+  }
+}

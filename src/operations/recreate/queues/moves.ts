@@ -1,0 +1,31 @@
+import * as messages from '../../../client/api/messages.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {fetchDepth, type ResourceRef} from '../../messages/move/counts.js'
+import {TemporaryRoute, withRouteCleanup} from '../../messages/move/route.js'
+import type {QueueGroup, QueueReplacement} from './group.js'
+
+/**
+ * Moves the messages that are currently in a member's queue to its temporary queue (`out`), or the reverse (`back`).
+ *
+ * @returns whether the broker was unreachable or stalled during the move
+ */
+export async function moveMessages(
+  {client, context: {shovels, signal}}: QueueGroup,
+  {item, tempQueue}: QueueReplacement,
+  direction: 'out' | 'back',
+): Promise<boolean> {
+  const [source, destination] = direction === 'out' ? [item, tempQueue] : [tempQueue, item]
+  const route = await TemporaryRoute.toQueue(client, source, destination, `${tempQueue.name}-${direction}`)
+  return withRouteCleanup(route, async () => {
+    const initialDepth = await fetchDepth(client, source)
+    return (await shovels.move(client, {source, route, size: 'queue-length', initialDepth, signal})).wasDisrupted
+  })
+}
+
+/**
+ * Queries the number of ready messages in a quorum queue. If there are any, that counts as a delivery of the first one.
+ */
+export async function countReady(client: HttpClient, queue: ResourceRef): Promise<number> {
+  const [firstMessage] = await messages.get(client, queue, {count: 1, ackMode: 'keep', truncate: 1})
+  return firstMessage ? firstMessage.message_count + 1 : 0
+}

@@ -1,0 +1,116 @@
+import {isPartialFailure, ToolError} from '../../../lib/errors.js'
+import type {ReplacementItem} from '../item.js'
+import type {ReplacementRun} from '../journal.js'
+import {createIncompleteError, type IncompleteReplacementError, LeftoverMessagesError} from '../rollback.js'
+import {assertAsPlanned, hasOldQueue, isReplaced} from './definition.js'
+import {discardUnavailableQueues} from './discard.js'
+import {CancelledError, confirmQuorumQueuesEmpty, drainOldQueues} from './drain.js'
+import {type GroupContext, QueueGroup, type QueueReplacement, toReplacement} from './group.js'
+import {fetchGroupSize, splitIntoGroups} from './grouping.js'
+import {inspectQueues} from './inspect.js'
+import {restoreQueues} from './restore.js'
+import {rollBackQueues} from './roll_back.js'
+import {ShovelScheduler} from './shovel_scheduler.js'
+import {swapQueues, TemporaryQueueNeededError} from './swap.js'
+import {clearTemporaryPolicies} from './temporary_policy.js'
+import {createTemporaryQueues, deleteTemporaryQueues} from './temporary_queue.js'
+
+export interface ProgressOptions {
+  /** Once it is aborted, no further replacement is begun. Those in flight are finished. */
+  signal?: AbortSignal | undefined
+  /** Called while a queue is replaced, with the estimated share of its work that is done, from 0 to 1. */
+  onItemProgress?: ((item: ReplacementItem, share: number) => void) | undefined
+  /** Called after each item, with the error if its replacement failed. */
+  onItemDone?: ((item: ReplacementItem, error?: ToolError) => void) | undefined
+}
+
+const assertOldQueuesAsPlanned = (group: QueueGroup) =>
+  group.forEach(group.members.filter(hasOldQueue), async ({item, queue}) => {
+    if (queue) await assertAsPlanned(group.client, item, queue)
+  })
+
+/** The phases in their order, each with the share of a queue's work that is typically done after it. */
+const phases = [
+  [inspectQueues, 0],
+  [assertOldQueuesAsPlanned, 0],
+  [discardUnavailableQueues, 0],
+  [createTemporaryQueues, 0.1],
+  [drainOldQueues, 0.4],
+  [confirmQuorumQueuesEmpty, 0.4],
+  [swapQueues, 0.6],
+  [restoreQueues, 0.9],
+  [deleteTemporaryQueues, 1],
+] as const
+
+/**
+ * Replaces queues and preserves their messages and bindings, which temporary queues hold in the meantime. Every phase
+ * is idempotent: if the process or the broker stops midway, another call resumes from there.
+ *
+ * A queue that fails is rolled back, and `onItemDone` gets its error. That has exit code 3 if the old queue was a stream
+ * or unavailable and has been deleted, or if the new queue does not accept all messages (LeftoverMessagesError).
+ *
+ * @throws IncompleteReplacementError (3) if a rollback fails too, for example because the broker is unreachable
+ * @throws LeaseLostError (3) if another run has taken over
+ */
+export async function replaceQueues(run: ReplacementRun, options: ProgressOptions): Promise<void> {
+  const items = run.journal.items.filter(({kind}) => kind === 'queue')
+  if (items.length === 0) return
+  const context = {run, shovels: new ShovelScheduler(), signal: options.signal}
+  for (const groupItems of splitIntoGroups(items, await fetchGroupSize(run.client, run.journal.vhost))) {
+    let replacements = groupItems.map(toReplacement)
+    while (replacements.length > 0 && !options.signal?.aborted)
+      replacements = await replaceGroup(context, replacements, options)
+  }
+  await clearTemporaryPolicies(run)
+}
+
+/** @returns the queues to replace again, this time with a temporary queue */
+async function replaceGroup(
+  context: GroupContext,
+  replacements: readonly QueueReplacement[],
+  {onItemProgress = () => {}, onItemDone = () => {}}: ProgressOptions,
+): Promise<QueueReplacement[]> {
+  const group = new QueueGroup(context, replacements)
+  for (const [phase, share] of phases) {
+    group.onStepDone = ({item}) => onItemProgress(item, share)
+    await group.runPhase(phase)
+    for (const member of group.members) group.onStepDone(member)
+  }
+  for (const {item} of group.members) onItemDone(item)
+  const retries: QueueReplacement[] = []
+  const failures = new Map<QueueReplacement, ToolError>()
+  for (const [replacement, error] of group.failures) {
+    if (error instanceof TemporaryQueueNeededError) retries.push({...replacement, needsTempQueue: true})
+    else if (error instanceof LeftoverMessagesError) onItemDone(replacement.item, error)
+    else failures.set(replacement, error)
+  }
+  await rollBackAndReport(context, failures, onItemDone)
+  return retries
+}
+
+/** A replacement counts as done if the new queue exists after the rollback. */
+async function rollBackAndReport(
+  context: GroupContext,
+  failures: QueueGroup['failures'],
+  onItemDone: (item: ReplacementItem, error?: ToolError) => void,
+): Promise<void> {
+  const rollbackFailures = await rollBackQueues(context, [...failures.keys()])
+  let incompleteError: IncompleteReplacementError | undefined
+  for (const [replacement, error] of failures) {
+    const {item} = replacement
+    if (rollbackFailures.has(replacement)) {
+      const itemError = createIncompleteError(item, error)
+      incompleteError ??= itemError
+      onItemDone(item, itemError)
+    } else if (isReplaced(replacement)) onItemDone(item)
+    else if (!(error instanceof CancelledError)) onItemDone(item, withLossNote(replacement, error))
+  }
+  if (incompleteError) throw incompleteError
+}
+
+/** The messages of a stream or a discarded queue are not moved, so a rollback cannot restore them. */
+function withLossNote({item, wasDeleted}: QueueReplacement, error: ToolError): ToolError {
+  const isLossy = item.from.arguments['x-queue-type'] === 'stream' || item.bindings !== undefined
+  if (!isLossy || !wasDeleted || isPartialFailure(error)) return error
+  return new ToolError(`${error.message} '${item.name}' is as before, but empty.`, 'partial', {cause: error})
+}

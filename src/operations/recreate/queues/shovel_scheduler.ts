@@ -1,0 +1,44 @@
+import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
+import {type ChunkOptions, moveChunk, type ShovelOutcome} from '../../messages/move/shovel.js'
+import {generateTemporaryName} from '../../messages/move/temporary.js'
+
+/** How long a shovel runs before the next one may start beside it. */
+const headStartMs = 1000
+
+/**
+ * Runs the shovels of a run in the way that is fastest for the broker (measured on 4.2.5):
+ *
+ * - A shovel takes a cluster-wide lock when it starts and when it ends, and backs off for seconds if another one has
+ *   it. So short moves run one after the other.
+ * - A shovel that deletes itself leaves its supervisor behind until its name is used again, and every start scans
+ *   those. So names are reused.
+ */
+export class ShovelScheduler {
+  readonly #unusedNames: string[] = []
+  #nextTurn: Promise<void> = Promise.resolve()
+
+  /** Like `moveChunk`, for a user who has permissions in the virtual host. */
+  async move(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
+    const endTurn = await this.#takeTurn()
+    const cancelTimer = clock.setTimer(endTurn, headStartMs)
+    try {
+      const name = this.#unusedNames.pop() ?? generateTemporaryName('move')
+      const outcome = await moveChunk(client, {...chunk, name, hasPermissions: true})
+      // Otherwise the shovel may still be running, and starting it again would duplicate messages.
+      if (!outcome.wasDisrupted) this.#unusedNames.push(name)
+      return outcome
+    } finally {
+      cancelTimer()
+      endTurn()
+    }
+  }
+
+  /** @returns a function that ends the turn */
+  #takeTurn(): Promise<() => void> {
+    const previousTurn = this.#nextTurn
+    return new Promise((startTurn) => {
+      this.#nextTurn = previousTurn.then(() => new Promise((endTurn) => startTurn(endTurn)))
+    })
+  }
+}

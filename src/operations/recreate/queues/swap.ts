@@ -1,0 +1,87 @@
+import {AmqpError, ignoreNotFound} from '../../../client/api/broker_errors.js'
+import {Placement} from '../../../client/api/placement.js'
+import * as queues from '../../../client/api/queues.js'
+import {ToolError} from '../../../lib/errors.js'
+import {isTemporary} from '../../messages/move/temporary.js'
+import {listBindingCopies} from '../bindings.js'
+import type {PendingRequest} from '../item.js'
+import {declareQueue} from './declare.js'
+import {assertAsPlanned, definitionFields, isReplaced, toPlannedQueue} from './definition.js'
+import {drainUntil, isEmptyAndUnused} from './drain.js'
+import type {QueueGroup, QueueReplacement} from './group.js'
+import {prepareCapacityCheck} from './limits.js'
+
+/** A queue that looked empty and unbound is not. It is unchanged, and must be replaced with a temporary queue. */
+export class TemporaryQueueNeededError extends ToolError {}
+
+/**
+ * Deletes the old queues and declares the new ones. The default exchange drops messages for a missing queue, so both
+ * requests are one step.
+ */
+export async function swapQueues(group: QueueGroup): Promise<void> {
+  const members = group.members.filter((member) => !isReplaced(member))
+  if (members.length === 0) return
+  const findCapacityProblem = await prepareCapacityCheck(group, 'planned')
+  const isLeaving = (name: string) => isTemporary(name) || members.some(({item}) => item.name === name)
+  const placement = await Placement.fetch(group.client, group.vhost, isLeaving)
+  await group.forEachJournaled(members, toPendingRequest, async (member) => {
+    const {item, queue, hasTempQueue} = member
+    const assertCapacity = async () => {
+      const reason = await findCapacityProblem(member)
+      if (reason) throw new ToolError(`the new ${reason}. To replace it anyway, add --allow-data-loss.`, 'differs')
+    }
+    const tryToDelete = () => assertCapacity().then(() => deleteIfUnused(group, member))
+    if (!queue) await assertCapacity()
+    else if (hasTempQueue) await drainUntil(group, member, tryToDelete)
+    else if (!(await tryToDelete())) throw new TemporaryQueueNeededError(`'${item.name}' is in use.`, 'unavailable')
+    await declareNewQueue(group, member, placement.choose(toPlannedQueue(item.name, item.to), queue?.node))
+  })
+}
+
+/** Only a quorum queue can be left half deleted. */
+const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
+  action: queue?.type === 'quorum' ? 'delete' : 'create',
+  queue: item.name,
+})
+
+/**
+ * Reads the definition, bindings and counts of the old queue again, and deletes it if nothing would be lost.
+ *
+ * @returns whether it is deleted
+ */
+async function deleteIfUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
+  const {client, vhost} = group
+  const {item, queue} = member
+  await assertAsPlanned(client, item, await queues.get(client, vhost, item.name, definitionFields))
+  if ((await listBindingCopies(client, item, item.name)).length > 0) return false
+  if (!(await isEmptyAndUnused(group, member))) return false
+  try {
+    const conditions: queues.DeleteCondition[] = queue?.type === 'classic' ? ['if-empty', 'if-unused'] : []
+    await ignoreNotFound(queues.remove(client, vhost, item.name, conditions))
+  } catch (error) {
+    if (error instanceof AmqpError) return false
+    throw error
+  }
+  member.wasDeleted = true
+  return true
+}
+
+/** If that fails, declares the old queue at once, because the rollback begins only when the group is done. */
+async function declareNewQueue(group: QueueGroup, member: QueueReplacement, node: string | undefined): Promise<void> {
+  const {name, from, to} = member.item
+  try {
+    await declareQueue(group, member, name, {...to, ...(node !== undefined && {node})})
+  } catch (error) {
+    // The rollback tries again, and reports its failure.
+    await declareQueue(group, member, name, from).catch(() => {})
+    throw error
+  }
+}
+
+/** For a rollback: declares the queues that are missing as they were. */
+export const redeclareMissingQueues = (group: QueueGroup): Promise<void> =>
+  group.forEachJournaled(
+    group.members.filter(({queue}) => !queue),
+    toPendingRequest,
+    (member) => declareQueue(group, member, member.item.name, member.item.from),
+  )

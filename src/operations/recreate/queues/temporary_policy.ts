@@ -1,0 +1,42 @@
+import {ignoreNotFound} from '../../../client/api/broker_errors.js'
+import * as policies from '../../../client/api/policies.js'
+import * as queues from '../../../client/api/queues.js'
+import {temporaryObjectName} from '../item.js'
+import type {ReplacementRun} from '../journal.js'
+
+// Temporary queues need a policy of their own, because other policies may limit all queues. A run sets one for all of
+// them, since the broker matches every queue of the virtual host again whenever a policy changes.
+
+/** The delivery limit of a temporary queue. */
+export const deliveryLimit = 1_000_000
+
+const toPolicyName = ({name}: ReplacementRun) => temporaryObjectName({kind: 'queue', name})
+
+const setPolicy = ({client, journal}: ReplacementRun, name: string, pattern: string) =>
+  policies.set(client, 'policies', journal.vhost, name, {
+    pattern,
+    'apply-to': 'queues',
+    priority: 1_000_000_000,
+    definition: {'delivery-limit': deliveryLimit},
+  })
+
+/** Sets the policy for the temporary queues of a run. Idempotent. */
+export const setTemporaryPolicy = (run: ReplacementRun): Promise<void> =>
+  setPolicy(run, toPolicyName(run), '^rmqctl-queue-[0-9a-f]{16}$')
+
+/**
+ * Clears the policies of a run that ends. A temporary queue that outlives the run, because it holds messages that the
+ * new queue rejected, gets a policy with its own name. Up to 1.0.0-rc.2, every temporary queue had one.
+ */
+export async function clearTemporaryPolicies(run: ReplacementRun): Promise<void> {
+  const {client, journal} = run
+  const {vhost, items} = journal
+  const tempNames = items.filter(({kind}) => kind === 'queue').map(temporaryObjectName)
+  if (tempNames.length === 0) return
+  const policyNames = new Set((await policies.listInVhost(client, 'policies', vhost)).map(({name}) => name))
+  const queueNames = new Set((await queues.list(client, vhost, ['name'])).map(({name}) => name))
+  for (const name of tempNames) if (queueNames.has(name)) await setPolicy(run, name, `^${name}$`)
+  for (const name of [...tempNames, toPolicyName(run)])
+    if (policyNames.has(name) && !queueNames.has(name))
+      await ignoreNotFound(policies.clear(client, 'policies', vhost, name))
+}
