@@ -3,12 +3,10 @@ import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import * as session from '../../client/api/session.js'
 import {isPartialFailure, isTimeoutOrRateLimit, NothingChanged, ToolError} from '../../lib/errors.js'
-import {concurrency} from '../../lib/parallel.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
 import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
-import {describeItem} from '../../operations/definitions/load/naming.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
 import type {Change, RequiredFlag} from '../../operations/definitions/plan/plan.js'
 import {preflightPlan} from '../../operations/definitions/plan/requirements.js'
@@ -21,6 +19,7 @@ import {describeJournal, type Journal, listJournals} from '../../operations/recr
 import {toResumeRequirements} from '../../operations/recreate/requirements.js'
 import {writeDefinitionsText} from '../flags/definition_files.js'
 import type {ApiCommand} from './api.js'
+import {PlanProgress} from './plan_progress.js'
 
 /** The flags of all commands that apply a plan. */
 export const planFlags = {
@@ -75,6 +74,7 @@ export class PlanRunner {
   #comparison: Comparison | undefined
   /** The runs that the last plan has left unfinished. */
   #unfinished: readonly Journal[] = []
+  readonly #progress = new PlanProgress()
 
   constructor(
     private readonly command: ApiCommand<typeof Command>,
@@ -83,13 +83,7 @@ export class PlanRunner {
 
   /** Such as `3 of 7 changes done, now queue "orders"`. */
   get progress(): string {
-    const {changes = []} = this.#comparison?.plan ?? {}
-    if (changes.length === 0) return ''
-    const done = changes.filter(({result}) => result !== undefined).length
-    const [first, ...others] = changes.filter(({isInFlight}) => isInFlight)
-    const current =
-      first && (others.length < concurrency ? describeItem(first) : `${others.length + 1} ${first.kind.plural}`)
-    return `${done} of ${changes.length} changes done${current ? `, now ${current}` : ''}`
+    return this.#progress.describe(this.#comparison?.plan.changes ?? [])
   }
 
   /** Prints the plan and changes nothing. @throws NothingChanged if the broker could not carry it out */

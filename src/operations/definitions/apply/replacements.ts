@@ -40,12 +40,13 @@ async function replaceInVhost(client: HttpClient, changes: Change[], {io, signal
     replacements.map((change) => [{...toReplacementItem(change), allowsLoss}, change]),
   )
   const users = new Set(replacements.flatMap(({blockedUsers = []}) => blockedUsers))
-  for (const change of replacements) change.isInFlight = true
+  for (const change of replacements) change.isInFlight = change.kind !== queue
   try {
     const isComplete = await replaceAll(client, io, [...changesByItem.keys()], {
       blockedUsers: [...users],
       defaultType: vhostChange?.item.default_queue_type as string | undefined,
       signal,
+      onItemProgress: (item, progress) => Object.assign(changesByItem.get(item) as Change, {isInFlight: true, progress}),
       onItemDone(item, error) {
         const change = changesByItem.get(item) as Change
         change.isInFlight = false

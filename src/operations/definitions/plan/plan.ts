@@ -57,6 +57,8 @@ export interface Change {
   /** The reason why the broker would reject the change. */
   objection?: string
   isInFlight?: boolean
+  /** The estimated share of the work that is done, from 0 to 1. Only for a queue whose replacement has begun. */
+  progress?: number
   result?: 'done' | 'failed' | 'skipped'
   error?: string
 }

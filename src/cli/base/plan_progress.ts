@@ -1,0 +1,37 @@
+import {clock} from '../../lib/clock.js'
+import {formatApproximateDuration} from '../../lib/numbers.js'
+import {concurrency} from '../../lib/parallel.js'
+import {describeItem} from '../../operations/definitions/load/naming.js'
+import type {Change} from '../../operations/definitions/plan/plan.js'
+
+/** An estimate from a shorter time would be mostly noise. */
+const minSampleMs = 3000
+
+/** Describes how far a plan has been applied, for the progress line. */
+export class PlanProgress {
+  /** When a replacement was first seen in flight, and how many were done then. */
+  #start: {time: number; doneCount: number} | undefined
+
+  /** Such as `3 of 7 changes done, about 20 seconds left, now queue "orders"`; empty without changes. */
+  describe(changes: readonly Change[]): string {
+    if (changes.length === 0) return ''
+    const doneCount = changes.filter(({result}) => result !== undefined).length
+    const parts = [`${doneCount} of ${changes.length} changes done`]
+    const remainingMs = this.#estimateRemainingMs(changes.filter(({action}) => action === 'replace'))
+    if (remainingMs !== undefined) parts.push(`about ${formatApproximateDuration(remainingMs)} left`)
+    const [first, ...others] = changes.filter(({isInFlight}) => isInFlight)
+    if (first)
+      parts.push(`now ${others.length < concurrency ? describeItem(first) : `${others.length + 1} ${first.kind.plural}`}`)
+    return parts.join(', ')
+  }
+
+  /** Extrapolates the rate so far. Only replacements count, since other changes take a fraction of their time. */
+  #estimateRemainingMs(replacements: readonly Change[]): number | undefined {
+    if (!replacements.some(({progress}) => progress !== undefined)) return undefined
+    const doneCount = replacements.reduce((sum, {result, progress = 0}) => sum + (result ? 1 : progress), 0)
+    this.#start ??= {time: clock.now(), doneCount}
+    const [elapsedMs, advance] = [clock.now() - this.#start.time, doneCount - this.#start.doneCount]
+    if (elapsedMs < minSampleMs || advance <= 0 || doneCount >= replacements.length) return undefined
+    return (elapsedMs * (replacements.length - doneCount)) / advance
+  }
+}
