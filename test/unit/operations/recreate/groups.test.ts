@@ -94,7 +94,6 @@ describe('the cost of convert_queues', {timeout: 120_000}, () => {
   it('has no listing, import or journal write for each queue, and a bounded number of other requests', async () => {
     // With a classic queue left, the default type of the virtual host stays.
     broker.addQueue('other')
-    broker.on(/^GET \/config/, () => [404, {error: 'Object Not Found', reason: 'Not Found'}])
     const [few, many] = [await countRequests('few', 1), await countRequests('many', 4)]
     expect(many.costly).toEqual(few.costly)
     expect((many.total - few.total) / 9).toBeLessThan(25)
