@@ -62,7 +62,9 @@ export async function bench(filters: readonly string[]): Promise<number> {
 
 /** The other sections leave 10,000 queues on their broker, which would slow down the floor. */
 async function measureConversionOnOwnBroker({file}: NodejsRuntime): Promise<string> {
-  const workloads = [0, 10].flatMap((messagesPerQueue) => [200, 1000].map((queueCount) => ({queueCount, messagesPerQueue})))
+  const workloads = [0, 10].flatMap((messagesPerQueue) =>
+    [200, 1000].map((queueCount) => ({queueCount, messagesPerQueue})),
+  )
   const broker = await startBroker({version: '4.2.5', hasDefaultIntervals: true})
   return measureConversion(broker, file, workloads).finally(() => broker.stop())
 }

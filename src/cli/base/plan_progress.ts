@@ -21,7 +21,9 @@ export class PlanProgress {
     if (remainingMs !== undefined) parts.push(`about ${formatApproximateDuration(remainingMs)} left`)
     const [first, ...others] = changes.filter(({isInFlight}) => isInFlight)
     if (first)
-      parts.push(`now ${others.length < concurrency ? describeItem(first) : `${others.length + 1} ${first.kind.plural}`}`)
+      parts.push(
+        `now ${others.length < concurrency ? describeItem(first) : `${others.length + 1} ${first.kind.plural}`}`,
+      )
     return parts.join(', ')
   }
 

@@ -46,7 +46,8 @@ async function replaceInVhost(client: HttpClient, changes: Change[], {io, signal
       blockedUsers: [...users],
       defaultType: vhostChange?.item.default_queue_type as string | undefined,
       signal,
-      onItemProgress: (item, progress) => Object.assign(changesByItem.get(item) as Change, {isInFlight: true, progress}),
+      onItemProgress: (item, progress) =>
+        Object.assign(changesByItem.get(item) as Change, {isInFlight: true, progress}),
       onItemDone(item, error) {
         const change = changesByItem.get(item) as Change
         change.isInFlight = false

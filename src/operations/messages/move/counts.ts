@@ -86,10 +86,17 @@ const byteStatsDelayMs = 10_500
 /**
  * Fetches the total size in bytes of the messages in a queue, after waiting about 10 seconds for the statistics to
  * include all of them. Returns `'unknown'` for a stream, which does not report it, and without statistics.
+ *
+ * @param since the `clock` time at which the wait began, so that many queues can share it
  */
-export async function fetchMessageBytes(client: HttpClient, {vhost, name}: ResourceRef): Promise<Count> {
+export async function fetchMessageBytes(
+  client: HttpClient,
+  {vhost, name}: ResourceRef,
+  since?: number,
+): Promise<Count> {
   if (!(await hasStatistics(client))) return 'unknown'
-  await client.waitFor(`the statistics of queue '${name}'`, () => clock.sleep(byteStatsDelayMs))
+  const delayMs = since === undefined ? byteStatsDelayMs : since + byteStatsDelayMs - clock.now()
+  if (delayMs > 0) await client.waitFor(`the statistics of queue '${name}'`, () => clock.sleep(delayMs))
   return countOf(await queues.get(client, vhost, name, ['message_bytes', ...availabilityFields]), 'message_bytes')
 }
 

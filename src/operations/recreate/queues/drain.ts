@@ -27,7 +27,7 @@ export async function drainOldQueues(group: QueueGroup): Promise<void> {
     await moveBindings(group.client, member.item, member.tempQueue.name)
     // Messages may have arrived before the last binding was moved.
     if (member.queue?.type === 'classic') await moveListedMessages(group, member)
-    else if (member.queue?.type === 'quorum') member.countedAt = clock.now() + quorumRefreshMs
+    member.movedAt = clock.now()
   })
 }
 
@@ -61,9 +61,8 @@ export async function drainUntil(group: QueueGroup, member: QueueReplacement, is
   const {item, queue, tempQueue} = member
   const drainAgain = async (resetTimeout: () => void) => {
     await moveBindings(client, item, tempQueue.name)
-    const isQuorum = queue?.type === 'quorum'
-    if (await (isQuorum ? moveOut(group, member) : moveListedMessages(group, member))) resetTimeout()
-    if (isQuorum) member.countedAt = clock.now() + quorumRefreshMs
+    if (await (queue?.type === 'quorum' ? moveOut(group, member) : moveListedMessages(group, member))) resetTimeout()
+    member.movedAt = clock.now()
     return isDone()
   }
   if (await isDone()) return
@@ -81,9 +80,9 @@ export async function drainUntil(group: QueueGroup, member: QueueReplacement, is
  * Checks what the broker does not check when it deletes an old queue: `if-empty` ignores unacknowledged messages, and
  * a quorum queue supports neither it nor `if-unused`.
  */
-export async function isEmptyAndUnused({client}: QueueGroup, {item, queue, countedAt}: QueueReplacement) {
+export async function isEmptyAndUnused({client}: QueueGroup, {item, queue, movedAt}: QueueReplacement) {
   if (queue?.type === 'stream') return true
-  await sleepUntil(countedAt)
+  if (queue?.type === 'quorum') await sleepUntil(movedAt + quorumRefreshMs)
   if ((await fetchDepth(client, item)).messages > 0) return false
   if (queue?.type === 'classic') return true
   return (await consumers.listOfQueue(client, item)).length === 0 && (await countReady(client, item)) === 0

@@ -28,15 +28,15 @@ export interface QueueReplacement {
   wasDeletedByOthers?: boolean
   /** The `clock` time from which the queues that were declared for the item can hold messages safely. */
   durableAt: number
-  /** The `clock` time from which the counts of the old queue include the last move. */
-  countedAt: number
+  /** The `clock` time of the last move out of the old queue. Counts that lag must be more recent than this. */
+  movedAt: number
 }
 
 export const toReplacement = (item: ReplacementItem): QueueReplacement => ({
   item,
   tempQueue: {vhost: item.vhost, name: temporaryObjectName(item)},
   durableAt: 0,
-  countedAt: 0,
+  movedAt: 0,
 })
 
 /** What all groups of a run share. */

@@ -2,6 +2,7 @@ import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import type {Queue} from '../../../client/api/queue.js'
 import * as queues from '../../../client/api/queues.js'
+import {clock} from '../../../lib/clock.js'
 import type {PendingRequest} from '../item.js'
 import {definitionFields, isReplaced} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
@@ -30,6 +31,8 @@ export async function inspectQueues(group: QueueGroup): Promise<void> {
     const isDeletionJournaled = item.bindings !== undefined || item.pending?.queue === item.name
     member.wasDeletedByOthers = !queue && !hasTempQueue && !isDeletionJournaled
     member.hasBacklog ??= hasTempQueue
+    // An earlier attempt may have moved messages until just now.
+    member.movedAt = clock.now()
   }
   if (!group.members.some(({item, hasTempQueue}) => item.pending || hasTempQueue)) return
   await recoverPendingRequests(group, queuesByName)

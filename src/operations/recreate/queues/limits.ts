@@ -55,7 +55,8 @@ export async function prepareCapacityCheck(group: QueueGroup, destination: 'plan
     if (!hasTempQueue || (item.allowsLoss && isPlanned)) return undefined
     const limits = newLimits(member)
     if (limits.retention.listDroppingLimits(oldLimits(member).retention).length === 0) return undefined
-    const incoming = {messages: await countReady(client, tempQueue), bytes: () => fetchMessageBytes(client, tempQueue)}
+    const bytes = () => fetchMessageBytes(client, tempQueue, member.movedAt)
+    const incoming = {messages: await countReady(client, tempQueue), bytes}
     if (incoming.messages === 0) return undefined
     if (destination === 'planned') return findDropReason(limits, incoming, emptyVolume)
     const current = {messages: (await fetchDepth(client, item)).messages, bytes: () => fetchMessageBytes(client, item)}

@@ -70,7 +70,7 @@ async function measureOldQueues(group: QueueGroup): Promise<Map<QueueReplacement
     const messages = queue?.type === 'stream' ? 0 : (await fetchDepth(client, item)).messages
     const isBound = async () => (await listBindingCopies(client, item, item.name)).length > 0
     if (needsTempQueue || queue?.type !== 'classic' || messages > 0 || (await isBound()))
-      volumes.set(member, {messages, bytes: () => fetchMessageBytes(client, item)})
+      volumes.set(member, {messages, bytes: () => fetchMessageBytes(client, item, member.movedAt)})
   })
   return volumes
 }

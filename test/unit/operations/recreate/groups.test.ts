@@ -122,6 +122,15 @@ describe('a group of queues', {timeout: 120_000}, () => {
     expect(broker.startedShovels).toEqual([])
   })
 
+  it('waits once for the sizes of queues that get a byte limit', async () => {
+    const to = toDefinition({...quorum, 'x-max-length-bytes': 3})
+    const items = Array.from({length: 9}, (_, at) => ({...addQueue(`q${at}`, at === 8 ? 2 : 1), to}))
+    const startedAt = Date.now()
+    const {q8, ...others} = await replace(items)
+    expect([q8, new Set(Object.values(others))]).toEqual([expect.stringContaining('at most 3 B'), new Set(['done'])])
+    expect(Date.now() - startedAt).toBe(1300 + 10_500 + 1300)
+  })
+
   it('binds no new queue before it is durable', async () => {
     const declaredAt = new Map<string, number>()
     const ages: number[] = []
