@@ -19,7 +19,8 @@ let client: HttpClient
 let sleepsMs: number[]
 beforeEach(() => {
   sleepsMs = useFakeClock()
-  broker = new FakeBroker()
+  // From 4.0 on, the first conversion also creates a policy.
+  broker = new FakeBroker('3.13.7')
   client = HttpClient.connect(createSettings(origin))
   broker.addExchange('events', 'direct')
   return () => client.close()
