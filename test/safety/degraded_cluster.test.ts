@@ -367,6 +367,8 @@ describe('a node that stops while a command runs', () => {
   it('leaves a conversion for the next run, and blocks no other virtual host', async () => {
     await prepare('half')
     await createVhost(first, 'elsewhere')
+    // The statistics may still show the publisher, which would require --disconnect.
+    await expect.poll(() => sendRequest(first, 'GET', '/vhosts/half/channels'), clusterPollOptions).toEqual([])
     const convert = ['convert_queues', '-p', 'half']
     const {exitCode} = await runStopping(/^DELETE \/api\/bindings\/half/, convert, {
       async whileDown() {
