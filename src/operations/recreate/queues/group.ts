@@ -32,6 +32,7 @@ export interface QueueReplacement {
   movedAt: number
 }
 
+/** Returns the state of an item that has not been inspected yet. */
 export const toReplacement = (item: ReplacementItem): QueueReplacement => ({
   item,
   tempQueue: {vhost: item.vhost, name: temporaryObjectName(item)},
