@@ -56,3 +56,12 @@ describe('replaced queues', {timeout: 180_000}, () => {
     expect(await listQueues('classic')).toMatchObject(nodes.map(({node}) => ({node, arguments: {'x-max-length': 100}})))
   })
 })
+
+describe('created quorum queues', {timeout: 180_000}, () => {
+  it('have their leaders on all nodes', async () => {
+    await createQueues('created', [])
+    const queues = Array.from({length: 9}, (_, index) => ({name: `q${index}`, type: 'quorum'}))
+    await expectSuccess('apply', '-p', 'created', writeDefinitionsFile(JSON.stringify({queues})))
+    expect(await countLeaders('created')).toEqual({[first.node]: 3, [second.node]: 3, [third.node]: 3})
+  })
+})

@@ -1,5 +1,4 @@
 import pRetry from 'p-retry'
-
 import {isNotFound} from '../../../client/api/broker_errors.js'
 import * as bulk from '../../../client/api/bulk.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -15,6 +14,7 @@ import {orderPolicyChanges} from './policy_order.js'
 import type {ReplacementOptions} from './replacements.js'
 import {applyReplacements} from './replacements.js'
 import {assertVhostUnused, recordFailure, revalidateChanges, revalidateQueueLosses} from './revalidate.js'
+import {createWithSpreadLeaders} from './spread_leaders.js'
 
 /** The user who applies a plan, and what that user has allowed. */
 export interface ApplyOptions extends ReplacementOptions {
@@ -149,6 +149,7 @@ async function applyStage(
 ): Promise<void> {
   const {isAdministrator, signal} = options
   await revalidate(client, changesToRevalidate)
+  await createWithSpreadLeaders(client, changes, signal)
   const isReplaced = (change: Change) => change.action === 'replace' || isDefaultTypeSwitch(change, changes)
   const isImportable = (change: Change) =>
     isAdministrator && change.kind.isImportable && change.action !== 'delete' && !isReplaced(change)
