@@ -60,7 +60,7 @@ const needsConsumer = ({type, exclusive, name}: QueueSnapshot) =>
   type !== 'stream' && !exclusive && !name.startsWith('mqtt-subscription-')
 
 /** Dead letters that await confirmation count as messages, but no consumer can get them. */
-const countBacklog = ({messages = 0, messages_dlx: deadLetters = 0}: QueueSnapshot) => messages - deadLetters
+const countBacklog = ({messages, messages_dlx: deadLetters = 0}: QueueSnapshot) => Number(messages) - deadLetters
 
 export const noConsumerRule: DiagnosticRule<ClusterView> = {
   name: 'no-consumer',
