@@ -48,8 +48,8 @@ function describeSettingChange(
   // The overflow behaviour comes and goes with the length limit, which is reported itself.
   if (feature === 'overflow' && (from.overflow === undefined || to.overflow === undefined)) return undefined
   const format = (value: Json | undefined) => (value === undefined ? 'none' : toCanonicalJson(value))
-  const consequence = feature === 'max-priority' && to[feature] === undefined ? `; ${describePriorities(after)}` : ''
-  const message = `${feature} changes from ${format(from[feature])} to ${format(to[feature])}${consequence}`
+  const consequence = describeConsequence(feature, to, after)
+  const message = `${feature} changes from ${format(from[feature])} to ${format(to[feature])}${consequence ? `; ${consequence}` : ''}`
   return {feature, impact: mayLoseMessages(feature, from, to) ? 'loss' : 'notice', message}
 }
 
@@ -75,6 +75,12 @@ function mayLoseMessages(setting: string, from: EffectiveSettings, to: Effective
     default:
       return false
   }
+}
+
+function describeConsequence(setting: string, to: EffectiveSettings, after: QueueState): string | undefined {
+  if (setting === 'max-priority' && to[setting] === undefined) return describePriorities(after)
+  if (setting !== 'delivery-limit' || to[setting] === undefined) return undefined
+  return `a message that is requeued more often is ${'dead-letter-exchange' in to ? 'dead-lettered' : 'dropped'}`
 }
 
 function describePriorities({queue, rules: {version}}: QueueState): string {

@@ -60,12 +60,15 @@ export async function addBehaviour(client: HttpClient, vhostName: string, change
   }
 }
 
-/** Lists the features that would change in the same way if the queue kept its type. */
+/**
+ * Lists the features that would change in the same way if the queue kept its type, and those that the new type stands
+ * for: a queue that is created from the same definitions accepts the same declarations, and has the same delivery limit.
+ */
 function listRequestedFeatures(before: QueueState, after: QueueState): string[] {
   const withOldType = {...after, queue: {...after.queue, type: before.queue.type}}
   const sideEffects = compareSettings(withOldType, after).map(({feature}) => feature)
   const changedSettings = compareSettings(before, after).map(({feature}) => feature)
-  return ['declaration', ...changedSettings.filter((feature) => !sideEffects.includes(feature))]
+  return ['declaration', 'delivery-limit', ...changedSettings.filter((feature) => !sideEffects.includes(feature))]
 }
 
 async function fetchDeclarationRules(client: HttpClient, name: string, changes: readonly Change[]) {

@@ -38,6 +38,13 @@ describe('apply --replace', () => {
     expect(stdout).toContain('To apply this, add --replace.')
   })
 
+  it('lists the default delivery limit of the type that the file asks for', async () => {
+    new FakeBroker('4.2.5').addQueue('orders')
+    const {stdout} = await run('diff', toQuorum())
+    expect(stdout).toMatch(/\* queue +orders +delivery-limit changes from none to 20; .* is dropped/)
+    expect(stdout).toContain('To apply this, add --replace.')
+  })
+
   it('refuses a loss that the plan of --expect did not have', async () => {
     const broker = new FakeBroker('3.13.7')
     broker.addQueue('orders')
