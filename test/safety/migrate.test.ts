@@ -179,6 +179,21 @@ describe('migrate', {timeout: 600_000}, () => {
     expect((await sendRequest(green, 'GET', `/queues/${v}/orders`)).type).toBe('quorum')
   })
 
+  it('says that retained MQTT messages stay, and does not let a single active consumer run twice', async () => {
+    await createVhost(blue, 'single')
+    await sendRequest(blue, 'PUT', '/queues/single/jobs', {
+      durable: true,
+      arguments: {'x-single-active-consumer': true},
+    })
+    expect(await runMigrate('start', '-p', 'single')).toMatchObject({
+      exitCode: 0,
+      text: expect.stringContaining('retained MQTT messages stay on the old cluster'),
+    })
+    expect(await runMigrate('switch', '-p', 'single', '--gently', 'jobs')).toMatchObject({exitCode: 2})
+    expect(await runMigrate('switch', '-p', 'single', 'jobs')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('finish', '-p', 'single')).toMatchObject({exitCode: 0})
+  })
+
   it('keeps messages that the other cluster refuses for a while', async () => {
     await sendRequest(blue, 'PUT', '/vhosts/full', {})
     await sendRequest(blue, 'PUT', '/permissions/full/guest', all)
