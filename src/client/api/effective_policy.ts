@@ -105,7 +105,7 @@ const byPriority = (a: NamedPolicy, b: NamedPolicy) =>
   Number(b.priority) - Number(a.priority) || compareBytes(a.name, b.name)
 
 /** Whether a policy can apply to this type of object, regardless of its name. */
-const isApplicable = (target: PolicyTarget, policy: NamedPolicy, version: string): boolean =>
+export const isApplicable = (target: PolicyTarget, policy: NamedPolicy, version: string): boolean =>
   matchesApplyTo(target, policy) &&
   ('exchange' in target || findUnsupportedSettings(policy, target.type, version).length === 0)
 

@@ -1,24 +1,18 @@
 import {toExactPattern} from '../../client/api/byte_pattern.js'
 import {
   type EffectivePolicy,
-  findUnsupportedSettings,
+  isApplicable,
   mergeDefinitions,
   type PolicyRules,
   resolveEffectivePolicy,
 } from '../../client/api/effective_policy.js'
-import {isRejectedKey, type NamedPolicy} from '../../client/api/policies.js'
-import {backlogLimits} from '../../client/api/retention.js'
+import type {NamedPolicy} from '../../client/api/policies.js'
 import {supports} from '../../client/capabilities.js'
 import {groupValues} from '../../lib/collections.js'
-import {type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
+import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
-import {
-  listChangedSettings,
-  listPossiblePolicies,
-  type QueueDefinition,
-  type QueueState,
-  resolveQueueSettings,
-} from './settings.js'
+import {buildPreservingDefinition} from './policy_definition.js'
+import {listPossiblePolicies, type QueueDefinition, type QueueState, resolveQueueSettings} from './settings.js'
 /** A queue as it is, and the definition that it gets. */
 export interface QueueTransition {
   before: QueueState
@@ -35,41 +29,41 @@ export interface TargetVhost {
   includesFutureQueues: boolean
 }
 
-/** PCRE limits the size of a compiled pattern to 64 KiB. */
-const maxNamesPerPattern = 100
-
 /**
  * Returns the additional policies under which queues keep their settings when they get another type or move to another
  * version. Without them, a queue would ignore a policy that has a key which its type does not support, and get the next
  * one.
  *
- * A policy is copied with its pattern if that affects no existing queue. The queues that such a copy does not suit get a
- * policy that names them. What no policy can preserve is left to `compareSettings`.
+ * Policies are copied with their patterns if that affects no existing queue. The queues that the copies do not suit get
+ * a policy that names them. What no policy can preserve is left to `compareSettings`.
  */
 export function derivePreservingPolicies(transitions: readonly QueueTransition[], target: TargetVhost): NamedPolicy[] {
-  const builder = new PolicyBuilder(target)
+  let {rules} = target
+  const addIfHarmless = (policies: readonly NamedPolicy[]) => {
+    const extendedRules = withPolicies(rules, policies)
+    const isAffected = (queue: QueueDefinition) =>
+      listPossiblePolicies({queue, rules: extendedRules}).some(({policy}) => policy && policies.includes(policy))
+    if (policies.length > 0 && !target.existingQueues.some(isAffected)) rules = extendedRules
+  }
   const goals = transitions
-    .filter((transition) => transition.after.type !== 'stream' && !hasPolicyPerType(transition, target.rules))
+    .filter(({after}) => after.type !== 'stream')
     .map((transition) => toGoal(transition, target.rules))
+    .filter((goal) => !hasPolicyPerType(goal, target.rules))
 
-  const sourceGroups = groupValues(goals, ({source, queue}) => JSON.stringify([source?.name, queue.type]))
-  // A copy may also match the queues of a policy with a higher priority, which then needs a copy too.
-  for (const group of sourceGroups.sort(([a], [b]) => priorityOf(a.source) - priorityOf(b.source))) builder.copy(group)
-
-  const remainingGoals = goals.filter((goal) => !isMet(goal, builder.rules))
-  for (const group of groupValues(remainingGoals, ({queue, definition}) => toCanonicalJson([queue.type, definition])))
+  for (const group of groupValues(goals, ({before, after}) => `${before.queue.type} ${after.type}`))
+    addIfHarmless(copyPolicies(group, {...target, rules}))
+  const remainingGoals = goals.filter((goal) => !isMet(goal, rules))
+  for (const group of groupValues(remainingGoals, ({after, definition}) => toCanonicalJson([after.type, definition])))
     for (let start = 0; start < group.length; start += maxNamesPerPattern)
-      builder.addForNames(group.slice(start, start + maxNamesPerPattern) as Goals)
-  return builder.policies
+      addIfHarmless([nameQueues(group.slice(start, start + maxNamesPerPattern) as Goals, {...target, rules})])
+  return rules.policies.slice(target.rules.policies.length)
 }
 
 /** Explains the result of `derivePreservingPolicies` to the user, in sentences without a full stop. */
 export function describePreservingPolicies(policies: readonly NamedPolicy[]): string[] {
   if (policies.length === 0) return []
   const names = formatList([...new Set(policies.map(({name}) => JSON.stringify(name)))], 5)
-  const notes = [
-    `the queues keep their settings through ${names}: add that to your definitions, and change limits there`,
-  ]
+  const notes = [`the queues keep their settings through ${names}, which belongs in your definitions files too`]
   if (policies.some(({definition}) => definition['delivery-limit'] === -1))
     notes.push(
       'delivery-limit: -1 disables the default limit of 20, after which a quorum queue drops a requeued message',
@@ -78,75 +72,136 @@ export function describePreservingPolicies(policies: readonly NamedPolicy[]): st
 }
 
 /** The policy that one queue needs. */
-interface Goal {
-  transition: QueueTransition
-  queue: QueueDefinition
+interface Goal extends QueueTransition {
   /** The policy that it had. */
   source: NamedPolicy | undefined
-  /** A definition that preserves as many settings as possible. */
+  /** See `buildPreservingDefinition`. */
   definition: JsonObject
 }
 
 type Goals = [Goal, ...Goal[]]
 
-const priorityOf = (policy: NamedPolicy | undefined): number => Number(policy?.priority ?? Number.MIN_SAFE_INTEGER)
+function toGoal({before, after}: QueueTransition, rules: PolicyRules): Goal {
+  const [effective] = listPossiblePolicies(before) as [EffectivePolicy]
+  const definition = buildPreservingDefinition(
+    {queue: before.queue, effective, version: before.rules.version},
+    {queue: after, effective: resolveFor(after, rules), version: rules.version},
+  )
+  return {before, after, source: effective.policy, definition}
+}
 
 const resolveFor = ({name, type}: QueueDefinition, rules: PolicyRules) =>
   resolveEffectivePolicy({queue: name, type}, rules)
 
-const toGoal = (transition: QueueTransition, rules: PolicyRules): Goal => ({
-  transition,
-  queue: transition.after,
-  source: listPossiblePolicies(transition.before)[0]?.policy,
-  definition: buildDefinition(transition, rules),
+const withPolicies = (rules: PolicyRules, policies: readonly NamedPolicy[]): PolicyRules => ({
+  ...rules,
+  policies: [...rules.policies, ...policies],
 })
 
+const priorityOf = (policy: NamedPolicy): number => Number(policy.priority)
+
 /** Whoever has two policies for the same names, one per queue type, has chosen the settings of the new queue. */
-function hasPolicyPerType({before, after}: QueueTransition, rules: PolicyRules): boolean {
-  const [source, next] = [listPossiblePolicies(before)[0]?.policy, resolveFor(after, rules).policy]
+function hasPolicyPerType({source, after}: Goal, rules: PolicyRules): boolean {
+  const next = resolveFor(after, rules).policy
   const isPair = source?.['apply-to'] === 'classic_queues' && next?.['apply-to'] === 'quorum_queues'
-  return isPair && source.pattern === next.pattern && !isDerivedFrom(next, source)
-}
-
-const isDerivedFrom = (policy: NamedPolicy, source: NamedPolicy) => policy.name.startsWith(`${source.name}-quorum`)
-
-/** The settings that can also come from an argument, an operator policy or a default, where a policy can correct them. */
-const correctableSettings = [...backlogLimits, 'delivery-limit', 'overflow']
-
-function buildDefinition({before, after}: QueueTransition, rules: PolicyRules): JsonObject {
-  const {version} = rules
-  const [old] = listPossiblePolicies(before) as [EffectivePolicy]
-  const next = resolveFor(after, rules)
-  const oldDefinition = old.policy?.definition ?? {}
-  const unsupportedKeys = findUnsupportedSettings({definition: oldDefinition}, after.type, version)
-  // Such as a delivery limit: the user can only have meant them for queues of the new type.
-  const additionalKeys = next.policy ? findUnsupportedSettings(next.policy, before.queue.type, version) : []
-  const definition: Record<string, Json> = Object.fromEntries([
-    ...Object.entries(next.policy?.definition ?? {}).filter(([key]) => additionalKeys.includes(key)),
-    ...Object.entries(oldDefinition).filter(([key]) => !unsupportedKeys.includes(key) && !isRejectedKey(key, version)),
-  ])
-
-  const from = resolveQueueSettings(before.queue, old.definition, before.rules.version)
-  const resolve = () =>
-    resolveQueueSettings(after, mergeDefinitions(definition, next.operatorPolicy?.definition ?? {}), version)
-  for (const name of correctableSettings) {
-    const isSupported = findUnsupportedSettings({definition: {[name]: 0}}, after.type, version).length === 0
-    if (!isSupported || !listChangedSettings(from, resolve()).includes(name)) continue
-    if (from[name] !== undefined) definition[name] = from[name]
-    else if (name === 'delivery-limit' && supports(version, 'defaultDeliveryLimit')) definition[name] ??= -1
-  }
-  // A quorum queue would ignore it, and drop its oldest messages.
-  if (after.type === 'quorum' && definition.overflow === 'reject-publish-dlx') definition.overflow = 'reject-publish'
-  return definition
+  return isPair && source.pattern === next.pattern && !next.name.startsWith(`${source.name}-quorum`)
 }
 
 /** Whether a queue has the settings that its goal would give it, whichever of several equal policies the broker picks. */
-function isMet({queue, definition}: Goal, rules: PolicyRules): boolean {
+function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
   return listPossiblePolicies({queue, rules}).every((actual) => {
     const desired = mergeDefinitions(definition, actual.operatorPolicy?.definition ?? {})
     const [from, to] = [desired, actual.definition].map((each) => resolveQueueSettings(queue, each, rules.version))
     return toCanonicalJson(from) === toCanonicalJson(to)
   })
+}
+
+/**
+ * Copies the policies of the old type for the new one. Copies also apply to queues that are declared later, so they keep
+ * the order of their sources, including those that match no queue now.
+ *
+ * @param goals all with the same old and new type
+ * @returns no copies if one would override a policy that exists only for the new type
+ */
+function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
+  const [{before, after}] = goals
+  const {version} = target.rules
+  const appliesTo = (type: string, rules: PolicyRules) => (policy: NamedPolicy) =>
+    isApplicable({queue: '', type}, policy, rules.version)
+  const sources = before.rules.policies
+    .filter(appliesTo(before.queue.type, before.rules))
+    .sort((a, b) => priorityOf(a) - priorityOf(b))
+  const applicable = target.rules.policies.filter(appliesTo(after.type, target.rules))
+  const copies: {source: NamedPolicy; copy: NamedPolicy}[] = []
+  let {rules} = target
+  /** Adds a copy if it is required for future queues, or gives one of the present ones its settings. */
+  const considerCopy = (source: NamedPolicy, priority: number, isRequired: boolean) => {
+    const draft = {...source, priority, definition: copyDefinition(source, goals[0], version)}
+    const copy = completePolicy(draft, after.type, {...target, rules})
+    const extendedRules = withPolicies(rules, [copy])
+    const isHelped = (goal: Goal) =>
+      (goal.source?.name ?? catchAll.name) === source.name && !isMet(goal, rules) && isMet(goal, extendedRules)
+    if (!isRequired && !goals.some(isHelped)) return
+    copies.push({source, copy})
+    rules = extendedRules
+  }
+
+  // Stands for the lack of a policy. Its priority leaves room for a policy that names queues, below the default of 0.
+  const lowestPriority = Math.min(0, ...[...sources, ...applicable].map(priorityOf)) - 2
+  const catchAll = {
+    vhost: target.vhost,
+    name: 'default',
+    pattern: '.*',
+    'apply-to': 'queues',
+    definition: {},
+    priority: lowestPriority,
+  }
+  if (target.includesFutureQueues) considerCopy(catchAll, lowestPriority, false)
+  for (const source of sources) {
+    const isBelow = (policy: NamedPolicy) => priorityOf(policy) < priorityOf(source)
+    const lowerCopies = copies.filter((each) => isBelow(each.source)).map(({copy}) => copy)
+    const minPriority = Math.max(...lowerCopies.map(priorityOf)) + 1
+    const stillApplies = applicable.some(({name}) => name === source.name)
+    const matters = Object.keys(copyDefinition(source, goals[0], version)).length > 0 || applicable.some(isBelow)
+    const isOverridden = stillApplies
+      ? priorityOf(source) < minPriority
+      : lowerCopies.length > 0 || (target.includesFutureQueues && matters)
+    // Before 3.12, a policy cannot select a queue type. Classic queues keep the source, which has a higher priority.
+    const offset = supports(version, 'policiesByQueueType') ? Number(stillApplies) : -1
+    considerCopy(source, Math.max(minPriority, priorityOf(source) + offset), isOverridden)
+  }
+  const highestPriority = Math.max(...copies.map(({copy}) => priorityOf(copy)))
+  const isForNewTypeOnly = ({name}: NamedPolicy) => !sources.some((source) => source.name === name)
+  const overridesOthers = applicable.some((policy) => isForNewTypeOnly(policy) && priorityOf(policy) <= highestPriority)
+  return overridesOthers ? [] : copies.map(({copy}) => copy)
+}
+
+/** A copy must not depend on the arguments or the operator policy of a particular queue. */
+function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: string): JsonObject {
+  const govern = (queue: QueueDefinition, policy: NamedPolicy | undefined) => ({
+    queue: {...queue, arguments: {}},
+    effective: {policy, operatorPolicy: undefined, definition: policy?.definition ?? {}},
+  })
+  return buildPreservingDefinition(
+    {...govern(before.queue, source), version: before.rules.version},
+    {...govern(after, undefined), version},
+  )
+}
+
+/** PCRE limits the size of a compiled pattern to 64 KiB. */
+const maxNamesPerPattern = 100
+
+/** Returns a policy for exactly these queues, with the lowest priority that works, so that later ones can override it. */
+function nameQueues(goals: Goals, target: TargetVhost): NamedPolicy {
+  const [{source, after, definition}] = goals
+  const competitors = goals.flatMap((goal) => resolveFor(goal.after, target.rules).policy ?? [])
+  const draft = {
+    name: goals.length === 1 ? after.name : (source?.name ?? 'converted'),
+    pattern: goals.map((goal) => toExactPattern(goal.after.name)).join('|'),
+    priority: competitors.length > 0 ? Math.max(...competitors.map(priorityOf)) + 1 : -1,
+    definition,
+  }
+  return completePolicy(draft, after.type, target)
 }
 
 /** The broker rejects an empty definition. These have no effect on a queue of the type, whatever its arguments are. */
@@ -155,74 +210,21 @@ const neutralDefinitions: Readonly<Record<string, JsonObject>> = {
   quorum: {'max-in-memory-length': 0},
 }
 
-/** Collects policies, each of which helps a queue and leaves all existing queues as they are. */
-class PolicyBuilder {
-  readonly policies: NamedPolicy[] = []
-  /** Includes `policies`. */
-  rules: PolicyRules
-
-  constructor(private readonly target: TargetVhost) {
-    this.rules = target.rules
-  }
-
-  /** Copies the policy that the queues had. Queues without one get a catch-all policy if future queues are included. */
-  copy(goals: Goals): void {
-    const [{source, queue, transition}] = goals
-    if (!source && !this.target.includesFutureQueues) return
-    // The copy also applies to future queues, so it must not depend on the arguments or operator policy of this one.
-    const {before} = transition
-    const definition = buildDefinition(
-      {
-        before: {queue: {...before.queue, arguments: {}}, rules: {...before.rules, operatorPolicies: []}},
-        after: {...queue, arguments: {}},
-      },
-      {...this.target.rules, operatorPolicies: []},
-    )
-    // Leaves room for a policy that names queues, below the default priority of 0.
-    const lowestPriority = Math.min(0, ...this.rules.policies.map(priorityOf)) - 2
-    // Before 3.12, a policy cannot select a queue type. Classic queues keep the source, which has a higher priority.
-    const offsets = supports(this.rules.version, 'policiesByQueueType') ? [0, 1] : [-1]
-    const priorities = source ? offsets.map((offset) => priorityOf(source) + offset) : [lowestPriority]
-    const {name = 'default', pattern = '.*'} = source ?? {}
-    priorities.some((priority) => this.#tryToAdd(goals, {name, pattern, priority, definition}))
-  }
-
-  /** Adds a policy for exactly these queues, with the lowest priority that works, so that later policies can override it. */
-  addForNames(goals: Goals): void {
-    const [{source, queue, definition}] = goals
-    const competitors = goals.flatMap((goal) => resolveFor(goal.queue, this.rules).policy ?? [])
-    this.#tryToAdd(goals, {
-      name: goals.length === 1 ? queue.name : (source?.name ?? 'converted'),
-      pattern: goals.map((goal) => toExactPattern(goal.queue.name)).join('|'),
-      priority: competitors.length > 0 ? Math.max(...competitors.map(priorityOf)) + 1 : -1,
-      definition,
-    })
-  }
-
-  #tryToAdd(goals: Goals, draft: Omit<NamedPolicy, 'vhost' | 'apply-to'>): boolean {
-    const [{queue}] = goals
-    const policy: NamedPolicy = {
-      vhost: this.target.vhost,
-      name: this.#toUnusedName(`${draft.name}-${queue.type}`),
-      pattern: draft.pattern,
-      'apply-to': supports(this.rules.version, 'policiesByQueueType') ? `${queue.type}_queues` : 'queues',
-      definition: Object.keys(draft.definition).length > 0 ? draft.definition : (neutralDefinitions[queue.type] ?? {}),
-      priority: draft.priority,
-    }
-    const rules = {...this.rules, policies: [...this.rules.policies, policy]}
-    const isAffected = (existing: QueueDefinition) =>
-      listPossiblePolicies({queue: existing, rules}).some((candidate) => candidate.policy === policy)
-    const isHelpful = goals.some((goal) => !isMet(goal, this.rules) && isMet(goal, rules))
-    if (!isHelpful || this.target.existingQueues.some(isAffected)) return false
-    this.policies.push(policy)
-    this.rules = rules
-    return true
-  }
-
-  #toUnusedName(name: string): string {
-    const isUsed = (candidate: string) => this.rules.policies.some((policy) => policy.name === candidate)
-    let candidate = name
-    for (let suffix = 2; isUsed(candidate); suffix++) candidate = `${name}-${suffix}`
-    return candidate
+/** Limits a policy to a queue type, and gives it an unused name such as `ha-quorum`. */
+function completePolicy(
+  {name: baseName, pattern, priority, definition}: Omit<NamedPolicy, 'vhost' | 'apply-to'>,
+  type: string,
+  {vhost, rules}: TargetVhost,
+): NamedPolicy {
+  const usedNames = new Set(rules.policies.map((policy) => policy.name))
+  let name = `${baseName}-${type}`
+  for (let suffix = 2; usedNames.has(name); suffix++) name = `${baseName}-${type}-${suffix}`
+  return {
+    vhost,
+    name,
+    pattern,
+    'apply-to': supports(rules.version, 'policiesByQueueType') ? `${type}_queues` : 'queues',
+    definition: Object.keys(definition).length > 0 ? definition : (neutralDefinitions[type] ?? {}),
+    priority,
   }
 }

@@ -54,6 +54,25 @@ describe('derivePreservingPolicies', () => {
     })
   })
 
+  it.each<[string, NamedPolicy, NamedPolicy]>([
+    ['3.13.7', limited, unlimited],
+    ['3.13.7', createPolicy('all', {'max-length': 5}), unlimited],
+    ['4.2.5', createPolicy('all', {'max-length': 5}), {...unlimited, definition: {'message-ttl': 9}}],
+  ])('on %s, gives no limit to a queue that is declared later and would have had none', (version, ...policies) => {
+    const {derived} = convert([classic('a')], {version, policies, includesFutureQueues: true})
+    const before = createState(classic('big'), version, policies)
+    const after = createState(createQueue('quorum', {}, 'big'), version, [...policies, ...derived])
+    expect(compareSettings(before, after)).toEqual([])
+  })
+
+  it('names the queues if a copy would override a policy for quorum queues', () => {
+    const own = createPolicy('own', {'max-length': 9}, {pattern: '^qq', 'apply-to': 'quorum_queues'})
+    expect(convert([classic('a')], {policies: [limited, own]})).toMatchObject({
+      derived: [{pattern: '^a$'}],
+      changes: [],
+    })
+  })
+
   it('names the queues if a copy would affect a quorum queue that exists', () => {
     const otherQueues = [createQueue('quorum', {}, 'other')]
     expect(convert([classic('a.b'), classic('c')], {policies: [limited], otherQueues})).toMatchObject({
