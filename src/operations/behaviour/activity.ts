@@ -18,6 +18,8 @@ export interface QueueActivity {
   globalQosClients: ClientApplication[]
   /** Those with an exclusive consumer. */
   exclusiveClients: ClientApplication[]
+  /** Those that may poll it. */
+  pollingClients: ClientApplication[]
   /** The exchanges that route to it by a hash of the message. */
   hashExchanges: string[]
 }
@@ -62,6 +64,7 @@ export async function fetchActivity(client: HttpClient, vhost: string): Promise<
         ({consumer, connection}) => !!consumer && globalQosConnections.has(connection),
       ),
       exclusiveClients: listApplications(({consumer}) => consumer?.exclusive === true),
+      pollingClients: listApplications(({consumer}) => !consumer),
       hashExchanges: [...new Set(hashBindingsByQueue.get(queue.name)?.map(({source}) => source))],
     }
   }

@@ -35,7 +35,7 @@ export function resolveDefaultType(reported: Json | undefined, version: string):
   return supports(version, 'implicitQueueType') ? 'classic' : undefined
 }
 
-/** Lists the features that the present consumers of a queue use and that it no longer has. */
+/** Lists the features that the clients of a queue may use and that it no longer has. */
 export function compareConsumers(
   before: QueueState,
   {queue, rules}: QueueState,
@@ -56,6 +56,12 @@ export function compareConsumers(
       impact: 'clients',
       message: `${formatClients(activity.exclusiveClients)} consumes exclusively, which ${queue.type} queues ignore: use a single active consumer`,
     })
+  if (queue.arguments['x-single-active-consumer'] === true) {
+    const isPolled = activity.pollingClients.length > 0
+    const clients = isPolled ? `, which may affect ${formatClients(activity.pollingClients)}` : ''
+    const message = `basic.get fails with 405 because of the single active consumer${clients}`
+    changes.push({feature: 'polling', impact: isPolled ? 'clients' : 'notice', message})
+  }
   return changes
 }
 

@@ -13,6 +13,7 @@ const idle: QueueActivity = {
   clients: [],
   globalQosClients: [],
   exclusiveClients: [],
+  pollingClients: [],
   hashExchanges: [],
 }
 const toImpacts = (changes: BehaviourChange[]) => Object.fromEntries(changes.map((each) => [each.feature, each.impact]))
@@ -83,6 +84,8 @@ describe('compareBehaviour from a classic to a quorum queue', () => {
     ['4.3.6', 'exclusive-consumer', 'clients', {}, {exclusiveClients: [shop]}],
     ['3.13.7', 'message-deduplication', 'notice', {'x-message-deduplication': true}, {}],
     ['3.13.7', 'single-active-consumer', undefined, {'x-single-active-consumer': true}, {}],
+    ['3.13.7', 'polling', 'notice', {'x-single-active-consumer': true}, {}],
+    ['3.13.7', 'polling', 'clients', {'x-single-active-consumer': true}, {pollingClients: [shop]}],
     ['3.13.7', 'ttl-reset', undefined, {'x-message-ttl': 9}, {}],
     ['3.13.7', 'ttl-reset', 'notice', {'x-message-ttl': 9}, {messages: 'unknown'}],
     ['3.13.7', 'ttl-reset', 'notice', deadLetters, {messages: 1}],
