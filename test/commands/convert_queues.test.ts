@@ -133,6 +133,17 @@ describe('convert_queues', () => {
     })
   })
 
+  it('needs --allow-data-loss for a queue that may expire while its consumer is kept out', async () => {
+    broker({
+      queues: [createClassicQueue('session', {arguments: {'x-expires': 9000}})],
+      consumers: [['session', 'pika']],
+    })
+    expect(await run('convert_queues', '--disconnect')).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('it may expire with its messages and bindings while its clients are kept out'),
+    })
+  })
+
   it('goes by the prefetch itself where the broker shows it', async () => {
     broker({release: '3.13.7', queues: [createClassicQueue('celery')], consumers: [['celery', 'py-amqp']]})
     expect((await plan()).lines).toContainEqual(expect.stringMatching(/± queue +celery/))

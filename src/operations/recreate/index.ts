@@ -13,7 +13,7 @@ import type {ReplacementItem} from './item.js'
 import {describeJournal, type JournalFilter, ReplacementRun} from './journal.js'
 import {type ProgressOptions, replaceQueues} from './queues/replace.js'
 import {toResumeRequirements} from './requirements.js'
-import {IncompleteReplacementError, LeaseLostError, LeftoverMessagesError} from './rollback.js'
+import {IncompleteReplacementError, LeaseLostError, LeftoverMessagesError, QueueVanishedError} from './rollback.js'
 
 export interface ReplaceOptions extends ProgressOptions {
   /** Users whose clients are disconnected and blocked until the run has finished. */
@@ -127,7 +127,7 @@ async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessages
   const onItemDone = ({name}: ReplacementItem, error?: ToolError) => {
     if (error instanceof LeftoverMessagesError) leftoverError = error
     else if (error && !(error instanceof IncompleteReplacementError))
-      io.warn(`Warning: '${name}' stays as it was: ${error.message}`)
+      io.warn(`Warning: ${isPartialFailure(error) ? '' : `'${name}' stays as it was: `}${error.message}`)
   }
   await assertRequirements(run.client, toResumeRequirements(run.journal))
   await blockClients(run.client, run.journal, run.saveJournal)
@@ -141,7 +141,7 @@ async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   const {client} = run
   let remainingCount = run.journal.items.length
   const onItemDone = (item: ReplacementItem, error?: ToolError) => {
-    if (!error) remainingCount--
+    if (!error || error instanceof QueueVanishedError) remainingCount--
     options.onItemDone?.(item, error)
   }
   // Exchanges may be bound to each other, so they are replaced sequentially.

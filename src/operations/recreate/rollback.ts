@@ -7,6 +7,16 @@ export class IncompleteReplacementError extends ToolError {}
 /** The new queue exists but did not accept all messages. The remaining ones are in the temporary queue. */
 export class LeftoverMessagesError extends ToolError {}
 
+/** The new queue exists, but the old one was gone before anything could be moved out of it. */
+export class QueueVanishedError extends ToolError {
+  constructor(name: string) {
+    super(
+      `'${name}' had expired or been deleted before its turn. It was declared again, without its messages and bindings.`,
+      'partial',
+    )
+  }
+}
+
 /** A run concerns a virtual host that the user cannot see, so the user may neither finish nor abort it. */
 export class ForeignRunError extends ToolError {}
 

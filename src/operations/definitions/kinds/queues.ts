@@ -97,6 +97,8 @@ export const queue: FindableKind = {
   findObjection({type, arguments: args}, live, version) {
     if (live?.auto_delete === true)
       return 'an auto-delete queue ends with its last consumer and cannot be replaced: let its clients declare it again'
+    if (live?.type === 'quorum' && toMap(live.arguments)['x-single-active-consumer'] === true)
+      return 'a quorum queue with a single active consumer rejects basic.get, so it cannot be proven empty and replaced: use a policy instead'
     const unsupportedArgs = listRejectedArguments(String(type), toMap(args), version)
     return unsupportedArgs.length > 0 ? `RabbitMQ ${version} refuses ${unsupportedArgs.join(', ')}` : undefined
   },

@@ -123,7 +123,11 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
     queues.list(client, name, ['name', 'type', 'arguments']),
   ])
   const {name: username} = caller
-  const deadLetterTargets = (await fetchQueueLimits(client, name, liveQueues)).map(({retention}) => ({
+  const limits = await fetchQueueLimits(client, name, liveQueues)
+  const expiringQueues = new Set(
+    limits.filter(({retention}) => Number.isFinite(retention.limit('expires'))).map((each) => each.name),
+  )
+  const deadLetterTargets = limits.map(({retention}) => ({
     exchange: retention.get('dead-letter-exchange'),
     key: retention.get('dead-letter-routing-key'),
   }))
@@ -147,6 +151,8 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
     for (const liveBinding of change.bindings ?? [])
       for (const [argument, reason] of findUnpublishableHeaders(liveBinding.arguments as JsonObject))
         risks.push(`a binding would not come back as it is, since its argument '${argument}' ${reason}`)
+    if (change.kind === queue && change.blockedUsers && expiringQueues.has(String(change.item.name)))
+      risks.push('it may expire with its messages and bindings while its clients are kept out')
     if (change.kind === queue && !session.canMonitor(caller))
       risks.push(
         `clients may lose messages, since ${username} does not see who they are: use a user with the monitoring tag`,

@@ -1,7 +1,12 @@
 import {isPartialFailure, ToolError} from '../../../lib/errors.js'
 import type {ReplacementItem} from '../item.js'
 import type {ReplacementRun} from '../journal.js'
-import {createIncompleteError, type IncompleteReplacementError, LeftoverMessagesError} from '../rollback.js'
+import {
+  createIncompleteError,
+  type IncompleteReplacementError,
+  LeftoverMessagesError,
+  QueueVanishedError,
+} from '../rollback.js'
 import {assertAsPlanned, hasOldQueue, isReplaced} from './definition.js'
 import {discardUnavailableQueues} from './discard.js'
 import {CancelledError, confirmQuorumQueuesEmpty, drainOldQueues} from './drain.js'
@@ -76,7 +81,8 @@ async function replaceGroup(
     await group.runPhase(phase)
     for (const member of group.members) group.onStepDone(member)
   }
-  for (const {item} of group.members) onItemDone(item)
+  for (const {item, wasDeletedByOthers} of group.members)
+    onItemDone(item, wasDeletedByOthers ? new QueueVanishedError(item.name) : undefined)
   const retries: QueueReplacement[] = []
   const failures = new Map<QueueReplacement, ToolError>()
   for (const [replacement, error] of group.failures) {

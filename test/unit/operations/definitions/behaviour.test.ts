@@ -45,6 +45,28 @@ describe('apply --replace', () => {
     expect(stdout).toContain('To apply this, add --replace.')
   })
 
+  it('says that a queue has vanished before its turn', async () => {
+    useFakeClock()
+    const broker = new FakeBroker('3.13.7')
+    broker.addQueue('orders')
+    let hasExpired = false
+    broker.on(/^PUT \/global-parameters/, () => {
+      if (!hasExpired) hasExpired = broker.queues.delete('orders')
+    })
+    expect(await run('apply', toQuorum(), '--replace')).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringContaining('without its messages and bindings'),
+    })
+  })
+
+  it('refuses in the plan to replace a quorum queue with a single active consumer', async () => {
+    new FakeBroker().addQueue('orders', [], {'x-queue-type': 'quorum', 'x-single-active-consumer': true})
+    expect(await run('apply', toQuorum(), '--replace')).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('cannot be applied: a quorum queue with a single active consumer'),
+    })
+  })
+
   it('refuses a loss that the plan of --expect did not have', async () => {
     const broker = new FakeBroker('3.13.7')
     broker.addQueue('orders')
