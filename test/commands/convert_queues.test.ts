@@ -1,5 +1,4 @@
 import {describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
 
 import {management} from '../helpers/management.js'
 import {createClassicQueue} from '../helpers/provisioning.js'
@@ -116,8 +115,7 @@ describe('convert_queues', () => {
   })
 
   it('retries the listing of channels after a 500', async () => {
-    useFakeClock()
-    management().get('/api/channels').query(true).times(3).reply(500)
+    management().get('/api/channels').query(true).reply(500)
     broker({queues: [createClassicQueue('a')]})
     expect(await plan()).toMatchObject({exitCode: 0})
   })

@@ -1,5 +1,4 @@
 import {ignoreStatus} from '../../lib/errors.js'
-import {isDefined, poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import {markDuplicateNames} from './connections.js'
 import type {PollCounters} from './polling.js'
@@ -43,10 +42,8 @@ export const list = async (client: HttpClient, fields: string[]) =>
   )
 
 /**
- * Like `list`, and retries for one statistics interval after a 500: `GET /api/channels`. RabbitMQ 3.6.15 sometimes
- * responds so right after a connection has closed.
+ * Like `list`, for callers that run concurrently: `GET /api/channels`. On 3.6.15 and 3.8.19, the first two requests of
+ * a node race to start its cache, and one fails with 500 (rabbit_mgmt_db_cache.erl). That one is retried.
  */
-export async function listWithRetry(client: HttpClient, fields: string[]): Promise<Channel[]> {
-  const tryToList = () => list(client, fields).catch(ignoreStatus(500))
-  return (await poll(tryToList, {until: isDefined, intervalMs: 1000, timeoutMs: 6000})) ?? list(client, fields)
-}
+export const listWithRetry = async (client: HttpClient, fields: string[]): Promise<Channel[]> =>
+  (await list(client, fields).catch(ignoreStatus(500))) ?? list(client, fields)
