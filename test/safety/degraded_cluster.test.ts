@@ -206,14 +206,16 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
   // Before 3.13 the queue is "not found". After a shutdown, 4.x answers a deletion with `badrpc,nodedown`.
   const canDelete = isVersionAtLeast('3.13') && !(outage === 'shutdown' && isVersionAtLeast('4.0'))
 
-  it.runIf(!canDelete)('nothing is changed where RabbitMQ itself cannot delete the queue', async () => {
+  it.runIf(!canDelete)('the queue stays where RabbitMQ itself cannot delete it', async () => {
     const deletion = ['delete_queue', '-p', allowed('deleted'), 'orders']
     const [exitCode, reason] = isVersionAtLeast('3.13') ? [69, 'until its node'] : [64, 'Queue not found']
     expect(await first.rabbitmqctl(...deletion)).toMatchObject({exitCode})
     expect(await runRmqctl(first, deletion)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
 
     const vhost = allowed('converted')
-    expect(await rmqctl('convert_queues', '-p', vhost, '--allow-data-loss')).toMatchObject({exitCode: 2})
+    // On 4.x only the deletion shows that, and the policy for the new queue exists by then.
+    const conversion = await rmqctl('convert_queues', '-p', vhost, '--allow-data-loss')
+    expect(conversion).toMatchObject({exitCode: isVersionAtLeast('4.0') ? 3 : 2})
     expect(await listQueues(vhost)).toMatchObject([{name: 'orders', type: 'classic'}])
     if (isVersionAtLeast('3.13'))
       expect(await sendRequest(first, 'GET', `/bindings/${vhost}/e/amq.fanout/q/orders`)).toHaveLength(1)
