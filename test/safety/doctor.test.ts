@@ -129,10 +129,15 @@ describe.concurrent('doctor', () => {
     try {
       await waitForCounter('/exchanges/typo/celeryev', 'publish_in', 8)
       await waitForCounter('/exchanges/typo/amq.default', 'publish_in', 100)
-      const finding = await waitForFinding(broker, 'unroutable', 'typo')
+      // The exchange is named only once no message of the last 20 seconds was routed, and rates cover all of them.
+      const findExchange = async () => {
+        const found = await waitForFinding(broker, 'unroutable', 'typo')
+        context.expect(found.objects).toMatchObject([{name: ''}])
+        return found
+      }
+      const finding = await vi.waitFor(findExchange, {timeout: 60_000, interval: 1000})
       context.expect(finding).toMatchObject({
         severity: 'error',
-        objects: [{name: ''}],
         clients: [{product: context.expect.stringMatching(/^amqplib/)}],
       })
       await runSuggestion(broker, finding)
