@@ -25,13 +25,14 @@ const words = ['convert_queues', '-p', 'shop']
 const convert = () => runRmqctl(broker, words, asRmqctl)
 const numbers = Array.from({length: 50}, (_, at) => `${at}`)
 
-/** All objects of a virtual host by their names, its bindings and its journals. */
+/** All objects of a virtual host by their names, except the policy that a conversion adds, its bindings and its journals. */
 async function readState(vhost = 'shop') {
   const journals: {value: {vhost?: string}}[] = await send('GET', '/global-parameters')
   return Promise.all([
-    ...['queues', 'exchanges', 'policies', 'parameters/shovel'].map((path) =>
-      send('GET', `/${path}/${vhost}?columns=name&disable_stats=true`),
-    ),
+    ...['queues', 'exchanges', 'policies', 'parameters/shovel'].map(async (path) => {
+      const objects: {name: string}[] = await send('GET', `/${path}/${vhost}?columns=name&disable_stats=true`)
+      return objects.filter(({name}) => name !== 'default-quorum')
+    }),
     send('GET', `/bindings/${vhost}`),
     journals.filter(({value}) => value.vhost === vhost),
   ])
