@@ -140,7 +140,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
   })
 
   for (const [when, isMeant] of [
-    ['is about to move the messages', () => (request: string) => request.startsWith('PUT /api/policies/')],
+    ['is about to move the messages', () => (request: string) => request.startsWith('PUT /api/policies/shop/rmqctl-')],
     [
       'shows that it lives',
       (seen = 0) =>
