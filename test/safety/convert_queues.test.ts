@@ -166,9 +166,14 @@ describe('convert_queues', {timeout: 600_000}, () => {
     }
     let publisher: Promise<void> | undefined
     // The queues have been found empty by then.
-    const {exitCode, output} = await runUntil(broker, ['convert_queues', '-p', 'busy'], /^PUT \/api\/policies/, () => {
-      publisher = publish()
-    })
+    const {exitCode, output} = await runUntil(
+      broker,
+      ['convert_queues', '-p', 'busy'],
+      /^PUT \/api\/policies\/busy\/rmqctl-/,
+      () => {
+        publisher = publish()
+      },
+    )
     isRunning = false
     await publisher
     expect(exitCode, output).toBe(0)
