@@ -106,6 +106,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     if (!this.isDryRun) await this.fallback?.assertApiResponds(this.client)
     // A node of another cluster is rejected before anything is read or changed.
     if (node && !node.isVerified && !this.isDryRun) {
+      await this.connection.preferNode(node.name)
       await this.assertNode(node.name)
       this.connection.confirmNode(node.name, node.source)
     }

@@ -63,6 +63,11 @@ export class Connection {
     return this.client.withOptions({...this.settings, hooks: createHooks(io, this.settings)})
   }
 
+  /** With several URLs, uses only that of a node, if it responds on one. */
+  async preferNode(name: string): Promise<void> {
+    if (this.client.hasSeveralUrls) this.client = (await this.client.forNode(name)) ?? this.client
+  }
+
   /** Records that a node belongs to the cluster, so that nested commands need not check it again. */
   confirmNode(name: string, source = '--node'): void {
     this.settings = {...this.settings, node: {name, source, isVerified: true}}

@@ -1,4 +1,4 @@
-import {HttpError, InvalidName, ToolError, UnknownOutcome} from '../../lib/errors.js'
+import {HttpError, InvalidName, isTransient, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {parse, smallJsonLength, stringify} from '../../lib/json.js'
 import {findUnsupportedError, listFeaturesOfPath, supports} from '../capabilities.js'
 import {normalizeResponse} from '../old_responses.js'
@@ -107,6 +107,11 @@ export class HttpClient {
   /** The URL of the current endpoint, without userinfo, for messages. */
   get url(): string {
     return this.#failover.current.url
+  }
+
+  /** Whether there is more than one URL to fail over between. */
+  get hasSeveralUrls(): boolean {
+    return this.#failover.endpointCount > 1
   }
 
   /** Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached, unless the request fails. */
@@ -268,6 +273,25 @@ export class HttpClient {
   withTimeout(timeout: number): HttpClient {
     const {retries, recorder, hooks} = this.#failover
     return new HttpClient(this.#failover.withOptions({timeout, retries, recorder, hooks}), this.#overrides)
+  }
+
+  /**
+   * Returns a client that uses only the URL of a node, which it finds with `GET /api/overview` on each URL in turn. It
+   * does not fail over, so that the result of another node cannot be taken for that of this one.
+   *
+   * @returns `undefined` if the node responds on none of the URLs, or the user may not see node names
+   */
+  async forNode(name: string): Promise<HttpClient | undefined> {
+    const isNode = (failover: Failover) =>
+      new HttpClient(failover, this.#overrides).getServingNode().then(
+        ({node}) => node === name,
+        (error) => {
+          if (!isTransient(error) && !(error instanceof HttpError)) throw error
+          return false
+        },
+      )
+    const failover = await this.#failover.pin(isNode)
+    return failover && new HttpClient(failover, this.#overrides)
   }
 
   /**

@@ -25,10 +25,15 @@ export type SharedClientOptions = Omit<ClientOptions, 'targets'>
 
 /** The state shared by all clients that use the same connections. */
 interface ClusterState {
+  readonly allEndpoints: readonly Endpoint[]
+  /** Those of `allEndpoints` that requests are sent to. */
   readonly endpoints: readonly Endpoint[]
   current: Endpoint
   hasWarned: boolean
 }
+
+/** How long `pin` waits for each endpoint. */
+const probeTimeoutMs = 5000
 
 /** The last failed attempt of a request on each endpoint. */
 type Failures = Map<Endpoint, RequestAttempt>
@@ -44,7 +49,7 @@ export class Failover {
   #deadlineMs: number | undefined
   readonly retries: number
   readonly hooks: ClientHooks
-  readonly changes = new ChangeTracker()
+  #changes = new ChangeTracker()
   /** The last three successful requests, such as `GET /api/overview`. */
   recentRequests: string[] = []
 
@@ -71,12 +76,47 @@ export class Failover {
     const endpoints = targets.map((target) => new Endpoint(target, effectiveLimits, hooks))
     const [current] = endpoints
     if (!current) throw new TypeError('Settings name at least one target.')
-    return new Failover({endpoints, current, hasWarned: false}, options, effectiveLimits.idleMs, true)
+    const cluster = {allEndpoints: endpoints, endpoints, current, hasWarned: false}
+    return new Failover(cluster, options, effectiveLimits.idleMs, true)
   }
 
   /** Returns an instance that shares the endpoints and connections, but has its own deadline and change tracker. */
   withOptions(options: SharedClientOptions): Failover {
     return new Failover(this.#cluster, options, defaultLimits.idleMs, false)
+  }
+
+  /**
+   * Returns an instance that uses only the first endpoint that passes a test, and otherwise stands in for this one: it
+   * has the same deadline and change tracker, and closes the same connections.
+   *
+   * @param isMatch gets an instance for a single endpoint, with a short timeout and no retries
+   */
+  async pin(isMatch: (candidate: Failover) => Promise<boolean>): Promise<Failover | undefined> {
+    const {allEndpoints} = this.#cluster
+    const {retries, recorder, hooks} = this
+    if (this.#timeout !== undefined) this.#deadlineMs ??= clock.now() + this.#timeout * 1000
+    for (const endpoint of allEndpoints) {
+      const cluster = {...this.#cluster, endpoints: [endpoint], current: endpoint}
+      const timeout = Math.min(probeTimeoutMs, this.checkDeadline() / (allEndpoints.length + 1)) / 1000
+      const isFound = await isMatch(new Failover(cluster, {timeout, retries: 0, hooks}, 0, false))
+      this.#cluster.hasWarned ||= cluster.hasWarned
+      if (!isFound) continue
+      const options = {retries, recorder, hooks, ...(this.#timeout !== undefined && {timeout: this.#timeout})}
+      const pinned = new Failover(cluster, options, this.#maxRetryWaitMs, this.#isOwner)
+      pinned.#deadlineMs = this.#deadlineMs
+      pinned.#changes = this.#changes
+      return pinned
+    }
+    return undefined
+  }
+
+  get changes(): ChangeTracker {
+    return this.#changes
+  }
+
+  /** The number of configured endpoints, also for an instance from `pin`. */
+  get endpointCount(): number {
+    return this.#cluster.allEndpoints.length
   }
 
   /** The endpoint that responded last, initially the first one. */
@@ -141,7 +181,7 @@ export class Failover {
    */
   async close(): Promise<void> {
     if (!this.#isOwner) return
-    await Promise.all(this.#cluster.endpoints.map((endpoint) => endpoint.close()))
+    await Promise.all(this.#cluster.allEndpoints.map((endpoint) => endpoint.close()))
   }
 
   /** Tries each endpoint once, starting with the current one. Skips endpoints on which this request has timed out. */
