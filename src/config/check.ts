@@ -1,11 +1,11 @@
-import {access, constants, stat} from 'node:fs/promises'
-import {delimiter, join} from 'node:path'
+import {stat} from 'node:fs/promises'
 import {isLoopback} from '../client/http/options.js'
-import {ConfigError, ToolError} from '../lib/errors.js'
+import {ToolError} from '../lib/errors.js'
 import {findTrustProblem} from '../lib/file_owners.js'
 import type {Context} from '../output/context.js'
 import {CredentialResolver, type UrlSource, validateToken} from './credentials.js'
 import {orderEndpoints} from './endpoint_order.js'
+import {checkExecutable} from './executables.js'
 import {
   commandKeys,
   createProfileLayer,
@@ -176,26 +176,6 @@ async function checkVia(layer: SettingsLayer, {env}: Context): Promise<void> {
   const via = findSetting([layer], 'via')
   const [program = ''] = via ? parseTemplate(via) : []
   return checkExecutable(env, program, program, layer.source('via'))
-}
-
-/**
- * A name without a slash is looked up in PATH.
- *
- * @throws ConfigError (78) unless the program is executable
- */
-async function checkExecutable(env: NodeJS.ProcessEnv, program: string, path: string, source: string): Promise<void> {
-  const directories = path.includes('/') ? [''] : (env.PATH ?? '').split(delimiter)
-  for (const directory of directories) if (await isExecutable(directory ? join(directory, path) : path)) return
-  throw new ConfigError(`${program} of ${source} is not a program that this machine can run.`)
-}
-
-async function isExecutable(path: string): Promise<boolean> {
-  try {
-    await access(path, constants.X_OK)
-    return (await stat(path)).isFile()
-  } catch {
-    return false
-  }
 }
 
 /** Checks whether other users can modify a config file or read the secrets in it. */
