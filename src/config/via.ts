@@ -5,7 +5,13 @@ import type {ConnectionFlags} from './layers.js'
 import {findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
 import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
 import {findNode, readLayers} from './sources.js'
-import {hasNodePlaceholder, type NodePlaceholders, parseTemplate, type ViaTemplate} from './via_template.js'
+import {
+  hasNodePlaceholder,
+  type NodePlaceholders,
+  parseTemplate,
+  toPlaceholders,
+  type ViaTemplate,
+} from './via_template.js'
 
 export interface ViaSettings {
   template: ViaTemplate
@@ -39,7 +45,7 @@ export async function resolveViaSettings(flags: ConnectionFlags, context: Contex
     )
   return {
     template,
-    placeholders: node ? toPlaceholders(node) : {node: '', host: ''},
+    placeholders: node ? resolvePlaceholders(node) : {node: '', host: ''},
     source: via.source,
     allowsSecretsInArgv: findSetting(layers, 'via_secrets_in_argv')?.value ?? false,
     forwardedFlags: {
@@ -50,16 +56,10 @@ export async function resolveViaSettings(flags: ConnectionFlags, context: Contex
   }
 }
 
-/**
- * Restricts the name and host, so that the template's program cannot interpret them as a flag or as several arguments.
- */
-function toPlaceholders({value, source, layer}: SourcedValue<string>): NodePlaceholders {
-  const [name = '', host = ''] = (value.includes('@') ? value : qualifyNodeName(value)).split(/@(.*)/s)
-  if (!/^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(host))
-    throw createViaError(layer, `${source} has a host that --via cannot use.`)
-  if (!/^[A-Za-z0-9][\w.-]*$/.test(name)) throw createViaError(layer, `${source} has a name that --via cannot use.`)
-  return {node: `${name}@${host}`, host}
-}
+const resolvePlaceholders = ({value, source, layer}: SourcedValue<string>): NodePlaceholders =>
+  toPlaceholders(value.includes('@') ? value : qualifyNodeName(value), (part) =>
+    createViaError(layer, `${source} has a ${part} that --via cannot use.`),
+  )
 
 const createViaError = (layer: SettingsLayer, message: string) =>
   layer.kind === 'flags' ? new UsageError(message, 'usage', 'Error') : new ConfigError(message)

@@ -14,7 +14,6 @@ export interface NodePlaceholders {
 }
 
 const placeholderPattern = /\{(\w+)\}/g
-const isKnownPlaceholder = (name: string) => name === 'node' || name === 'host' || name === 'command'
 const findPlaceholders = (template: ViaTemplate) =>
   template.flatMap((token) => [...token.matchAll(placeholderPattern)].map(([, name = '']) => name))
 
@@ -26,22 +25,51 @@ const remoteShells = new Set(['ssh', 'autossh', 'slogin', 'rsh'])
  *   without {command}
  */
 export function parseTemplate({value, source, layer}: SourcedValue<string>): ViaTemplate {
-  const tokens = shellSplit(value)
-  if (!tokens) throw layer.createError(`${source} is run without a shell: put special characters in quotes.`)
-  const [program = ''] = tokens
-  if (program === '' || findPlaceholders([program]).length > 0)
-    throw layer.createError(`${source} must begin with a program.`)
-  const unknownPlaceholder = findPlaceholders(tokens).find((name) => !isKnownPlaceholder(name))
-  if (unknownPlaceholder !== undefined)
-    throw layer.createError(
-      `${source} has the unknown placeholder {${unknownPlaceholder}}: use {node}, {host} or {command}.`,
-    )
+  const tokens = splitTemplate(value, ['node', 'host', 'command'], (problem) =>
+    layer.createError(`${source} ${problem}`),
+  )
   const remoteShell = tokens.find((token) => remoteShells.has(basename(token, '.exe')))
   if (remoteShell !== undefined && !findPlaceholders(tokens).includes('command'))
     throw new ConfigError(
       `${source} runs ${basename(remoteShell)}, which passes the command to a shell: add {command}, which quotes it, for example 'ssh {host} {command}'.`,
     )
   return tokens
+}
+
+/**
+ * Splits a command line into arguments.
+ *
+ * @param placeholders the names of those that it may contain
+ * @param createError gets the rest of a sentence about the setting, if it uses shell syntax or another placeholder
+ */
+export function splitTemplate(
+  text: string,
+  placeholders: readonly string[],
+  createError: (problem: string) => Error,
+): ViaTemplate {
+  const tokens = shellSplit(text)
+  if (!tokens) throw createError('is run without a shell: put special characters in quotes.')
+  const [program = ''] = tokens
+  if (program === '' || findPlaceholders([program]).length > 0) throw createError('must begin with a program.')
+  const unknown = findPlaceholders(tokens).find((name) => !placeholders.includes(name))
+  if (unknown === undefined) return tokens
+  const known = placeholders.map((name) => `{${name}}`)
+  throw createError(
+    `has the unknown placeholder {${unknown}}: use ${known.slice(0, -1).join(', ')} or ${known.at(-1)}.`,
+  )
+}
+
+/**
+ * Returns the values of {node} and {host} for a full node name. It restricts them, so that the template's program cannot
+ * interpret them as a flag or as several arguments.
+ *
+ * @param createError gets the part that is unusable
+ */
+export function toPlaceholders(node: string, createError: (part: 'host' | 'name') => Error): NodePlaceholders {
+  const [name = '', host = ''] = node.split(/@(.*)/s)
+  if (!/^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(host)) throw createError('host')
+  if (!/^[A-Za-z0-9][\w.-]*$/.test(name)) throw createError('name')
+  return {node, host}
 }
 
 /** Whether the template contains {node} or {host}. */

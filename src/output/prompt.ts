@@ -70,3 +70,16 @@ export function promptForSecret({io, shutdown}: Context, prompt: string): Promis
     })
   })
 }
+
+/** Asks a question at a terminal. Anything but `y` or `yes` declines, and so does the end of the input. */
+export function confirm({io}: Context, question: string): Promise<boolean> {
+  const reader = createInterface({input: io.root.stdin, terminal: false})
+  io.notify(`${question} [y/N] `)
+  return new Promise((resolve) => {
+    reader.once('line', (line) => {
+      resolve(/^y(es)?$/i.test(line.trim()))
+      reader.close()
+    })
+    reader.once('close', () => resolve(false))
+  })
+}

@@ -2,8 +2,9 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {constants} from 'node:os'
 import {isatty} from 'node:tty'
-
+import {clock} from '../../lib/clock.js'
 import {AlreadyReported, ToolError} from '../../lib/errors.js'
+import {formatDuration} from '../../lib/numbers.js'
 
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
@@ -34,7 +35,7 @@ export async function runProgram(
   for (const signal of handledSignals) process.on(signal, forward)
   const child = spawn(program, args, {
     stdio: [stdin === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
-    env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('RMQCTL_'))),
+    env: withoutOwnVariables(env),
   })
   // A program may close its stdin without reading it, which is not an error.
   child.stdin?.on('error', () => {}).end(stdin)
@@ -43,11 +44,55 @@ export async function runProgram(
     const exitCode = code ?? 128 + constants.signals[signal ?? 'SIGKILL']
     if (exitCode !== 0) throw new AlreadyReported(exitCode)
   } catch (error) {
-    const {code} = error as NodeJS.ErrnoException
-    if (error instanceof AlreadyReported || typeof code !== 'string') throw error
-    const reason = code === 'ENOENT' ? 'there is no such program' : code
-    throw new ToolError(`${program} of ${source} cannot be run: ${reason}.`, 'unavailable', {cause: error})
+    throw toSpawnError(error, program, source)
   } finally {
     for (const signal of handledSignals) process.off(signal, forward)
   }
+}
+
+/** How long a program that has timed out gets to exit after SIGTERM. */
+const killGraceMs = 5000
+
+/**
+ * Runs a program as one step of a command. Its output goes to stderr, so that stdout has only the result. It inherits
+ * the file descriptor, since a daemon that it starts would outlive a pipe.
+ *
+ * @returns how it failed, such as `exited with 1`, or `undefined` if it succeeded
+ * @throws ToolError (69) if it cannot be started
+ */
+export async function runStep(
+  env: NodeJS.ProcessEnv,
+  [program = '', ...args]: readonly string[],
+  source: string,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  // At a terminal it may ask for a password. In a script, ssh would consume the rest of the script.
+  const child = spawn(program, args, {stdio: [isatty(0) ? 'inherit' : 'ignore', 2, 2], env: withoutOwnVariables(env)})
+  let hasTimedOut = false
+  let cancelTimer = clock.setTimer(() => {
+    hasTimedOut = true
+    child.kill('SIGTERM')
+    cancelTimer = clock.setTimer(() => child.kill('SIGKILL'), killGraceMs)
+  }, timeoutMs)
+  try {
+    const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
+    if (hasTimedOut) return `did not finish within ${formatDuration(timeoutMs)}, and was terminated`
+    if (code === null) return `was terminated by ${signal}`
+    return code === 0 ? undefined : `exited with ${code}`
+  } catch (error) {
+    throw toSpawnError(error, program, source)
+  } finally {
+    cancelTimer()
+  }
+}
+
+/** rmqctl's variables may hold credentials. */
+const withoutOwnVariables = (env: NodeJS.ProcessEnv) =>
+  Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('RMQCTL_')))
+
+function toSpawnError(error: unknown, program: string, source: string): unknown {
+  const {code} = error as NodeJS.ErrnoException
+  if (typeof code !== 'string') return error
+  const reason = code === 'ENOENT' ? 'there is no such program' : code
+  return new ToolError(`${program} of ${source} cannot be run: ${reason}.`, 'unavailable', {cause: error})
 }

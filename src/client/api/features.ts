@@ -29,6 +29,13 @@ export const listFlags = (client: HttpClient) =>
  */
 const khepriFlag = 'khepri_db'
 
+/** Whether a flag of `listFlags` shows that Khepri is the metadata store. */
+export const isKhepriEnabled = ({name, state}: FeatureFlag): boolean => name === khepriFlag && state === 'enabled'
+
+/** Lists the stable feature flags that are not enabled: `GET /api/feature-flags`. */
+export const listPendingFlags = async (client: HttpClient): Promise<FeatureFlag[]> =>
+  (await listFlags(client)).filter(({state, stability}) => stability === 'stable' && state !== 'enabled')
+
 /**
  * Enables a feature flag, which is irreversible: `PUT /api/feature-flags/{name}/enable`. Like rabbitmqctl, and unlike
  * the API, requires an opt-in for an experimental flag.
@@ -61,9 +68,7 @@ export async function enableFlag(client: HttpClient, name: string, hasOptedIn: b
  * @throws ToolError (69) unless all nodes are known to run the same version, or with the broker's message
  */
 export async function enableAllFlags(client: HttpClient): Promise<string[]> {
-  const pending = (await listFlags(client)).filter(
-    ({state, stability}) => stability === 'stable' && state !== 'enabled',
-  )
+  const pending = await listPendingFlags(client)
   if (pending.length === 0) return []
   const unavailable = pending.find(({state}) => state === 'unavailable')
   if (unavailable) throw new FeatureFlagUnsupported(unavailable.name)

@@ -39,6 +39,10 @@ export async function synchronise(client: HttpClient, vhost: string, name: strin
   await waitUntilSynchronised(client, vhost, name)
 }
 
+/** Starts to synchronise the mirrors of a queue, and does not wait: `POST /api/queues/{vhost}/{name}/actions`. */
+export const startSynchronising = (client: HttpClient, vhost: string, name: string) =>
+  startAction(client, vhost, name, 'sync')
+
 /**
  * Cancels the synchronisation of a queue: `POST /api/queues/{vhost}/{name}/actions`.
  *

@@ -80,6 +80,13 @@ export const listAll = (client: HttpClient): Promise<Queue[]> =>
   listWithTotals(client, '/queues', ['vhost', 'name', 'messages', ...availabilityFields])
 
 /**
+ * Lists the queues of all virtual hosts with their statistics, which are seconds old and absent for a new queue:
+ * `GET /api/queues`.
+ */
+export const listAllStatistics = (client: HttpClient, fields: readonly string[]): Promise<Queue[]> =>
+  client.list<Queue>('/queues', {columns: ['vhost', 'name', ...fields].join(), sort: ''}, queueShape)
+
+/**
  * Lists queues with the counts that they report themselves:
  * `GET /api/queues?disable_stats=true&enable_queue_totals=true`.
  *

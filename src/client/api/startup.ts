@@ -52,7 +52,8 @@ async function hasClientListener(client: HttpClient): Promise<boolean> {
   return !result || result.passed || result.protocols.some(isClientProtocol)
 }
 
-const isClientProtocol = (protocol: string) => !/^(clustering|https?)\b/.test(protocol)
+/** Whether clients connect to a listener of this protocol, as `GET /api/overview` names it. */
+export const isClientProtocol = (protocol: string) => !/^(clustering|https?)\b/.test(protocol)
 
 /** Whether an error may be transient while the broker starts. */
 function isTemporary(error: ToolError): boolean {

@@ -1,4 +1,4 @@
-import type {FeatureFlag} from '../../../client/api/features.js'
+import {isKhepriEnabled} from '../../../client/api/features.js'
 import {isAtLeast, seriesOf} from '../../../client/capabilities.js'
 import {selectPlural} from '../../../lib/text.js'
 import {listTransientQueues} from './queues.js'
@@ -16,8 +16,6 @@ export const noUpgradePathRule: UpgradeRule = {
     return clusterFinding(`rmqctl knows no in-place upgrade from ${from} to ${to}: ${advice}`)
   },
 }
-
-const isKhepriEnabled = ({name, state}: FeatureFlag) => name === 'khepri_db' && state === 'enabled'
 
 /** Khepri was experimental in 3.13, and no later version can read its data. 4.2.5 boots all the same. */
 export const earlyKhepriRule: UpgradeRule = {

@@ -1,4 +1,4 @@
-import {isAtLeast, seriesOf} from '../../../client/capabilities.js'
+import {isAtLeast, seriesOf, sortVersions} from '../../../client/capabilities.js'
 
 interface SeriesRequirements {
   /** The minimum versions from which an in-place upgrade is supported. */
@@ -56,4 +56,24 @@ export function findUpgradePath(from: string, to: string): string[] | undefined 
 export function findNextVersion(from: string): string | undefined {
   const newest = String(knownSeries.at(-1))
   return isAtLeast(from, newest) ? undefined : (findUpgradePath(from, newest)?.[0] ?? newest)
+}
+
+/** Whether a version such as `4.2.5` is the target, or belongs to a target that is a series such as `4.2`. */
+export const matchesTarget = (version: string, target: string): boolean =>
+  version === target || seriesOf(version) === target
+
+/**
+ * Explains why nodes cannot be taken to a version in one rolling upgrade.
+ *
+ * @param versions those of the nodes, at least one
+ * @returns a clause, or `undefined` if they can, or if there is no upgrade path at all
+ */
+export function findSingleStepObstacle(versions: readonly string[], target: string): string | undefined {
+  const newer = versions.find((version) => !matchesTarget(version, target) && isAtLeast(version, target))
+  if (newer) return `a node runs RabbitMQ ${newer}, and a downgrade to ${target} is not supported`
+  const [oldest = ''] = sortVersions(versions)
+  const [first, ...others] = findUpgradePath(oldest, target) ?? []
+  return others.length > 0
+    ? `RabbitMQ ${oldest} cannot be upgraded to ${target} directly: upgrade to ${first} first`
+    : undefined
 }

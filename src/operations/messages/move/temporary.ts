@@ -7,9 +7,10 @@ export const maxTemporaryAgeMs = 24 * 3_600_000
 
 /**
  * Returns whether a name is that of a temporary object, which rmqctl creates to move messages or to hold the state of a
- * queue or an exchange.
+ * queue, an exchange or a rolling restart.
  */
-export const isTemporary = (name: string): boolean => /^rmqctl-(move|restore|replacing|queue|exchange)-/.test(name)
+export const isTemporary = (name: string): boolean =>
+  /^rmqctl-(move|restore|replacing|restarting|queue|exchange)-/.test(name)
 
 /** The name prefix of the objects that move messages between two clusters until a migration is finished. */
 export const migrationPrefix = `${prefix}migrate-`

@@ -1,0 +1,62 @@
+import {checkExecutable} from '../../config/executables.js'
+import type {ConnectionFlags} from '../../config/layers.js'
+import {resolveViaSettings} from '../../config/via.js'
+import {
+  fillTemplate,
+  hasNodePlaceholder,
+  splitTemplate,
+  toPlaceholders,
+  type ViaTemplate,
+} from '../../config/via_template.js'
+import {ConfigError, UsageError} from '../../lib/errors.js'
+import {redactArgv} from '../../lib/redact.js'
+import {shellJoin} from '../../lib/shell_quote.js'
+import type {NodeCommand, NodeCommands} from '../../operations/restart/node_commands.js'
+import type {Context} from '../../output/context.js'
+import {runStep} from './run.js'
+
+/**
+ * Parses the value of --exec.
+ *
+ * @throws UsageError (64) if it uses shell syntax or an unknown placeholder, or does not name the node
+ */
+export function parseExecFlag(text: string): ViaTemplate {
+  const template = splitTemplate(text, ['node', 'host'], (problem) => new UsageError(`--exec ${problem}`))
+  if (!hasNodePlaceholder(template))
+    throw new UsageError('--exec must contain {node} or {host}, or it would restart the same node each time.')
+  return template
+}
+
+/**
+ * Builds the command lines that restart a node and, with --via, drain and revive it.
+ *
+ * @param node a full node name
+ * @throws ConfigError (78) if a program is missing, or the name is not safe to pass to it
+ */
+export async function resolveNodeCommands(
+  context: Context,
+  flags: ConnectionFlags,
+  exec: ViaTemplate,
+  node: string,
+): Promise<NodeCommands> {
+  const {env} = context
+  const placeholders = toPlaceholders(
+    node,
+    (part) => new ConfigError(`node ${node} has a ${part} that --exec cannot use.`),
+  )
+  const toCommand = async (template: ViaTemplate, source: string, args: string[] = []): Promise<NodeCommand> => {
+    const [program = ''] = template
+    await checkExecutable(env, program, program, source)
+    const argv = fillTemplate(template, placeholders, args)
+    return {
+      argv,
+      text: shellJoin(fillTemplate(redactArgv(template), placeholders, args)),
+      run: (timeoutMs) => runStep(env, argv, source, timeoutMs),
+    }
+  }
+  const restart = await toCommand(exec, '--exec')
+  const via = await resolveViaSettings({...flags, node}, context)
+  if (!via) return {restart}
+  const toViaCommand = (name: string) => toCommand(via.template, via.source, ['rabbitmq-upgrade', name, '--node', node])
+  return {restart, drain: await toViaCommand('drain'), revive: await toViaCommand('revive')}
+}

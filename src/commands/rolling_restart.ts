@@ -1,0 +1,201 @@
+import * as Flags from '@oclif/core/flags'
+import {ApiCommand} from '../cli/base/api.js'
+import {toConnectionArgs} from '../cli/parser/connection_args.js'
+import {parseExecFlag, resolveNodeCommands} from '../cli/via/node_commands.js'
+import {AlreadyReported, NothingChanged, TimedOut, ToolError, UsageError} from '../lib/errors.js'
+import {formatList} from '../lib/text.js'
+import {prependCommandFlags} from '../operations/diagnostics/finding.js'
+import {isKnownVersion, knownSeries} from '../operations/diagnostics/upgrade/versions.js'
+import {RivalRun} from '../operations/restart/journal.js'
+import {planRestart, type RestartOptions, type RestartPlan, restartRequirements} from '../operations/restart/plan.js'
+import {
+  formatCompletion,
+  formatFailure,
+  formatPlan,
+  formatRestarted,
+  listRefusals,
+  nodeToJson,
+  type RestartStatus,
+  reportToJson,
+} from '../operations/restart/report.js'
+import {type RestartResult, RestartRun} from '../operations/restart/restart.js'
+import {summarize} from '../operations/restart/wait.js'
+import {fromJson} from '../output/columns.js'
+import {confirm} from '../output/prompt.js'
+
+const defaultTimeoutSeconds = 600
+
+export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
+  static override summary = 'Restart or upgrade the nodes of a cluster, one at a time'
+  static override description =
+    'Restart or upgrade the nodes of a cluster, one at a time. rmqctl decides when a node may go down, and the command of --exec restarts it. With --via, each node is drained first. It stops at the first failure: run the same command again, from any machine, to resume'
+  static override usage =
+    'rolling_restart --exec <command> [--upgrade-to <version>] [--enable-feature-flags] [--allow-data-loss] [--timeout <seconds>] [--dry-run] [--yes]'
+  static override examples = [
+    "<%= config.bin %> <%= command.id %> --exec 'ssh {host} sudo systemctl restart rabbitmq-server' --dry-run",
+    "<%= config.bin %> <%= command.id %> --exec './upgrade-node {node}' --upgrade-to 4.2 --yes",
+  ]
+  static override section = 'Upgrade'
+  static override guides = ['rolling-upgrade']
+  static override access = 'the administrator tag'
+  static override flags = {
+    exec: Flags.string({
+      helpValue: '<command>',
+      summary: 'Command that restarts one node, with {node} or {host}; it is run without a shell',
+    }),
+    'upgrade-to': Flags.string({
+      helpValue: '<version>',
+      summary: 'Version that the command installs, such as 4.2 or 4.2.5; check_upgrade must pass for it',
+    }),
+    'enable-feature-flags': Flags.boolean({
+      summary: 'After the upgrade, enable all stable feature flags, which cannot be undone',
+    }),
+    'allow-data-loss': Flags.boolean({
+      summary: 'Restart nodes although transient messages and non-durable queues are lost',
+    }),
+    timeout: Flags.integer({
+      char: 't',
+      min: 0,
+      helpValue: '<seconds>',
+      summary: `Time for each node to become safe to stop, and again to return (default: ${defaultTimeoutSeconds})`,
+    }),
+    'dry-run': Flags.boolean({summary: 'Print the plan and restart nothing'}),
+    yes: Flags.boolean({summary: 'Do not ask for confirmation'}),
+  }
+  static override effect = 'write' as const
+  static override verifyWith = 'cluster_status'
+  static override isExtension = true
+  static override isForAllVhosts = true
+  static override singleClusterReason = 'each cluster needs a plan and a command of its own'
+  static override exits = {
+    differs: 'No node was restarted, because it is not safe or was not confirmed',
+    partial: 'The restart has stopped after it had begun: run the same command again to resume',
+  }
+
+  private options!: RestartOptions
+
+  protected override validate() {
+    const {exec, 'upgrade-to': targetVersion, timeout = defaultTimeoutSeconds} = this.flags
+    if (exec === undefined)
+      throw new UsageError(
+        "--exec is required, for example --exec 'ssh {host} sudo systemctl restart rabbitmq-server'.",
+      )
+    if (this.invocation.options.has('node'))
+      throw new UsageError('rolling_restart restarts all nodes: leave out --node, and choose the cluster with --url.')
+    if (targetVersion !== undefined && !isKnownVersion(targetVersion))
+      throw new UsageError(`rmqctl does not know RabbitMQ ${targetVersion}, but ${formatList(knownSeries)}.`)
+    if (this.flags['enable-feature-flags'] && targetVersion === undefined)
+      throw new UsageError('--enable-feature-flags needs --upgrade-to.')
+    if (timeout === 0) throw new UsageError('--timeout must be at least 1 second.')
+    const template = parseExecFlag(exec)
+    this.options = {
+      template,
+      resolveCommands: (node) => resolveNodeCommands(this.context, this.flags, template, node),
+      targetVersion,
+      allowsLoss: this.flags['allow-data-loss'],
+      enablesFeatureFlags: this.flags['enable-feature-flags'],
+      timeoutMs: timeout * 1000,
+    }
+  }
+
+  /** The timeout of the settings would limit the whole run, and their node may be the one that is down. */
+  protected override async prepare() {
+    const {timeout: _timeout, node: _node, ...settings} = this.settings
+    this.connection.settings = settings
+    await super.prepare()
+  }
+
+  protected override get requirements() {
+    return restartRequirements
+  }
+
+  protected override reportInterruption() {}
+
+  protected override async preview() {
+    await this.printReport('planned', await this.plan())
+  }
+
+  protected override async work() {
+    if (this.recording) return this.preview()
+    const {client, context, io} = this
+    const plan = await this.plan()
+    await this.assertConfirmed(plan)
+    const stopDeferring = context.shutdown.defer(() =>
+      io.warn('Stopping after the command in progress. Interrupt again to exit at once.'),
+    )
+    const result = await new RestartRun(client, plan, this.options, {
+      io,
+      signal: context.signal,
+      onStep: (text) => this.isQuiet || io.warn(text),
+      onRestarted: (node) =>
+        this.isText ? io.log(formatRestarted(node)) : this.isQuiet || io.warn(formatRestarted(node)),
+    }).run()
+    stopDeferring()
+    await this.conclude(plan, result)
+  }
+
+  private get isText(): boolean {
+    return this.formatterName === 'string'
+  }
+
+  /** @throws NothingChanged (2), after printing the plan, if the restart is not safe */
+  private async plan(): Promise<RestartPlan> {
+    const plan = await planRestart(this.client, this.options).catch((error) => {
+      if (error instanceof RivalRun) throw new NothingChanged(`${error.message}.`)
+      if (error instanceof TimedOut) throw new NothingChanged(`a node may be frozen, since ${error.message}`)
+      throw error
+    })
+    plan.upgradeBlockers = prependCommandFlags(plan.upgradeBlockers, toConnectionArgs(this.invocation.options))
+    const refusals = listRefusals(plan, this.options)
+    if (refusals.length === 0) return plan
+    await this.printReport('refused', plan)
+    throw new NothingChanged(`${summarize(refusals)}.`)
+  }
+
+  /** Shows the plan, and asks unless --yes is given. @throws NothingChanged (2) */
+  private async assertConfirmed(plan: RestartPlan): Promise<void> {
+    const {io, flags} = this
+    if (!flags.yes && !io.canPrompt) {
+      await this.printReport('planned', plan)
+      throw new NothingChanged('add --yes to restart the nodes.')
+    }
+    const text = `${formatPlan(plan, this.options)}\n`
+    if (!flags.yes && !(this.isText && io.stdout.isTTY)) io.notify(text)
+    else if (this.isText && !(flags.yes && this.isQuiet)) io.print(text)
+    if (!flags.yes && !(await confirm(this.context, 'Restart these nodes?')))
+      throw new NothingChanged('the restart was not confirmed.')
+  }
+
+  private async conclude(plan: RestartPlan, result: RestartResult): Promise<void> {
+    if (result.failure === undefined) {
+      await this.printReport(
+        'completed',
+        plan,
+        result,
+        formatCompletion(plan, result, toConnectionArgs(this.invocation.options)),
+      )
+      return this.context.shutdown.reraise()
+    }
+    await this.printReport(result.hasBegun ? 'failed' : 'refused', plan, result, '')
+    const error = result.hasBegun
+      ? new ToolError(formatFailure(plan, result), 'partial')
+      : new ToolError(`no node was restarted: ${result.failure}.`, 'differs')
+    if (!this.context.signal.aborted) throw error
+    this.io.error(error.report)
+    this.context.shutdown.reraise()
+    throw new AlreadyReported(error.exitCode)
+  }
+
+  private printReport(
+    status: RestartStatus,
+    plan: RestartPlan,
+    result?: RestartResult,
+    text = formatPlan(plan, this.options),
+  ) {
+    return this.printResultAs({
+      text,
+      object: fromJson(reportToJson(status, plan, this.options, result, toConnectionArgs(this.invocation.options))),
+      rows: plan.nodes.map((node) => Object.entries(nodeToJson(node)).map(([name, value]) => [name, value ?? ''])),
+    })
+  }
+}

@@ -1,0 +1,151 @@
+import {ParameterNotFound} from '../../client/api/broker_errors.js'
+import * as parameters from '../../client/api/parameters.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {compareBytes} from '../../lib/byte_order.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
+import {generateTemporaryName} from '../messages/move/temporary.js'
+import type {NodeProcess} from './nodes.js'
+
+/** How far a rolling restart has come. It is stored on the broker, so the field names are a persistent format. */
+export type Progress = {
+  /** A hash of the operator's command and the target version. The command itself may contain secrets. */
+  fingerprint: string
+  /** The nodes that have restarted and caught up. */
+  done: string[]
+  /** The node that the run may have taken out of service. */
+  current: CurrentNode | null
+}
+
+export type CurrentNode = {
+  name: string
+  before: NodeProcess
+  /** Whether a drain has been attempted and not undone. */
+  isDrained: boolean
+  /** Whether the operator's command has succeeded, so that only the wait for the node is left. */
+  isExecuted: boolean
+}
+
+/** The global parameter of one run. */
+export interface StoredJournal {
+  name: string
+  /** `heartbeat` changes with each write, and is `null` once the run has stopped in an orderly way. */
+  value: Progress & {heartbeat: number | null}
+}
+
+const purpose = 'restarting'
+const heartbeatIntervalMs = 2000
+/** A run whose heartbeat has not changed for this long has lost its lease. */
+const leaseTtlMs = 10_000
+
+/** Another rolling restart is running, or has taken over (exit code 75). */
+export class RivalRun extends ToolError {
+  constructor() {
+    super('another rolling restart is in progress', 'temporary')
+  }
+}
+
+const listJournals = async (client: HttpClient) =>
+  (await parameters.listGlobal(client)).filter(({name}) => name.startsWith(`rmqctl-${purpose}-`)) as StoredJournal[]
+
+const isUnchanged = ({name, value}: StoredJournal, earlier: readonly StoredJournal[]) =>
+  value.heartbeat === null ||
+  earlier.some((journal) => journal.name === name && journal.value.heartbeat === value.heartbeat)
+
+/**
+ * Lists the journals of the runs that have stopped, oldest first: `GET /api/global-parameters`. For a run that was
+ * killed, it waits until the lease has expired, which needs no synchronised clocks.
+ *
+ * @throws RivalRun if a run is alive
+ */
+export async function listInterrupted(client: HttpClient): Promise<StoredJournal[]> {
+  const initial = await listJournals(client)
+  const isAlive = (journals: StoredJournal[]) => !journals.every((journal) => isUnchanged(journal, initial))
+  const until = (journals: StoredJournal[]) =>
+    isAlive(journals) || journals.every(({value}) => value.heartbeat === null)
+  const latest = await client.waitFor('the lease of another rolling restart to expire', () =>
+    poll(() => listJournals(client), {initial, until, intervalMs: 1000, timeoutMs: leaseTtlMs}),
+  )
+  if (isAlive(latest)) throw new RivalRun()
+  return latest.sort((a, b) => compareBytes(a.name, b.name))
+}
+
+/**
+ * The progress and the lease of this run, in one global parameter that it rewrites periodically. The lease of a
+ * conversion would not do: it is a queue, which goes down with its node.
+ *
+ * Each run writes a parameter of its own and then looks for others, so that at least one of two runs sees the other.
+ */
+export class RestartJournal {
+  readonly name = generateTemporaryName(purpose)
+  #heartbeat = 0
+  #writtenAt = Date.now()
+  #isLost = false
+  #timer: NodeJS.Timeout | undefined
+  #pendingWrite: Promise<void> | undefined
+
+  /**
+   * @param progress changes to it are stored by the next heartbeat
+   * @param predecessors the result of `listInterrupted`
+   */
+  constructor(
+    private readonly client: HttpClient,
+    readonly progress: Progress,
+    private readonly predecessors: readonly StoredJournal[],
+  ) {}
+
+  /** Whether another run has taken over. */
+  get isLost(): boolean {
+    return this.#isLost
+  }
+
+  /** Takes the lease, and replaces the journals of the predecessors. @throws RivalRun */
+  async open(): Promise<void> {
+    await this.save()
+    for (const {name} of this.predecessors) await this.#delete(name)
+    this.#timer = setInterval(() => {
+      // While a node restarts, the API may be unreachable.
+      if (!this.#pendingWrite) this.save().catch(() => {})
+    }, heartbeatIntervalMs)
+  }
+
+  /** Stores the progress, and checks that this is the only run. @throws RivalRun */
+  async save(): Promise<void> {
+    while (this.#pendingWrite) await this.#pendingWrite.catch(() => {})
+    this.#pendingWrite = this.#write(++this.#heartbeat).finally(() => {
+      this.#pendingWrite = undefined
+    })
+    await this.#pendingWrite
+  }
+
+  /** Releases the lease. The journal is deleted, unless another run has to resume from it. */
+  async close({keepsProgress}: {keepsProgress: boolean}): Promise<void> {
+    clearInterval(this.#timer)
+    await this.#pendingWrite?.catch(() => {})
+    await (keepsProgress && !this.#isLost ? this.#write(null) : this.#delete(this.name))
+  }
+
+  async #write(heartbeat: number | null): Promise<void> {
+    const client = this.client.withTimeout(leaseTtlMs / 1000)
+    await this.#assertOnlyRun(client)
+    const sentAt = Date.now()
+    await parameters.setGlobal(client, {name: this.name, value: {...this.progress, heartbeat}})
+    this.#writtenAt = sentAt
+    await this.#assertOnlyRun(client)
+  }
+
+  async #assertOnlyRun(client: HttpClient): Promise<void> {
+    const journals = await listJournals(client)
+    const others = journals.filter(({name}) => name !== this.name)
+    // A run that took over may have finished already, or have stopped in its turn.
+    const isReplaced =
+      others.length === journals.length && this.#timer !== undefined && Date.now() - this.#writtenAt > leaseTtlMs
+    const isKnown = ({name, value}: StoredJournal) =>
+      this.predecessors.some((journal) => journal.name === name && journal.value.heartbeat === value.heartbeat)
+    this.#isLost ||= isReplaced || !others.every(isKnown)
+    if (this.#isLost) throw new RivalRun()
+  }
+
+  #delete = (name: string) =>
+    parameters.clearGlobal(this.client.withTimeout(leaseTtlMs / 1000), name).catch(ignoreError(ParameterNotFound))
+}

@@ -1,0 +1,111 @@
+import * as cluster from '../../client/api/cluster.js'
+import * as health from '../../client/api/health.js'
+import * as nodes from '../../client/api/nodes.js'
+import {isClientProtocol} from '../../client/api/startup.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {compareBytes} from '../../lib/byte_order.js'
+import {formatList} from '../../lib/text.js'
+
+/** One run of a node's Erlang runtime, as its statistics describe it. */
+export type NodeProcess = {
+  /** Such as `4.2.5`. */
+  version: string
+  pid: string
+  uptimeMs: number
+}
+
+export interface NodeState {
+  name: string
+  isRunning: boolean
+  /** `undefined` before 3.11.19, which does not report it. */
+  isDrained: boolean | undefined
+  acceptsClients: boolean
+  /** The nodes from which it is partitioned. */
+  partitions: string[]
+  /** `undefined` while it is down, and until its first statistics. */
+  process: NodeProcess | undefined
+}
+
+const nodeFields = [
+  'name',
+  'running',
+  'being_drained',
+  'partitions',
+  'os_pid',
+  'uptime',
+  'applications.name',
+  'applications.version',
+]
+
+/** Fetches the state of all nodes, sorted by name: `GET /api/nodes` and `GET /api/overview`. */
+export async function fetchNodeStates(client: HttpClient): Promise<NodeState[]> {
+  const [members, listeners = []] = await Promise.all([nodes.list(client, nodeFields), cluster.findListeners(client)])
+  // `running` is true up to a minute before a node accepts clients. The AMQP listeners open last.
+  const amqpListeners = listeners.filter(({protocol}) => protocol.startsWith('amqp'))
+  const clientListeners =
+    amqpListeners.length > 0 ? amqpListeners : listeners.filter(({protocol}) => isClientProtocol(protocol))
+  return members
+    .sort((a, b) => compareBytes(a.name, b.name))
+    .map((node) => ({
+      name: node.name,
+      isRunning: node.running,
+      isDrained: node.being_drained,
+      acceptsClients: clientListeners.some((listener) => listener.node === node.name),
+      partitions: node.partitions ?? [],
+      process: node.running ? toProcess(node) : undefined,
+    }))
+}
+
+function toProcess({os_pid: pid, uptime: uptimeMs, applications = []}: nodes.ClusterNode): NodeProcess | undefined {
+  const version = applications.find(({name}) => name === 'rabbit')?.version
+  return version === undefined || pid === undefined || uptimeMs === undefined ? undefined : {version, pid, uptimeMs}
+}
+
+/** Returns the versions of the nodes that report one. */
+export const listVersions = (states: readonly NodeState[]): string[] =>
+  states.flatMap(({process}) => process?.version ?? [])
+
+/**
+ * Whether a node's runtime has been replaced. In a container the process ID stays the same, and a node that had just
+ * started may reach its old uptime again before it is seen.
+ *
+ * @param elapsedMs the time since `before` was observed, or less
+ */
+export const hasRestarted = (before: NodeProcess, now: NodeProcess, elapsedMs: number): boolean =>
+  now.pid !== before.pid || (now.uptimeMs !== before.uptimeMs && now.uptimeMs < Math.max(before.uptimeMs, elapsedMs))
+
+/** Returns why a node does not serve clients, as a clause, or `undefined` if it does. */
+export function describeOutOfService({
+  name,
+  isRunning,
+  isDrained,
+  acceptsClients,
+  process,
+}: NodeState): string | undefined {
+  if (!isRunning) return `node ${name} is down`
+  if (isDrained) return `node ${name} is drained (in maintenance mode)`
+  if (!acceptsClients) return `node ${name} does not accept clients`
+  return process ? undefined : `node ${name} reports no statistics`
+}
+
+/**
+ * Lists why no node should be stopped now, as clauses: nodes that are out of service, network partitions and alarms
+ * (`GET /api/health/checks/alarms`).
+ *
+ * @param exempt a node that may be out of service
+ */
+export async function listClusterProblems(
+  client: HttpClient,
+  states: readonly NodeState[],
+  exempt?: string,
+): Promise<string[]> {
+  const partitioned = states.filter(({partitions}) => partitions.length > 0)
+  const alarms = await health.listAlarms(client)
+  return [
+    ...partitioned.map(
+      ({name, partitions}) => `there is a network partition between ${name} and ${formatList(partitions)}`,
+    ),
+    ...states.flatMap((state) => (state.name === exempt ? [] : (describeOutOfService(state) ?? []))),
+    ...alarms.map(({node, resource}) => `node ${node} has a ${resource} alarm`),
+  ]
+}

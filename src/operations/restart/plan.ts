@@ -1,0 +1,206 @@
+import {createHash} from 'node:crypto'
+import * as features from '../../client/api/features.js'
+import * as overview from '../../client/api/overview.js'
+import {supports} from '../../client/capabilities.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
+import {groupValues} from '../../lib/collections.js'
+import {formatList} from '../../lib/text.js'
+import {type Finding, isError} from '../diagnostics/finding.js'
+import {fetchPreUpgradeState} from '../diagnostics/upgrade/cluster_state.js'
+import {runUpgradeRules} from '../diagnostics/upgrade/index.js'
+import {readinessRules} from '../diagnostics/upgrade/readiness.js'
+import {findSingleStepObstacle, findUpgradePath} from '../diagnostics/upgrade/versions.js'
+import type {Requirements} from '../preflight.js'
+import {describeJournal, listJournals} from '../recreate/journal.js'
+import {listInterrupted, type Progress, type StoredJournal} from './journal.js'
+import {hasOutdatedStatistics, listLosses, type MessageLoss} from './losses.js'
+import type {NodeCommands} from './node_commands.js'
+import {fetchNodeStates, listClusterProblems, listVersions, type NodeState} from './nodes.js'
+import {fetchQueueStates, hasSingleCopy, type QueueState} from './queues.js'
+import {listQuorumRisks} from './replicas.js'
+
+/** A restart is recognised by the uptime, which only the statistics have. */
+export const restartRequirements: Requirements = {
+  purpose: 'restart nodes safely',
+  features: ['healthChecks'],
+  tag: 'administrator',
+  needsStatistics: true,
+}
+
+/** What the operator has asked for. */
+export interface RestartOptions {
+  /** The command line of --exec, with its placeholders. */
+  template: readonly string[]
+  resolveCommands(node: string): Promise<NodeCommands>
+  /** Such as `4.2` or `4.2.5`. Without it, each node must keep its version. */
+  targetVersion: string | undefined
+  allowsLoss: boolean
+  enablesFeatureFlags: boolean
+  /** The limit for each node to become safe to stop, and again for it to return. */
+  timeoutMs: number
+}
+
+export interface PlannedNode {
+  name: string
+  /** The latest version seen. `undefined` while the node is down. */
+  version: string | undefined
+  commands: NodeCommands
+  status: 'pending' | 'skipped' | 'restarted' | 'failed'
+  /** Why it was skipped or has failed, as a clause. */
+  reason?: string
+  /** From the start of the command until the node had caught up. */
+  durationMs?: number
+}
+
+export interface RestartPlan {
+  cluster: string
+  /** In the order of their restart. The run updates them. */
+  nodes: PlannedNode[]
+  /** The node behind the only URL. The API is unreachable while it is drained or down. */
+  apiNode: string | undefined
+  /** The queues that are unavailable while their node is down, or do not survive that if they are not durable. */
+  singleCopyQueues: QueueState[]
+  losses: MessageLoss[]
+  /** What is replicated without the API showing its lag, such as `streams`. */
+  withUnknownLag: string[]
+  /** Why the restart must not begin, as clauses. */
+  refusals: string[]
+  /** The findings of `check_upgrade` that block the upgrade. */
+  upgradeBlockers: Finding[]
+  progress: Progress
+  interrupted: StoredJournal[]
+}
+
+/** A node counts as done for this long. The same command a month later is meant for a new patch. */
+const maxResumeAgeMs = 24 * 3_600_000
+/** A little more than RabbitMQ's default statistics interval. */
+const statisticsDelayMs = 6000
+
+/**
+ * Plans a rolling restart, or the rest of an interrupted one, and checks its preconditions. It changes nothing.
+ *
+ * @throws RivalRun (75) if another rolling restart is in progress
+ * @throws ConfigError (78) if a command of the operator cannot be run
+ */
+export async function planRestart(client: HttpClient, options: RestartOptions): Promise<RestartPlan> {
+  const interrupted = await listInterrupted(client)
+  const states = await fetchNodeStates(client)
+  const nodeNames = states.map(({name}) => name)
+  const progress = resumeProgress(interrupted, states, options)
+  const exempt = progress.current?.name
+  const apiNode = client.hasSeveralUrls ? undefined : (await overview.get(client)).node
+  const rank = ({name}: NodeState) => (name === exempt ? -1 : Number(name === apiNode))
+  const nodes: PlannedNode[] = []
+  for (const state of [...states].sort((a, b) => rank(a) - rank(b)))
+    nodes.push(await planNode(state, progress, options))
+  const pendingNames = nodes.filter(({status}) => status === 'pending').map(({name}) => name)
+  const problems = await listClusterProblems(client, states, exempt)
+  const queues = await fetchSettledQueues(client, {isNeeded: problems.length === 0 && !options.allowsLoss})
+  const usesKhepri = (await features.listFlags(client)).some(features.isKhepriEnabled)
+  const isUsable = ({online}: QueueState, node: string) =>
+    nodeNames.includes(node) &&
+    (node === exempt || problems.length > 0 || !Array.isArray(online) || online.includes(node))
+  const versionObstacle = options.targetVersion && findSingleStepObstacle(listVersions(states), options.targetVersion)
+  return {
+    cluster: await overview.getClusterName(client),
+    nodes,
+    apiNode,
+    singleCopyQueues: queues.filter(
+      (queue) => hasSingleCopy(queue, nodeNames) && !queue.exclusive && pendingNames.includes(queue.node ?? ''),
+    ),
+    losses: listLosses(queues, nodeNames, pendingNames),
+    withUnknownLag: listUnknownLag(states, queues, usesKhepri),
+    refusals: [
+      ...problems,
+      ...(await listConversions(client)),
+      ...(findSizeProblem(states.length, usesKhepri) ?? listQuorumRisks(queues, isUsable)),
+      ...listAmbiguousCommands(nodes),
+      ...(versionObstacle ? [versionObstacle] : []),
+    ],
+    upgradeBlockers:
+      options.targetVersion && !versionObstacle ? await findUpgradeBlockers(client, options.targetVersion) : [],
+    progress,
+    interrupted,
+  }
+}
+
+/** A different command starts from the first node, but also takes over a node that was left out of service. */
+function resumeProgress(
+  interrupted: readonly StoredJournal[],
+  states: readonly NodeState[],
+  options: RestartOptions,
+): Progress {
+  const fingerprint = createHash('sha256')
+    .update(JSON.stringify([options.template, options.targetVersion]))
+    .digest('hex')
+  const latest = interrupted.at(-1)?.value
+  const isSameCommand = latest?.fingerprint === fingerprint
+  const isRecent = (node: string) =>
+    states.some(({name, process}) => name === node && process && process.uptimeMs < maxResumeAgeMs)
+  const current = states.some(({name}) => name === latest?.current?.name) ? latest?.current : undefined
+  return {
+    fingerprint,
+    done: isSameCommand ? latest.done.filter(isRecent) : [],
+    current: current ? {...current, isExecuted: current.isExecuted && isSameCommand} : null,
+  }
+}
+
+async function planNode(
+  {name, process}: NodeState,
+  {done, current}: Progress,
+  options: RestartOptions,
+): Promise<PlannedNode> {
+  const node = {name, version: process?.version, commands: await options.resolveCommands(name)}
+  if (done.includes(name)) return {...node, status: 'skipped', reason: 'an interrupted run has restarted it'}
+  // A node of the target series may still lack the newest patch release.
+  if (name !== current?.name && process && process.version === options.targetVersion)
+    return {...node, status: 'skipped', reason: 'it runs this version already'}
+  return {...node, status: 'pending'}
+}
+
+/** Waits for the next statistics if they would not show the transient messages that were published just now. */
+async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boolean}): Promise<QueueState[]> {
+  const queues = await fetchQueueStates(client)
+  if (!isNeeded || !queues.some(hasOutdatedStatistics)) return queues
+  await client.waitFor('the statistics of queues', () => clock.sleep(statisticsDelayMs))
+  return fetchQueueStates(client)
+}
+
+/** Lists the conversions and other replacements that are in progress or were interrupted, as clauses with advice. */
+export const listConversions = async (client: HttpClient): Promise<string[]> =>
+  (await listJournals(client)).map(
+    ({journal}) =>
+      `${describeJournal(journal)} is unfinished: let convert_queues or apply finish it, or roll it back with --abort`,
+  )
+
+function findSizeProblem(nodeCount: number, usesKhepri: boolean): [string] | undefined {
+  if (nodeCount < 2) return ['the cluster has one node, so it cannot stay available: restart that node directly']
+  if (nodeCount < 3 && usesKhepri)
+    return ['the metadata store (Khepri) would lose its quorum, because the cluster has two nodes: add a third']
+  return undefined
+}
+
+const listAmbiguousCommands = (nodes: readonly PlannedNode[]): string[] =>
+  groupValues(nodes, ({commands}) => commands.restart.argv.join('\0'))
+    .filter((group) => group.length > 1)
+    .map(
+      (group) =>
+        `--exec is the same command for ${formatList(group.map(({name}) => name))}, which share a host: use {node}`,
+    )
+
+function listUnknownLag(states: readonly NodeState[], queues: readonly QueueState[], usesKhepri: boolean): string[] {
+  const hasType = (wanted: string) => queues.some(({type}) => type === wanted)
+  return [
+    ...(hasType('quorum') && !supports(listVersions(states), 'quorumStatus') ? ['quorum queues'] : []),
+    ...(hasType('stream') ? ['streams'] : []),
+    ...(usesKhepri ? ['the metadata store (Khepri)'] : []),
+  ]
+}
+
+/** The state of the nodes is left to `listClusterProblems`, which knows what an interrupted run has left behind. */
+async function findUpgradeBlockers(client: HttpClient, to: string): Promise<Finding[]> {
+  const state = await fetchPreUpgradeState(client)
+  const findings = runUpgradeRules({...state, to, path: findUpgradePath(state.from, to)})
+  return findings.filter((finding) => isError(finding) && readinessRules.every(({name}) => name !== finding.rule))
+}

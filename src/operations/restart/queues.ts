@@ -1,0 +1,69 @@
+import type {Queue} from '../../client/api/queue.js'
+import {availabilityFields} from '../../client/api/queue_counts.js'
+import * as queues from '../../client/api/queues.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {compareBytes} from '../../lib/byte_order.js'
+
+/** A queue with its current count and replicas. `statistics` is seconds old, and empty for a new queue. */
+export type QueueState = Queue & {statistics: Partial<Queue>}
+
+const currentFields = [
+  ...['vhost', 'name', 'durable', 'auto_delete', 'exclusive', 'messages', 'slave_nodes', 'synchronised_slave_nodes'],
+  ...availabilityFields,
+]
+const statisticsFields = [
+  'messages',
+  'messages_persistent',
+  'consumers',
+  'effective_policy_definition',
+  'members',
+  'online',
+]
+
+/** Identifies a queue across virtual hosts. */
+export const toQueueKey = ({vhost, name}: Pick<Queue, 'vhost' | 'name'>): string => `${vhost}\0${name}`
+
+/** Fetches the queues of all virtual hosts, sorted: `GET /api/queues`, with and without statistics. */
+export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]> {
+  const [current, withStatistics] = await Promise.all([
+    queues.listWithTotals(client, '/queues', currentFields),
+    queues.listAllStatistics(client, statisticsFields),
+  ])
+  const statisticsByKey = new Map(withStatistics.map((queue) => [toQueueKey(queue), queue]))
+  return current
+    .sort((a, b) => compareBytes(toQueueKey(a), toQueueKey(b)))
+    .map((queue) => {
+      const statistics: Partial<Queue> = statisticsByKey.get(toQueueKey(queue)) ?? {}
+      // The listing with totals lacks the members of a stream (seen on 3.13.7).
+      const members = [queue.members, statistics.members].find(Array.isArray)
+      const online = [queue.online, statistics.online].find(Array.isArray)
+      return {...queue, ...(members && {members}), ...(online && {online}), statistics}
+    })
+}
+
+/** Whether a queue needs a majority of its members: a quorum queue or a stream. */
+export const needsQuorum = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'
+
+/**
+ * Returns how many mirrors the policy of a classic queue asks for, or `undefined` until its statistics tell.
+ *
+ * @param nodeNames all cluster members
+ * @see https://www.rabbitmq.com/docs/3.13/ha#mirroring-arguments
+ */
+export function countRequiredMirrors(queue: QueueState, nodeNames: readonly string[]): number | undefined {
+  if (!queue.slave_nodes || queue.exclusive) return 0
+  const {'ha-mode': mode, 'ha-params': params} = queue.statistics.effective_policy_definition ?? {}
+  if (mode === 'all') return nodeNames.length - 1
+  if (mode === 'exactly') return Math.min(Number(params), nodeNames.length) - 1
+  if (mode === 'nodes' && Array.isArray(params))
+    return Math.max(0, nodeNames.filter((name) => params.includes(name)).length - 1)
+  return undefined
+}
+
+/** Whether a queue exists on one node only, and its policy does not ask for more. */
+export const hasSingleCopy = (queue: QueueState, nodeNames: readonly string[]): boolean =>
+  !needsQuorum(queue) && !queue.slave_nodes?.length && countRequiredMirrors(queue, nodeNames) === 0
+
+/** Such as `queue 'orders' in vhost '/'`. */
+export const describeQueue = ({type, vhost, name}: Pick<Queue, 'type' | 'vhost' | 'name'>): string =>
+  `${type === 'stream' ? 'stream' : 'queue'} '${name}' in vhost '${vhost}'`

@@ -1,0 +1,138 @@
+import * as health from '../../client/api/health.js'
+import * as vhosts from '../../client/api/vhosts.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
+import {formatDuration} from '../../lib/numbers.js'
+import {matchesTarget} from '../diagnostics/upgrade/versions.js'
+import {describeLoss, listLosses} from './losses.js'
+import {
+  describeOutOfService,
+  fetchNodeStates,
+  hasRestarted,
+  listClusterProblems,
+  type NodeProcess,
+  type NodeState,
+} from './nodes.js'
+import {listConversions, type RestartOptions} from './plan.js'
+import {fetchQueueStates} from './queues.js'
+import {listQuorumRisks, ReplicaMonitor} from './replicas.js'
+import {type Check, StepFailed, summarize} from './wait.js'
+
+/** A command may return before the node stops, as `reboot` does. A node that runs on for longer was not restarted. */
+const stopGraceMs = 30_000
+
+/**
+ * Finds the state of a node.
+ *
+ * @throws StepFailed if it has left the cluster
+ */
+export function findState(states: readonly NodeState[], name: string): NodeState {
+  const state = states.find((node) => node.name === name)
+  if (!state) throw new StepFailed(`node ${name} is no longer a member of the cluster`)
+  return state
+}
+
+/**
+ * Creates the check that a node can be stopped: all others are in service, and all their replicas have caught up.
+ *
+ * @param isOurs whether a rolling restart has taken the node out of service, so that this is no obstacle
+ */
+export function canStop(name: string, {allowsLoss}: RestartOptions, isOurs: boolean): Check {
+  const replicas = new ReplicaMonitor((node) => node !== name)
+  return async (client) => {
+    const states = await fetchNodeStates(client)
+    const isInService = describeOutOfService(findState(states, name)) === undefined
+    const problems = [
+      ...(await listClusterProblems(client, states, isOurs ? name : undefined)),
+      ...(await listConversions(client)),
+    ]
+    if (problems.length > 0) return problems
+    const nodeNames = states.map((state) => state.name)
+    const queues = await fetchQueueStates(client)
+    const losses = allowsLoss ? [] : listLosses(queues, nodeNames, [name])
+    // Consumers may yet take the messages, and the statistics may be outdated. Nothing else changes by itself.
+    const lasting = losses.filter(
+      ({queue: {messages, statistics}}) => statistics.consumers === 0 && statistics.messages === messages,
+    )
+    if (lasting.length > 0)
+      throw new StepFailed(`${summarize(lasting.map(describeLoss))}: move them, or add --allow-data-loss`)
+    const risks = listQuorumRisks(queues, (_, node) => nodeNames.includes(node))
+    if (risks.length > 0) throw new StepFailed(summarize(risks))
+    const blockers = [...(await replicas.listLagging(client, states, queues)), ...losses.map(describeLoss)]
+    // While one node is out of service, the check fails on all others.
+    return blockers.length === 0 && isInService && !isOurs ? listQuorumCritical(client, name) : blockers
+  }
+}
+
+/**
+ * Asks the broker, which also knows the stream coordinator and Khepri. The check is about the serving node, so it goes to
+ * the node's own URL if there is one. On any other node, it shows that the groups of that node have all their members.
+ */
+async function listQuorumCritical(client: HttpClient, name: string): Promise<string[]> {
+  const result = await health.checkQuorum((client.hasSeveralUrls && (await client.forNode(name))) || client)
+  if (result.passed) return []
+  const names = result.queues?.map((queue) => queue.readable_name) ?? []
+  return names.length > 0
+    ? names.map((critical) => `${critical} would lose its quorum`)
+    : [`the quorum check fails: ${result.reason}`]
+}
+
+/** Creates the check that all nodes are in service, and all replicas have caught up. */
+export function isHealthy(): Check {
+  const replicas = new ReplicaMonitor(() => true)
+  return async (client) => {
+    const states = await fetchNodeStates(client)
+    const problems = await listClusterProblems(client, states)
+    return problems.length > 0 ? problems : replicas.listLagging(client, states, await fetchQueueStates(client))
+  }
+}
+
+/** Follows a node after the operator's command, until it has restarted, serves clients and has caught up. */
+export class NodeReturn {
+  /** The version of the node, once it has restarted. */
+  version: string | undefined
+  readonly #replicas: ReplicaMonitor
+  /** Since when the old process has been seen without interruption. */
+  #unchangedSince: number | undefined
+
+  /** @param startedAt when the command was started, by `clock.now` */
+  constructor(
+    private readonly name: string,
+    private readonly before: NodeProcess,
+    private readonly options: RestartOptions,
+    private readonly startedAt: number,
+  ) {
+    this.#replicas = new ReplicaMonitor((node) => node === name)
+  }
+
+  /** @throws StepFailed if the command has restarted nothing, or the node has the wrong version */
+  check: Check = async (client) => {
+    const unchangedSince = this.#unchangedSince ?? clock.now()
+    this.#unchangedSince = undefined
+    const states = await fetchNodeStates(client)
+    const state = findState(states, this.name)
+    if (state.process && !hasRestarted(this.before, state.process, clock.now() - this.startedAt)) {
+      this.#unchangedSince = unchangedSince
+      if (clock.now() - unchangedSince < stopGraceMs) return [`the command has not restarted node ${this.name}`]
+      throw new StepFailed(
+        `the command has not restarted node ${this.name}, which still ran ${formatDuration(stopGraceMs)} later`,
+      )
+    }
+    if (state.process) this.#assertVersion(state.process.version)
+    const outage = describeOutOfService(state)
+    if (outage) return [outage]
+    const downVhosts = await vhosts.listDownOn(client, this.name)
+    if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${this.name}`)
+    return this.#replicas.listLagging(client, states, await fetchQueueStates(client))
+  }
+
+  #assertVersion(version: string): void {
+    this.version = version
+    const {targetVersion} = this.options
+    if (matchesTarget(version, targetVersion ?? this.before.version)) return
+    const advice = targetVersion === undefined ? ': an upgrade needs --upgrade-to' : ''
+    throw new StepFailed(
+      `node ${this.name} runs RabbitMQ ${version} instead of ${targetVersion ?? this.before.version}${advice}`,
+    )
+  }
+}

@@ -1,0 +1,129 @@
+import * as mirrors from '../../client/api/mirrors.js'
+import {describeState, isAvailable} from '../../client/api/queue_counts.js'
+import * as quorumStatus from '../../client/api/quorum_status.js'
+import {supports} from '../../client/capabilities.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
+import {concurrency, consumeConcurrently} from '../../lib/parallel.js'
+import {formatList, pluralize} from '../../lib/text.js'
+import {listVersions, type NodeState} from './nodes.js'
+import {countRequiredMirrors, describeQueue, hasSingleCopy, needsQuorum, type QueueState, toQueueKey} from './queues.js'
+
+/**
+ * Lists the quorum queues and streams that lose their majority when one more of their members stops, as clauses with
+ * advice.
+ *
+ * @param isUsable whether a member counts
+ */
+export function listQuorumRisks(
+  queues: readonly QueueState[],
+  isUsable: (queue: QueueState, node: string) => boolean,
+): string[] {
+  return queues.filter(needsQuorum).flatMap((queue) => {
+    const {members = []} = queue
+    const missing = members.filter((node) => !isUsable(queue, node))
+    if (members.length === 0 || members.length - missing.length - 1 > members.length / 2) return []
+    const command = queue.type === 'stream' ? 'streams add_replica' : 'queues add_member'
+    const cause =
+      missing.length > 0
+        ? `it has no running member on ${formatList(missing)}`
+        : `it has ${pluralize(members.length, 'member')}, on ${formatList(members)}: give it three with ${command}`
+    return `${describeQueue(queue)} would lose its quorum, because ${cause}`
+  })
+}
+
+/** The broker does not report a synchronisation that it has given up, so one is requested again after this time. */
+const syncRetryMs = 15_000
+
+/** Follows the replicas of all queues during one wait, and synchronises the mirrors that lack messages. */
+export class ReplicaMonitor {
+  /** The log index that the members of each quorum queue must reach. Under load, they never equal the leader's. */
+  readonly #targets = new Map<string, number>()
+  readonly #caughtUp = new Set<string>()
+  readonly #syncRequestedAt = new Map<string, number>()
+
+  /** @param isRelevant whether to wait for the replicas on a node */
+  constructor(private readonly isRelevant: (node: string) => boolean) {}
+
+  /**
+   * Lists the replicas that are not ready, as clauses. From 3.13.7 on, it requests the status of each quorum queue until
+   * that queue has caught up.
+   */
+  async listLagging(client: HttpClient, nodes: readonly NodeState[], queues: readonly QueueState[]): Promise<string[]> {
+    const nodeNames = nodes.map(({name}) => name)
+    await this.#synchronise(client, queues)
+    const lagging = queues.flatMap(
+      (queue) =>
+        (needsQuorum(queue) ? this.#findOfflineMember(queue, nodeNames) : this.#findMissingCopy(queue, nodeNames)) ??
+        [],
+    )
+    if (lagging.length > 0 || !supports(listVersions(nodes), 'quorumStatus')) return lagging
+    const unchecked = queues.filter((queue) => queue.type === 'quorum' && !this.#caughtUp.has(toQueueKey(queue)))
+    await consumeConcurrently(unchecked, async (queue) => {
+      const lag = await this.#findLag(client, queue, nodeNames)
+      if (lag) lagging.push(lag)
+      else this.#caughtUp.add(toQueueKey(queue))
+    })
+    return lagging.sort()
+  }
+
+  #listUnsynchronised = ({slave_nodes: all = [], synchronised_slave_nodes: synchronised = []}: QueueState) =>
+    all.filter((node) => this.isRelevant(node) && !synchronised.includes(node))
+
+  /** A queue is blocked while it synchronises, and holds a batch of messages in memory, so only a few do so at once. */
+  async #synchronise(client: HttpClient, queues: readonly QueueState[]): Promise<void> {
+    const isDue = (queue: QueueState) =>
+      clock.now() - (this.#syncRequestedAt.get(toQueueKey(queue)) ?? Number.NEGATIVE_INFINITY) > syncRetryMs
+    const unsynchronised = queues.filter((queue) => this.#listUnsynchronised(queue).length > 0)
+    const idle = unsynchronised.filter(({state}) => state !== 'syncing')
+    const freeSlots = Math.max(0, concurrency - (unsynchronised.length - idle.length))
+    for (const queue of idle.filter(isDue).slice(0, freeSlots)) {
+      await mirrors.startSynchronising(client, queue.vhost, queue.name)
+      this.#syncRequestedAt.set(toQueueKey(queue), clock.now())
+    }
+  }
+
+  #findMissingCopy(queue: QueueState, nodeNames: readonly string[]): string | undefined {
+    const {node = '', slave_nodes: existing = []} = queue
+    if (!isAvailable(queue))
+      return this.isRelevant(node) ? `${describeQueue(queue)} ${describeState(queue)}` : undefined
+    if (hasSingleCopy(queue, nodeNames)) return undefined
+    const unsynchronised = this.#listUnsynchronised(queue)
+    if (unsynchronised.length > 0)
+      return `${describeQueue(queue)} has an unsynchronised mirror on ${formatList(unsynchronised)}`
+    const requiredCount = countRequiredMirrors(queue, nodeNames) ?? 1
+    return existing.length < requiredCount
+      ? `${describeQueue(queue)} on ${node} has ${existing.length} of ${pluralize(requiredCount, 'mirror')}`
+      : undefined
+  }
+
+  #findOfflineMember(queue: QueueState, nodeNames: readonly string[]): string | undefined {
+    const {members, online} = queue
+    if (!Array.isArray(members) || !Array.isArray(online) || members.length === 0)
+      return `${describeQueue(queue)} does not report its members`
+    const offline = members.filter(
+      (node) => nodeNames.includes(node) && this.isRelevant(node) && !online.includes(node),
+    )
+    if (offline.length > 0) return `${describeQueue(queue)} has no running member on ${formatList(offline)}`
+    return isAvailable(queue) ? undefined : `${describeQueue(queue)} ${describeState(queue)}`
+  }
+
+  /** `online` lists members that are drained or still recovering, and the broker's health checks ignore lag. */
+  async #findLag(client: HttpClient, queue: QueueState, nodeNames: readonly string[]): Promise<string | undefined> {
+    const {replicas, isPartial} = await quorumStatus.get(client, queue.vhost, queue.name)
+    if (isPartial) return `${describeQueue(queue)} does not report the state of its members`
+    const leader = replicas.find((replica) => replica['Raft State'] === 'leader')
+    if (!leader) return `${describeQueue(queue)} has no leader`
+    const target = this.#targets.get(toQueueKey(queue)) ?? Number(leader['Last Written'])
+    this.#targets.set(toQueueKey(queue), target)
+    for (const {'Node Name': name, 'Raft State': state, 'Last Written': written, Membership: membership} of replicas) {
+      const node = String(name)
+      if (!nodeNames.includes(node) || !this.isRelevant(node)) continue
+      const member = `the member of ${describeQueue(queue)} on ${node}`
+      if (state !== 'leader' && state !== 'follower') return `${member} is in state ${state}`
+      if (!(Number(written) >= target)) return `${member} has written ${written} of ${target} log entries`
+      if (membership === 'promotable') return `${member} is not a voter yet`
+    }
+    return undefined
+  }
+}

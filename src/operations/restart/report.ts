@@ -1,0 +1,175 @@
+import {sortVersions} from '../../client/capabilities.js'
+import {groupValues} from '../../lib/collections.js'
+import type {JsonObject} from '../../lib/json.js'
+import {formatApproximateDuration, formatDuration} from '../../lib/numbers.js'
+import {formatList, pluralize} from '../../lib/text.js'
+import {findingToJson, formatCommand, formatFindingSentence} from '../diagnostics/text.js'
+import {describeLoss} from './losses.js'
+import type {PlannedNode, RestartOptions, RestartPlan} from './plan.js'
+import type {QueueState} from './queues.js'
+import type {RestartResult} from './restart.js'
+import {settlingTimeMs} from './wait.js'
+
+/** How many entries of a section the text shows. JSON has all. */
+const maxListed = 20
+
+/** Lists why a plan must not be carried out, as clauses. */
+export const listRefusals = (plan: RestartPlan, {allowsLoss}: RestartOptions): string[] => [
+  ...plan.refusals,
+  ...plan.upgradeBlockers.map((finding) => {
+    const advice = finding.command ? ` (${formatCommand(finding.command)})` : ''
+    return `${formatFindingSentence(finding)}${advice}`
+  }),
+  ...(allowsLoss ? [] : plan.losses.map((loss) => `${describeLoss(loss)}: move them, or add --allow-data-loss`)),
+]
+
+/** Formats a plan: the order of the nodes, what clients will notice, and what prevents the restart. */
+export function formatPlan(plan: RestartPlan, options: RestartOptions): string {
+  const versions = sortVersions(new Set(plan.nodes.flatMap(({version}) => version ?? [])))
+  const target = options.targetVersion === undefined ? '' : ` to ${options.targetVersion}`
+  const nameWidth = Math.max(...plan.nodes.map(({name}) => name.length))
+  const formatNode = ({name, commands, reason}: PlannedNode, index: number) =>
+    `${index + 1}. ${name.padEnd(nameWidth)}  ${reason ? `skipped: ${reason}` : `${commands.drain ? 'drain, then ' : ''}${commands.restart.text}`}`
+  const listQueues = (isDurable: boolean) =>
+    formatQueuesByNode(plan.singleCopyQueues.filter(({durable}) => durable === isDurable))
+  return [
+    formatSection(
+      `Rolling ${target ? 'upgrade' : 'restart'} of ${plan.cluster} (RabbitMQ ${formatList(versions)})${target}`,
+      plan.nodes.map(formatNode),
+      plan.nodes.length,
+    ),
+    formatSection('Queues with one copy, which are unavailable while their node is down', listQueues(true)),
+    formatSection('Non-durable queues, which are deleted with their bindings', listQueues(false)),
+    formatSection('Messages that are lost', options.allowsLoss ? plan.losses.map(describeLoss) : []),
+    formatSection('Notes', listNotes(plan, options)),
+    formatSection('The restart cannot begin', listRefusals(plan, options)),
+  ]
+    .filter(Boolean)
+    .join('\n')
+}
+
+function formatSection(heading: string, lines: readonly string[], maxLines = maxListed): string {
+  const rest = lines.length > maxLines ? [`… and ${lines.length - maxLines} more: --formatter json lists all`] : []
+  return lines.length === 0
+    ? ''
+    : `${heading}:\n${[...lines.slice(0, maxLines), ...rest].map((line) => `  ${line}\n`).join('')}`
+}
+
+const formatQueuesByNode = (queues: readonly QueueState[]): string[] =>
+  groupValues(queues, ({node, vhost}) => `${node}\0${vhost}`)
+    .map((group) => {
+      const [{node, vhost}] = group
+      return `${node}, vhost '${vhost}': ${formatList(
+        group.map(({name}) => `'${name}'`),
+        maxListed,
+      )}`
+    })
+    .sort()
+
+function listNotes(
+  {nodes, apiNode, withUnknownLag, progress}: RestartPlan,
+  {enablesFeatureFlags}: RestartOptions,
+): string[] {
+  return [
+    progress.current && `An interrupted run stopped at ${progress.current.name}, so that node goes first.`,
+    nodes.at(-1)?.name === apiNode && `${apiNode} goes last, because it serves the only URL.`,
+    withUnknownLag.length > 0 &&
+      `The API shows no replication lag for ${formatList(withUnknownLag)}. rmqctl relies on membership, the quorum check and a settling time of ${formatDuration(settlingTimeMs)}.`,
+    nodes.some(({commands}) => !commands.drain) && 'Nodes are not drained before they stop, because --via is not set.',
+    enablesFeatureFlags && 'All stable feature flags are enabled at the end. This cannot be undone.',
+  ].filter((note) => typeof note === 'string')
+}
+
+/** Such as `rabbit@mq1: restarted in 41 seconds, RabbitMQ 4.2.5`. */
+export const formatRestarted = ({name, durationMs = 0, version}: PlannedNode): string =>
+  `${name}: restarted in ${formatApproximateDuration(durationMs)}, RabbitMQ ${version}`
+
+/** @param connectionArgs the flags with which another command reaches the cluster */
+export function formatCompletion(plan: RestartPlan, result: RestartResult, connectionArgs: readonly string[]): string {
+  const {enabledFeatureFlags: enabled, pendingFeatureFlags: pending} = result
+  const restartedCount = plan.nodes.filter(({status}) => status === 'restarted').length
+  const skipped = restartedCount < plan.nodes.length ? `, skipped ${plan.nodes.length - restartedCount},` : ''
+  const lines = [`Restarted ${pluralize(restartedCount, 'node')}${skipped} and rebalanced the queue leaders.`]
+  if (enabled.length > 0) lines.push(`Enabled the feature flags ${formatList(enabled)}.`)
+  if (pending.length > 0)
+    lines.push(
+      `These feature flags are disabled: ${pending.join(', ')}. Enabling them cannot be undone. When the upgrade has proven itself, run:`,
+      `  ${formatFeatureFlagCommand(connectionArgs)}`,
+    )
+  return lines.map((line) => `${line}\n`).join('')
+}
+
+const formatFeatureFlagCommand = (connectionArgs: readonly string[]) =>
+  formatCommand([...connectionArgs, 'enable_feature_flag', 'all'])
+
+/** Says why a run that has begun has stopped, in what state it leaves the cluster, and what to do. */
+export function formatFailure({nodes}: RestartPlan, {failure, abandoned}: RestartResult): string {
+  const listNames = (...statuses: string[]) =>
+    nodes.filter(({status}) => statuses.includes(status)).map(({name}) => name)
+  const [done, untouched] = [listNames('restarted', 'skipped'), listNames('pending')]
+  return [
+    `the rolling restart has stopped: ${failure}.`,
+    abandoned && describeAbandoned(abandoned),
+    done.length > 0 && `Done: ${formatList(done)}.`,
+    untouched.length > 0 && `Not restarted: ${formatList(untouched)}.`,
+    'Fix the cause, then run the same command again to resume.',
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
+
+function describeAbandoned({node: {name, commands}, state}: NonNullable<RestartResult['abandoned']>): string {
+  const revive = `rabbitmq-upgrade revive --node ${name}`
+  return {
+    running: `Node ${name} is running.`,
+    revived: `Node ${name} was revived.`,
+    drained: `Node ${name} is still drained: run ${revive}.`,
+    down: `Node ${name} is down: read its log.`,
+    unknown: `The state of ${name} is unknown: read its log${commands.drain ? `, and if it is running, run ${revive}` : ''}. While it is away, use the URL of another node.`,
+  }[state]
+}
+
+export type RestartStatus = 'planned' | 'refused' | 'completed' | 'failed'
+
+/** Converts a node to its machine-readable form. */
+export const nodeToJson = ({name, status, version, commands, reason, durationMs}: PlannedNode) => ({
+  name,
+  status,
+  version: version ?? null,
+  command: commands.restart.text,
+  seconds: durationMs === undefined ? null : Math.round(durationMs / 1000),
+  reason: reason ?? null,
+})
+
+/** Converts a plan and its result, if it was run, to the machine-readable form that docs/rolling-restart.md describes. */
+export function reportToJson(
+  status: RestartStatus,
+  plan: RestartPlan,
+  options: RestartOptions,
+  result: RestartResult | undefined,
+  connectionArgs: readonly string[],
+): JsonObject {
+  const toRef = ({vhost, name, node}: QueueState) => ({vhost, name, node: node ?? null})
+  const pending = result?.pendingFeatureFlags ?? []
+  return {
+    status,
+    cluster: plan.cluster,
+    upgrade_to: options.targetVersion ?? null,
+    nodes: plan.nodes.map(nodeToJson),
+    single_copy_queues: plan.singleCopyQueues.map((queue) => ({...toRef(queue), durable: queue.durable})),
+    losses: plan.losses.map(({queue, messages, cause}) => ({
+      ...toRef(queue),
+      messages: messages === 'unknown' ? null : messages,
+      cause,
+    })),
+    notes: listNotes(plan, options),
+    refusals: listRefusals(plan, options),
+    upgrade_blockers: plan.upgradeBlockers.map(findingToJson),
+    error: result?.failure ?? null,
+    feature_flags: {
+      enabled: result?.enabledFeatureFlags ?? [],
+      disabled: pending,
+      command: pending.length > 0 ? formatFeatureFlagCommand(connectionArgs) : null,
+    },
+  }
+}

@@ -1,0 +1,193 @@
+import * as features from '../../client/api/features.js'
+import * as leaders from '../../client/api/leaders.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
+import type {Io} from '../../output/io.js'
+import {type CurrentNode, RestartJournal, RivalRun} from './journal.js'
+import type {NodeCommand} from './node_commands.js'
+import {fetchNodeStates, type NodeState} from './nodes.js'
+import type {PlannedNode, RestartOptions, RestartPlan} from './plan.js'
+import {canStop, findState, isHealthy, NodeReturn} from './readiness.js'
+import {type Check, StepFailed, Waiter} from './wait.js'
+
+interface RunContext {
+  io: Io
+  signal: AbortSignal
+  /** Announces a step, such as `rabbit@mq2 (2 of 3): running ssh mq2 reboot`. */
+  onStep(text: string): void
+  onRestarted(node: PlannedNode): void
+}
+
+export interface RestartResult {
+  /** Why the run stopped, as a clause. `undefined` if it has completed. */
+  failure?: string
+  /** Whether a node has been drained or its command run, by this run or by the one that it resumes. */
+  hasBegun: boolean
+  /** The node at which the run stopped, after it had drained it or run its command, and what became of it. */
+  abandoned?: {node: PlannedNode; state: 'running' | 'revived' | 'drained' | 'down' | 'unknown'}
+  enabledFeatureFlags: string[]
+  /** The stable feature flags that are still disabled after an upgrade. */
+  pendingFeatureFlags: string[]
+}
+
+/** The timeout of the requests and commands that clean up after a failure. */
+const cleanupTimeoutMs = 60_000
+
+/** Restarts the nodes of a plan one at a time, and stops at the first failure. */
+export class RestartRun {
+  readonly #journal: RestartJournal
+  readonly #waiter: Waiter
+  readonly #result: RestartResult
+
+  constructor(
+    private readonly client: HttpClient,
+    private readonly plan: RestartPlan,
+    private readonly options: RestartOptions,
+    private readonly context: RunContext,
+  ) {
+    const {done, current} = plan.progress
+    this.#journal = new RestartJournal(client, plan.progress, plan.interrupted)
+    this.#waiter = new Waiter(client, context.io, context.signal, options.timeoutMs)
+    this.#result = {hasBegun: done.length > 0 || current !== null, enabledFeatureFlags: [], pendingFeatureFlags: []}
+  }
+
+  /** Updates the nodes of the plan, and reports a failure in the result. It throws only for a defect of rmqctl. */
+  async run(): Promise<RestartResult> {
+    const result = this.#result
+    let node: PlannedNode | undefined
+    try {
+      await this.#journal.open()
+      for (node of this.plan.nodes) if (node.status === 'pending') await this.#restart(node)
+      node = undefined
+      await this.#finish()
+    } catch (error) {
+      result.failure = (error as Error).message.replace(/\.$/, '')
+      if (node) await this.#abandon(node, result.failure)
+      if (!(error instanceof ToolError)) throw error
+    } finally {
+      await this.#closeJournal()
+    }
+    return result
+  }
+
+  async #restart(node: PlannedNode): Promise<void> {
+    const {progress} = this.#journal
+    this.#waiter.label = `${node.name} (${this.plan.nodes.indexOf(node) + 1} of ${this.plan.nodes.length})`
+    const current = progress.current?.isExecuted ? progress.current : await this.#takeOutOfService(node)
+    const startedAt = clock.now()
+    if (!current.isExecuted) await this.#run(node.commands.restart)
+    current.isExecuted = true
+    const nodeReturn = new NodeReturn(node.name, current.before, this.options, startedAt)
+    await this.#waiter.until('it is back', this.#whileOnlyRun(nodeReturn.check), startedAt).finally(() => {
+      node.version = nodeReturn.version ?? node.version
+    })
+    Object.assign(node, {status: 'restarted', durationMs: clock.now() - startedAt})
+    Object.assign(progress, {done: [...progress.done, node.name], current: null})
+    this.context.onRestarted(node)
+  }
+
+  /** Waits until the node can be stopped, records that in the journal, and drains it if it can. */
+  async #takeOutOfService({name, commands}: PlannedNode): Promise<CurrentNode> {
+    const {progress} = this.#journal
+    const resumed = progress.current
+    // A node that an earlier run has left down needs its command most, and other replicas may be waiting for it.
+    if (resumed && (await this.#findState(name))?.isRunning === false) return resumed
+    const goal = 'it is safe to stop'
+    await this.#waiter.untilSettled(goal, () => this.#whileOnlyRun(canStop(name, this.options, resumed !== null)))
+    const current = await this.#record(name, resumed)
+    this.#result.hasBegun = true
+    if (!commands.drain || current.isDrained) return current
+    current.isDrained = true
+    await this.#journal.save()
+    await this.#run(commands.drain)
+    // A drain can take minutes. It also closes the node's management port.
+    if (name !== this.plan.apiNode)
+      await this.#waiter.until(goal, this.#whileOnlyRun(canStop(name, this.options, true)))
+    this.#waiter.assertNotInterrupted()
+    return current
+  }
+
+  /** Stores which node is about to stop, and its process, so that any run can tell whether it has restarted. */
+  async #record(name: string, resumed: CurrentNode | null): Promise<CurrentNode> {
+    const {progress} = this.#journal
+    const {process, isDrained} = findState(await fetchNodeStates(this.client), name)
+    if (!process) throw new StepFailed(`node ${name} has gone down by itself`)
+    const current = {name, before: process, isDrained: isDrained ?? resumed?.isDrained ?? false, isExecuted: false}
+    progress.current = current
+    await this.#journal.save().catch((error) => {
+      progress.current = resumed
+      throw error
+    })
+    return current
+  }
+
+  async #run(command: NodeCommand, timeoutMs = this.options.timeoutMs): Promise<void> {
+    this.context.onStep(`${this.#waiter.label}: running ${command.text}`)
+    const failure = await command.run(timeoutMs)
+    if (failure) throw new StepFailed(`the command ${command.text} ${failure}`)
+  }
+
+  #whileOnlyRun =
+    (check: Check): Check =>
+    (client) =>
+      this.#journal.isLost ? Promise.reject(new RivalRun()) : check(client)
+
+  async #finish(): Promise<void> {
+    const {client, options, context} = this
+    const result = this.#result
+    this.#waiter.label = this.plan.cluster
+    await this.#waiter.untilSettled('all replicas have caught up', () => this.#whileOnlyRun(isHealthy()))
+    await this.#journal.save()
+    result.hasBegun = true
+    if (options.enablesFeatureFlags) {
+      context.onStep(`${this.plan.cluster}: enabling feature flags`)
+      result.enabledFeatureFlags = await features.enableAllFlags(client.withTimeout(options.timeoutMs / 1000))
+    }
+    if (options.targetVersion !== undefined)
+      result.pendingFeatureFlags = (await features.listPendingFlags(client)).map(({name}) => name)
+    context.onStep(`${this.plan.cluster}: rebalancing queue leaders`)
+    // A new client, since this one remembers the version of the serving node.
+    await leaders.rebalance(client.withTimeout(Math.max(options.timeoutMs, cleanupTimeoutMs) / 1000), 'all')
+  }
+
+  /** Revives the node at which the run has failed, unless another run is now in charge of it. */
+  async #abandon(node: PlannedNode, reason: string): Promise<void> {
+    const {current} = this.#journal.progress
+    if (!current || this.#journal.isLost) return
+    Object.assign(node, {status: 'failed', reason})
+    // After a signal the node may yet return. After a failure, the next run must repeat the command.
+    current.isExecuted &&= this.context.signal.aborted
+    const state = await this.#findState(node.name)
+    const mayBeDrained = current.isDrained && state?.isRunning !== false && state?.isDrained !== false
+    const isRevived = mayBeDrained && (await this.#revive(node))
+    if (isRevived) current.isDrained = false
+    this.#result.abandoned = {node, state: isRevived ? 'revived' : toAbandonedState(state, mayBeDrained)}
+  }
+
+  async #revive({commands: {revive}}: PlannedNode): Promise<boolean> {
+    const isRevived = revive && this.#run(revive, cleanupTimeoutMs).then(() => true, ignoreError(ToolError))
+    return (await isRevived) ?? false
+  }
+
+  /** @returns `undefined` if the API does not tell */
+  #findState = (name: string): Promise<NodeState | undefined> =>
+    fetchNodeStates(this.client.withTimeout(cleanupTimeoutMs / 1000))
+      .then((states) => findState(states, name))
+      .catch(ignoreError(ToolError))
+
+  /** A journal that cannot be updated does no harm, since its lease expires. One that cannot be deleted is left over. */
+  async #closeJournal(): Promise<void> {
+    const {failure, hasBegun} = this.#result
+    await this.#journal.close({keepsProgress: failure !== undefined && hasBegun}).catch((error) => {
+      if (!(error instanceof ToolError)) throw error
+      this.#result.failure ??= `the global parameter ${this.#journal.name} could not be deleted: ${error.message.replace(/\.$/, '')}`
+    })
+  }
+}
+
+function toAbandonedState(state: NodeState | undefined, mayBeDrained: boolean) {
+  if (!state) return 'unknown'
+  if (!state.isRunning) return 'down'
+  return mayBeDrained ? 'drained' : 'running'
+}

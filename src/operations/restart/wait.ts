@@ -1,0 +1,88 @@
+import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
+import {InvalidName, ToolError} from '../../lib/errors.js'
+import {formatDuration} from '../../lib/numbers.js'
+import {poll} from '../../lib/poll.js'
+import type {Io} from '../../output/io.js'
+import {RivalRun} from './journal.js'
+
+/** Observes the cluster once. Resolves to what is still in the way, as clauses. */
+export type Check = (client: HttpClient) => Promise<string[]>
+
+/** Stops a rolling restart, because waiting cannot help. The message is a clause. */
+export class StepFailed extends ToolError {
+  constructor(reason: string) {
+    super(reason, 'partial')
+  }
+}
+
+/** How long the cluster gets for the replication whose lag the API does not show, and for clients to reconnect. */
+export const settlingTimeMs = 10_000
+const pollIntervalMs = 1000
+/** The last observation before a timeout still gets this long. */
+const minCheckTimeoutMs = 15_000
+
+/** Returns the first of several clauses, and how many follow. */
+export const summarize = ([first, ...others]: readonly string[]): string =>
+  `${first}${others.length > 0 ? ` (and ${others.length} more)` : ''}`
+
+/** Waits for conditions of the cluster, and shows what it waits for. A request that fails counts as not safe. */
+export class Waiter {
+  /** Begins the text of each wait, such as `rabbit@mq2 (2 of 3)`. */
+  label = ''
+
+  constructor(
+    private readonly client: HttpClient,
+    private readonly io: Io,
+    private readonly signal: AbortSignal,
+    private readonly timeoutMs: number,
+  ) {}
+
+  /**
+   * Repeats a check until nothing is in the way.
+   *
+   * @param goal completes "waiting until …"
+   * @param startedAt when the timeout began, by `clock.now`
+   * @throws StepFailed on a timeout or a signal, or from the check
+   */
+  async until(goal: string, check: Check, startedAt = clock.now()): Promise<void> {
+    const remainingMs = () => startedAt + this.timeoutMs - clock.now()
+    let blockers: string[] = []
+    const attempt = async () => {
+      const client = this.client.withTimeout(Math.ceil(Math.max(remainingMs(), minCheckTimeoutMs) / 1000))
+      blockers = await check(client).catch(toBlocker)
+      return blockers.length === 0
+    }
+    const describe = () =>
+      `${this.label}: waiting until ${goal}${blockers.length > 0 ? `: ${summarize(blockers)}` : ''}`
+    const options = {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: remainingMs(), signal: this.signal}
+    const isReached = await this.io.withProgress({kind: 'wait', describe}, () => poll(attempt, options))
+    this.assertNotInterrupted()
+    if (!isReached)
+      throw new StepFailed(
+        `timed out after ${formatDuration(this.timeoutMs)} while waiting until ${goal}: ${summarize(blockers)}`,
+      )
+  }
+
+  /** Like `until`, and again after the settling time, which does not count towards the timeout. */
+  async untilSettled(goal: string, createCheck: () => Check): Promise<void> {
+    const startedAt = clock.now()
+    await this.until(goal, createCheck(), startedAt)
+    const describe = () => `${this.label}: waiting for the settling time of ${formatDuration(settlingTimeMs)}`
+    const options = {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: settlingTimeMs, signal: this.signal}
+    await this.io.withProgress({kind: 'wait', describe}, () => poll(async () => false, options))
+    await this.until(goal, createCheck(), startedAt + settlingTimeMs)
+  }
+
+  /** @throws StepFailed after SIGINT or SIGTERM */
+  assertNotInterrupted(): void {
+    if (this.signal.aborted) throw new StepFailed(`rmqctl received ${this.signal.reason}`)
+  }
+}
+
+/** A node that starts or stops also responds with 401, 404 and 500, so every error of a request may pass. */
+function toBlocker(error: unknown): string[] {
+  const isFinal = [StepFailed, RivalRun, InvalidName].some((errorClass) => error instanceof errorClass)
+  if (isFinal || !(error instanceof ToolError)) throw error
+  return [`the management API failed (${error.message.split(/: |\.$/, 1)[0]})`]
+}
