@@ -12,7 +12,7 @@ const causeTexts = {
   exclusive: 'the queue is exclusive to a connection',
   'auto-delete': 'the queue is deleted when its last consumer disconnects',
   'not-durable': 'the queue is not durable',
-  transient: 'they are not persistent',
+  transient: 'transient messages are not recovered after a restart',
 } as const
 
 /**

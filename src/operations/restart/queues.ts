@@ -1,5 +1,5 @@
 import type {Queue} from '../../client/api/queue.js'
-import {availabilityFields} from '../../client/api/queue_counts.js'
+import {availabilityFields, isAvailable} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
@@ -7,10 +7,8 @@ import {compareBytes} from '../../lib/byte_order.js'
 /** A queue with its current count and replicas. `statistics` is seconds old, and empty for a new queue. */
 export type QueueState = Queue & {statistics: Partial<Queue>}
 
-const currentFields = [
-  ...['vhost', 'name', 'durable', 'auto_delete', 'exclusive', 'messages', 'slave_nodes', 'synchronised_slave_nodes'],
-  ...availabilityFields,
-]
+const replicaFields = ['members', 'online', 'slave_nodes', 'synchronised_slave_nodes']
+const currentFields = ['vhost', 'name', 'durable', 'messages', ...availabilityFields, ...replicaFields]
 const statisticsFields = [
   'messages',
   'messages_persistent',
@@ -23,23 +21,39 @@ const statisticsFields = [
 /** Identifies a queue across virtual hosts. */
 export const toQueueKey = ({vhost, name}: Pick<Queue, 'vhost' | 'name'>): string => `${vhost}\0${name}`
 
-/** Fetches the queues of all virtual hosts, sorted: `GET /api/queues`, with and without statistics. */
+/**
+ * Fetches the queues of all virtual hosts, sorted: `GET /api/queues`, with totals, with statistics, and with neither.
+ * Only the last has the current mirrors. With totals, a queue reports those that it once had (seen on 3.13.7).
+ */
 export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]> {
-  const [current, withStatistics] = await Promise.all([
-    queues.listWithTotals(client, '/queues', currentFields),
+  const [[withTotals, declared], withStatistics] = await Promise.all([
+    queues.listWithAndWithoutTotals(client, '/queues', currentFields),
     queues.listAllStatistics(client, statisticsFields),
   ])
-  const statisticsByKey = new Map(withStatistics.map((queue) => [toQueueKey(queue), queue]))
-  return current
+  const [totalsByKey, statisticsByKey] = [indexByKey(withTotals), indexByKey(withStatistics)]
+  return declared
     .sort((a, b) => compareBytes(toQueueKey(a), toQueueKey(b)))
-    .map((queue) => {
-      const statistics: Partial<Queue> = statisticsByKey.get(toQueueKey(queue)) ?? {}
-      // The listing with totals lacks the members of a stream (seen on 3.13.7).
+    .flatMap((queue) => {
+      const {messages, state} = totalsByKey.get(toQueueKey(queue)) ?? {}
+      // Clients delete temporary queues all the time.
+      if (state === undefined && (queue.exclusive || queue.auto_delete)) return []
+      const statistics = statisticsByKey.get(toQueueKey(queue)) ?? {}
+      // Old versions have the members of a stream only in its statistics.
       const members = [queue.members, statistics.members].find(Array.isArray)
       const online = [queue.online, statistics.online].find(Array.isArray)
-      return {...queue, ...(members && {members}), ...(online && {online}), statistics}
+      return {
+        ...queue,
+        ...(messages !== undefined && {messages}),
+        ...(state !== undefined && isAvailable(queue) && {state}),
+        ...(members && {members}),
+        ...(online && {online}),
+        statistics,
+      }
     })
 }
+
+const indexByKey = (listing: readonly Queue[]) =>
+  new Map<string, Partial<Queue>>(listing.map((queue) => [toQueueKey(queue), queue]))
 
 /** Whether a queue needs a majority of its members: a quorum queue or a stream. */
 export const needsQuorum = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'
