@@ -9,6 +9,7 @@ import {formatList} from '../../lib/text.js'
 import {type Finding, isError} from '../diagnostics/finding.js'
 import {fetchPreUpgradeState} from '../diagnostics/upgrade/cluster_state.js'
 import {runUpgradeRules} from '../diagnostics/upgrade/index.js'
+import {unsynchronisedMirrorsRule} from '../diagnostics/upgrade/queues.js'
 import {readinessRules} from '../diagnostics/upgrade/readiness.js'
 import {findSingleStepObstacle, findUpgradePath} from '../diagnostics/upgrade/versions.js'
 import type {Requirements} from '../preflight.js'
@@ -198,9 +199,14 @@ function listUnknownLag(states: readonly NodeState[], queues: readonly QueueStat
   ]
 }
 
-/** The state of the nodes is left to `listClusterProblems`, which knows what an interrupted run has left behind. */
+/**
+ * The findings of `check_upgrade` that the run deals with itself. `listClusterProblems` knows which node an interrupted
+ * run has left behind, and mirrors are synchronised before each node.
+ */
+const handledRules = [...readinessRules, unsynchronisedMirrorsRule]
+
 async function findUpgradeBlockers(client: HttpClient, to: string): Promise<Finding[]> {
   const state = await fetchPreUpgradeState(client)
   const findings = runUpgradeRules({...state, to, path: findUpgradePath(state.from, to)})
-  return findings.filter((finding) => isError(finding) && readinessRules.every(({name}) => name !== finding.rule))
+  return findings.filter((finding) => isError(finding) && handledRules.every(({name}) => name !== finding.rule))
 }
