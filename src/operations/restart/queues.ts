@@ -36,7 +36,7 @@ export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]
     .flatMap((queue) => {
       const {messages, state} = totalsByKey.get(toQueueKey(queue)) ?? {}
       // Clients delete temporary queues all the time.
-      if (state === undefined && (queue.exclusive || queue.auto_delete)) return []
+      if (!totalsByKey.has(toQueueKey(queue)) && (queue.exclusive || queue.auto_delete)) return []
       const statistics = statisticsByKey.get(toQueueKey(queue)) ?? {}
       // Old versions have the members of a stream only in its statistics.
       const members = [queue.members, statistics.members].find(Array.isArray)
