@@ -47,7 +47,7 @@ export class RestartRun {
     private readonly context: RunContext,
   ) {
     const {done, current} = plan.progress
-    this.#journal = new RestartJournal(client, plan.progress, plan.interrupted)
+    this.#journal = new RestartJournal(client, {...plan.progress}, plan.interrupted)
     this.#waiter = new Waiter(client, context.io, context.signal, options.timeoutMs)
     this.#result = {hasBegun: done.length > 0 || current !== null, enabledFeatureFlags: [], pendingFeatureFlags: []}
   }
