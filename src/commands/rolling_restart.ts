@@ -195,7 +195,9 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     return this.printResultAs({
       text,
       object: fromJson(reportToJson(status, plan, this.options, result, toConnectionArgs(this.invocation.options))),
-      rows: plan.nodes.map((node) => Object.entries(nodeToJson(node)).map(([name, value]) => [name, value ?? ''])),
+      rows: plan.nodes
+        .map(nodeToJson)
+        .map(({seconds = '', reason = '', ...node}) => Object.entries({...node, seconds, reason})),
     })
   }
 }

@@ -4,6 +4,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {formatDuration} from '../../lib/numbers.js'
 import {matchesTarget} from '../diagnostics/upgrade/versions.js'
+import type {CurrentNode} from './journal.js'
 import {describeLoss, listLosses} from './losses.js'
 import {
   describeOutOfService,
@@ -35,17 +36,14 @@ export function findState(states: readonly NodeState[], name: string): NodeState
 /**
  * Creates the check that a node can be stopped: all others are in service, and all their replicas have caught up.
  *
- * @param isOurs whether a rolling restart has taken the node out of service, so that this is no obstacle
+ * @param current set if a rolling restart may have taken the node out of service, which is then no obstacle
  */
-export function canStop(name: string, {allowsLoss}: RestartOptions, isOurs: boolean): Check {
+export function canStop(name: string, {allowsLoss}: RestartOptions, current: CurrentNode | null): Check {
   const replicas = new ReplicaMonitor((node) => node !== name)
   return async (client) => {
     const states = await fetchNodeStates(client)
     const isInService = describeOutOfService(findState(states, name)) === undefined
-    const problems = [
-      ...(await listClusterProblems(client, states, isOurs ? name : undefined)),
-      ...(await listConversions(client)),
-    ]
+    const problems = [...(await listClusterProblems(client, states, current?.name)), ...(await listConversions(client))]
     if (problems.length > 0) return problems
     const nodeNames = states.map((state) => state.name)
     const queues = await fetchQueueStates(client)
@@ -60,7 +58,7 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, isOurs: bool
     if (risks.length > 0) throw new StepFailed(summarize(risks))
     const blockers = [...(await replicas.listLagging(client, states, queues)), ...losses.map(describeLoss)]
     // While one node is out of service, the check fails on all others.
-    return blockers.length === 0 && isInService && !isOurs ? listQuorumCritical(client, name) : blockers
+    return blockers.length === 0 && isInService && !current?.isDrained ? listQuorumCritical(client, name) : blockers
   }
 }
 

@@ -49,7 +49,14 @@ export class ReplicaMonitor {
    * Lists the replicas that are not ready, as clauses. From 3.13.7 on, it requests the status of each quorum queue until
    * that queue has caught up.
    */
-  async listLagging(client: HttpClient, nodes: readonly NodeState[], queues: readonly QueueState[]): Promise<string[]> {
+  async listLagging(
+    client: HttpClient,
+    nodes: readonly NodeState[],
+    allQueues: readonly QueueState[],
+  ): Promise<string[]> {
+    const queues = allQueues.filter(
+      ({members}) => !Array.isArray(members) || members.length === 0 || members.some(this.isRelevant),
+    )
     const nodeNames = nodes.map(({name}) => name)
     await this.#synchronise(client, queues)
     const lagging = queues.flatMap(

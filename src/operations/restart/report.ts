@@ -135,10 +135,10 @@ export type RestartStatus = 'planned' | 'refused' | 'completed' | 'failed'
 export const nodeToJson = ({name, status, version, commands, reason, durationMs}: PlannedNode) => ({
   name,
   status,
-  version: version ?? null,
+  version: version ?? '',
   command: commands.restart.text,
-  seconds: durationMs === undefined ? null : Math.round(durationMs / 1000),
-  reason: reason ?? null,
+  ...(durationMs !== undefined && {seconds: Math.round(durationMs / 1000)}),
+  ...(reason !== undefined && {reason}),
 })
 
 /** Converts a plan and its result, if it was run, to the machine-readable form that docs/rolling-restart.md describes. */

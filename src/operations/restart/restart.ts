@@ -93,32 +93,30 @@ export class RestartRun {
     const resumed = progress.current
     // A node that an earlier run has left down needs its command most, and other replicas may be waiting for it.
     if (resumed && (await this.#findState(name))?.isRunning === false) return resumed
+    let needsDrain = false
+    /** Stores the process of the node, so that any run can tell whether it has restarted. */
+    const record: Check = async (client) => {
+      const {process, isDrained = resumed?.isDrained ?? false} = findState(await fetchNodeStates(client), name)
+      const before = process ? {...process, version: resumed?.before.version ?? process.version} : resumed?.before
+      if (!before) return [`node ${name} is down`]
+      needsDrain = commands.drain !== undefined && process !== undefined && !isDrained
+      progress.current = {name, before, isDrained: isDrained || needsDrain, isExecuted: false}
+      await this.#journal.save().catch((error) => {
+        progress.current = resumed
+        throw error
+      })
+      return []
+    }
     const goal = 'it is safe to stop'
-    await this.#waiter.untilSettled(goal, () => this.#whileOnlyRun(canStop(name, this.options, resumed !== null)))
-    const current = await this.#record(name, resumed)
+    await this.#waiter.untilSettled(goal, () => this.#whileOnlyRun(canStop(name, this.options, resumed)), record)
+    const current = progress.current as CurrentNode
     this.#result.hasBegun = true
-    if (!commands.drain || current.isDrained) return current
-    current.isDrained = true
-    await this.#journal.save()
+    if (!commands.drain || !needsDrain) return current
     await this.#run(commands.drain)
     // A drain can take minutes. It also closes the node's management port.
     if (name !== this.plan.apiNode)
-      await this.#waiter.until(goal, this.#whileOnlyRun(canStop(name, this.options, true)))
+      await this.#waiter.until(goal, this.#whileOnlyRun(canStop(name, this.options, current)))
     this.#waiter.assertNotInterrupted()
-    return current
-  }
-
-  /** Stores which node is about to stop, and its process, so that any run can tell whether it has restarted. */
-  async #record(name: string, resumed: CurrentNode | null): Promise<CurrentNode> {
-    const {progress} = this.#journal
-    const {process, isDrained} = findState(await fetchNodeStates(this.client), name)
-    if (!process) throw new StepFailed(`node ${name} has gone down by itself`)
-    const current = {name, before: process, isDrained: isDrained ?? resumed?.isDrained ?? false, isExecuted: false}
-    progress.current = current
-    await this.#journal.save().catch((error) => {
-      progress.current = resumed
-      throw error
-    })
     return current
   }
 
@@ -137,8 +135,8 @@ export class RestartRun {
     const {client, options, context} = this
     const result = this.#result
     this.#waiter.label = this.plan.cluster
-    await this.#waiter.untilSettled('all replicas have caught up', () => this.#whileOnlyRun(isHealthy()))
-    await this.#journal.save()
+    const record: Check = () => this.#journal.save().then(() => [])
+    await this.#waiter.untilSettled('all replicas have caught up', () => this.#whileOnlyRun(isHealthy()), record)
     result.hasBegun = true
     if (options.enablesFeatureFlags) {
       context.onStep(`${this.plan.cluster}: enabling feature flags`)
@@ -147,7 +145,7 @@ export class RestartRun {
     if (options.targetVersion !== undefined)
       result.pendingFeatureFlags = (await features.listPendingFlags(client)).map(({name}) => name)
     context.onStep(`${this.plan.cluster}: rebalancing queue leaders`)
-    // A new client, since this one remembers the version of the serving node.
+    // The original client remembers the version that the serving node had before.
     await leaders.rebalance(client.withTimeout(Math.max(options.timeoutMs, cleanupTimeoutMs) / 1000), 'all')
   }
 

@@ -64,14 +64,23 @@ export class Waiter {
       )
   }
 
-  /** Like `until`, and again after the settling time, which does not count towards the timeout. */
-  async untilSettled(goal: string, createCheck: () => Check): Promise<void> {
+  /**
+   * Like `until`, and again after the settling time, which does not count towards the timeout.
+   *
+   * @param commit the last part of the second check, which runs only if nothing else is in the way
+   */
+  async untilSettled(goal: string, createCheck: () => Check, commit: Check): Promise<void> {
     const startedAt = clock.now()
     await this.until(goal, createCheck(), startedAt)
     const describe = () => `${this.label}: waiting for the settling time of ${formatDuration(settlingTimeMs)}`
     const options = {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: settlingTimeMs, signal: this.signal}
     await this.io.withProgress({kind: 'wait', describe}, () => poll(async () => false, options))
-    await this.until(goal, createCheck(), startedAt + settlingTimeMs)
+    const check = createCheck()
+    const checkAndCommit: Check = async (client) => {
+      const blockers = await check(client)
+      return blockers.length > 0 ? blockers : commit(client)
+    }
+    await this.until(goal, checkAndCommit, startedAt + settlingTimeMs)
   }
 
   /** @throws StepFailed after SIGINT or SIGTERM */
