@@ -409,6 +409,18 @@ const diagnostics: Record<string, Case | Case[]> = {
       shows: /may not see them: (user limits, )?virtual hosts without permissions/,
     },
   ],
+  // The nodes of the fixture must keep running, so every state is one that the command refuses.
+  rolling_restart: {
+    args: '--exec /bin/true\t{host} --yes',
+    since: '3.8.10',
+    ...statistics,
+    exitCode: 2,
+    shows: ({state, lastNode}) => {
+      const down = `${lastNode} is down`
+      const texts = {stopped: down, killed: down, drained: `${lastNode} is drained`, upgraded: 'share a host'}
+      return new RegExp(`nothing was changed: .*${state.incident ? texts[state.incident] : 'has one node'}`)
+    },
+  },
   check_upgrade: {
     exitCode: ({state}) =>
       /^3\.[68]\./.test(state.version) || (isCluster(state) && state.incident !== 'upgraded') ? 69 : 0,

@@ -734,7 +734,12 @@ const inOtherFiles = ['convert_queues', 'move_messages', 'requeue_messages', 'tr
 
 /** The commands that cannot succeed on a single node that others use too, by reason. */
 const impossible = {
-  'needs a second node (test/cluster/)': ['queues:add_member', 'queues:delete_member', 'queues:shrink'],
+  'needs a second node (test/cluster/)': [
+    'queues:add_member',
+    'queues:delete_member',
+    'queues:shrink',
+    'rolling_restart',
+  ],
   'needs a second broker (test/safety/)': ['finish', 'plan', 'start', 'status', 'switch'].map((id) => `migrate:${id}`),
   'changes the virtual hosts of other files (test/parity/)': ['set_permissions_globally'],
   'erases the statistics that other files wait for (test/parity/)': ['reset_stats_db'],
