@@ -39,13 +39,14 @@ const statisticsRow = {
   works:
     'Definitions, users, policies, message counts, messages, moves, health checks, `status` and `cluster_status` in part',
   refused:
-    'Lists of connections, channels, consumers, listeners and plugins; queue columns such as `consumers`; `apply --replace`, `convert_queues`, `migrate`. `doctor` and `report` are incomplete, and fail.',
+    'Lists of connections, channels, consumers, listeners and plugins; queue columns such as `consumers`; `apply --replace`, `convert_queues`, `migrate`, `rolling_restart`. `doctor` and `report` are incomplete, and fail.',
 }
 
 const downRow = {
   works:
     'Everything else. Its classic queues are listed as down. `doctor` and `check_upgrade` name the node, and fail.',
-  refused: 'Whatever needs one of its classic queues, or their counts. Before 3.13 also exports and `migrate`.',
+  refused:
+    'Whatever needs one of its classic queues, or their counts; `rolling_restart`. Before 3.13 also exports and `migrate`.',
 }
 
 /** What each state of test/compatibility/ shows. */
@@ -54,8 +55,8 @@ const configurations: Record<string, {title: string; works: string; refused: str
   killed: {title: 'One of three nodes was killed', ...downRow},
   drained: {
     title: 'One of three nodes is drained',
-    works: 'Everything. `doctor` and `check_upgrade` name the node, and fail.',
-    refused: '',
+    works: 'Everything else. `doctor` and `check_upgrade` name the node, and fail.',
+    refused: '`rolling_restart`',
   },
   mixed: {
     title: 'Mixed versions',
