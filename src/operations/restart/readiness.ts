@@ -121,7 +121,9 @@ export class NodeReturn {
     if (outage) return [outage]
     const downVhosts = await vhosts.listDownOn(client, this.name)
     if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${this.name}`)
-    return this.#replicas.listLagging(client, states, await fetchQueueStates(client))
+    const lagging = await this.#replicas.listLagging(client, states, await fetchQueueStates(client))
+    // Another node that is down is the likely cause: 4.2.5 then reports the status of no member.
+    return lagging.length === 0 ? [] : [...states.flatMap((other) => describeOutOfService(other) ?? []), ...lagging]
   }
 
   #assertVersion(version: string): void {
