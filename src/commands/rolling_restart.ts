@@ -121,7 +121,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     const plan = await this.plan()
     await this.assertConfirmed(plan)
     const stopDeferring = context.shutdown.defer(() =>
-      io.warn('Stopping after the command in progress. Interrupt again to exit at once.'),
+      io.warn('Stopping the rolling restart. Interrupt again to exit at once, which may leave a node drained.'),
     )
     const result = await new RestartRun(client, plan, this.options, {
       io,

@@ -1,4 +1,4 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {useFakeClock} from '../helpers/clock.js'
 import {bootMs, FakeCluster, type FakeNode} from '../helpers/fake_cluster.js'
 import {run, runAs} from '../helpers/run.js'
@@ -258,6 +258,30 @@ Notes:
       expect(await restartAll()).toMatchObject({exitCode: 0})
     })
 
+    it('notices a reboot that follows the restart by a package', async () => {
+      let rebootAt = Number.POSITIVE_INFINITY
+      afterRestartOf('mq1', () => (rebootAt = Date.now() + 28_000))
+      cluster.onRequest = () => void (Date.now() >= rebootAt && cluster.stop(cluster.node('mq1')))
+      expect(await restartAll('--timeout', '20')).toMatchObject({exitCode: 3})
+      expect(cluster.events).toEqual(['restart mq1'])
+    })
+
+    it('restarts the node of a queue that has crashed', async () => {
+      const queue = cluster.addQueue('q', 'classic', {node: 'rabbit@mq2', state: 'crashed'})
+      afterRestartOf('mq2', () => Object.assign(queue, {state: 'running'}))
+      expect(await restartAll('--timeout', '20')).toMatchObject({exitCode: 0})
+    })
+
+    it('stops long before the timeout when the credentials expire', async () => {
+      afterRestartOf(
+        'mq1',
+        () => (cluster.onRequest = () => [401, {error: 'not_authorized', reason: 'Not_Authorized'}]),
+      )
+      const {exitCode, stderr} = await restartAll()
+      expect(exitCode).toBe(3)
+      expect(stderr).not.toContain('timed out')
+    })
+
     it('waits for a member to reach the index that the leader had, and says so', async () => {
       let caughtUpAt = 0
       afterRestartOf('mq1', () => (caughtUpAt = Date.now() + 60_000))
@@ -415,7 +439,10 @@ Notes:
       ['another command', () => ['--exec', `${cluster.program} {host} restart`]],
       [
         'the same command days later',
-        () => Object.assign(cluster.node('mq1'), {startedAt: Date.now() - 48 * 3_600_000}) && [],
+        () => {
+          vi.setSystemTime(Date.now() + 48 * 3_600_000)
+          return []
+        },
       ],
     ])('is not resumed by %s', async (_, arrange) => {
       const repair = cluster.failAt('restart mq2')
@@ -525,6 +552,33 @@ Notes:
       for (const _attempt of [1, 2])
         expect(await restartAll(...args)).toMatchObject({exitCode: 3, stderr: expect.stringContaining(message)})
       expect(cluster.events).toEqual(['restart mq1', 'restart mq1'])
+    })
+
+    it('repeats a node that was done and has been rolled back', async () => {
+      const repair = cluster.failAt('restart mq3')
+      await restartAll('--upgrade-to', '4.3')
+      repair()
+      cluster.node('mq1').version = '4.2.5'
+      expect(await restartAll('--upgrade-to', '4.3')).toMatchObject({exitCode: 0})
+      expect(listRestarts()).toEqual(['restart mq1', 'restart mq2', 'restart mq3', 'restart mq1'])
+    })
+
+    it('that was finished by hand does not fail a later restart', async () => {
+      const repair = cluster.failAt('restart mq1')
+      await restartAll('--upgrade-to', '4.3')
+      repair()
+      for (const node of cluster.nodes) node.version = '4.3.6'
+      expect(await restartAll()).toMatchObject({exitCode: 0})
+    })
+
+    it('refuses to enable Khepri while there are transient queues', async () => {
+      cluster.addQueue('q', 'classic', {durable: false})
+      for (const node of cluster.nodes) node.version = '4.1.3'
+      expect(await start('--upgrade-to', '4.2', '--dry-run')).toMatchObject({exitCode: 0})
+      expect(await restartAll('--upgrade-to', '4.2', '--enable-feature-flags')).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining('leave out --enable-feature-flags'),
+      })
     })
 
     it('skips a node that has exactly the target version, but not one of the target series', async () => {

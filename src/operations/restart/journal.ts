@@ -11,6 +11,8 @@ import type {NodeProcess} from './nodes.js'
 export type Progress = {
   /** A hash of the operator's command and the target version. The command itself may contain secrets. */
   fingerprint: string
+  /** When the first run of this command began, in milliseconds since the epoch. */
+  startedAt: number
   /** The nodes that have restarted and caught up. */
   done: string[]
   /** The node that the run may have taken out of service. */

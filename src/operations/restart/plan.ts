@@ -6,15 +6,16 @@ import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {groupValues} from '../../lib/collections.js'
 import {formatList} from '../../lib/text.js'
-import {type Finding, isError} from '../diagnostics/finding.js'
+import {type Finding, isError, runRules} from '../diagnostics/finding.js'
 import {fetchPreUpgradeState} from '../diagnostics/upgrade/cluster_state.js'
 import {runUpgradeRules} from '../diagnostics/upgrade/index.js'
+import {prematureKhepriRule} from '../diagnostics/upgrade/nodes.js'
 import {unsynchronisedMirrorsRule} from '../diagnostics/upgrade/queues.js'
 import {readinessRules} from '../diagnostics/upgrade/readiness.js'
-import {findSingleStepObstacle, findUpgradePath} from '../diagnostics/upgrade/versions.js'
+import {findSingleStepObstacle, findUpgradePath, matchesTarget} from '../diagnostics/upgrade/versions.js'
 import type {Requirements} from '../preflight.js'
 import {describeJournal, listJournals} from '../recreate/journal.js'
-import {listInterrupted, type Progress, type StoredJournal} from './journal.js'
+import {type CurrentNode, listInterrupted, type Progress, type StoredJournal} from './journal.js'
 import {hasOutdatedStatistics, listLosses, type MessageLoss} from './losses.js'
 import type {NodeCommands} from './node_commands.js'
 import {fetchNodeStates, listClusterProblems, listVersions, type NodeState} from './nodes.js'
@@ -73,7 +74,7 @@ export interface RestartPlan {
   interrupted: StoredJournal[]
 }
 
-/** A node counts as done for this long. The same command a month later is meant for a new patch. */
+/** How long a run can be resumed. The same command a month later is meant for a new patch. */
 const maxResumeAgeMs = 24 * 3_600_000
 /** A little more than RabbitMQ's default statistics interval. */
 const statisticsDelayMs = 6000
@@ -120,13 +121,15 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
       ...(versionObstacle ? [versionObstacle] : []),
     ],
     upgradeBlockers:
-      options.targetVersion && !versionObstacle ? await findUpgradeBlockers(client, options.targetVersion) : [],
+      options.targetVersion && !versionObstacle
+        ? await findUpgradeBlockers(client, options.targetVersion, options)
+        : [],
     progress,
     interrupted,
   }
 }
 
-/** A different command starts from the first node, but also takes over a node that was left out of service. */
+/** A different or much later command restarts all nodes, but also takes over one that was left out of service. */
 function resumeProgress(
   interrupted: readonly StoredJournal[],
   states: readonly NodeState[],
@@ -136,15 +139,22 @@ function resumeProgress(
     .update(JSON.stringify([options.template, options.targetVersion]))
     .digest('hex')
   const latest = interrupted.at(-1)?.value
-  const isSameCommand = latest?.fingerprint === fingerprint
-  const isRecent = (node: string) =>
-    states.some(({name, process}) => name === node && process && process.uptimeMs < maxResumeAgeMs)
-  const current = states.some(({name}) => name === latest?.current?.name) ? latest?.current : undefined
-  return {
-    fingerprint,
-    done: isSameCommand ? latest.done.filter(isRecent) : [],
-    current: current ? {...current, isExecuted: current.isExecuted && isSameCommand} : null,
+  const isResumed = latest?.fingerprint === fingerprint && Date.now() - latest.startedAt < maxResumeAgeMs
+  const findVersion = (node: string) => states.find(({name}) => name === node)?.process?.version
+  const current = states.some(({name}) => name === latest?.current?.name) ? (latest?.current ?? null) : null
+  if (isResumed) {
+    const {targetVersion} = options
+    // A node may have been rolled back since.
+    const isStillDone = (node: string) =>
+      targetVersion === undefined || matchesTarget(findVersion(node) ?? '', targetVersion)
+    return {fingerprint, startedAt: latest.startedAt, done: latest.done.filter(isStillDone), current}
   }
+  const restartAgain = (node: CurrentNode): CurrentNode => ({
+    ...node,
+    before: {...node.before, version: findVersion(node.name) ?? node.before.version},
+    isExecuted: false,
+  })
+  return {fingerprint, startedAt: Date.now(), done: [], current: current && restartAgain(current)}
 }
 
 async function planNode(
@@ -205,8 +215,13 @@ function listUnknownLag(states: readonly NodeState[], queues: readonly QueueStat
  */
 const handledRules = [...readinessRules, unsynchronisedMirrorsRule]
 
-async function findUpgradeBlockers(client: HttpClient, to: string): Promise<Finding[]> {
+async function findUpgradeBlockers(
+  client: HttpClient,
+  to: string,
+  {enablesFeatureFlags}: RestartOptions,
+): Promise<Finding[]> {
   const state = await fetchPreUpgradeState(client)
-  const findings = runUpgradeRules({...state, to, path: findUpgradePath(state.from, to)})
+  const upgrade = {...state, to, path: findUpgradePath(state.from, to)}
+  const findings = [...runUpgradeRules(upgrade), ...runRules(enablesFeatureFlags ? [prematureKhepriRule] : [], upgrade)]
   return findings.filter((finding) => isError(finding) && handledRules.every(({name}) => name !== finding.rule))
 }

@@ -1,4 +1,5 @@
 import * as health from '../../client/api/health.js'
+import {describeOutage, isAvailable} from '../../client/api/queue_counts.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
@@ -20,7 +21,7 @@ import {listQuorumRisks, ReplicaMonitor} from './replicas.js'
 import {type Check, StepFailed, summarize} from './wait.js'
 
 /** A command may return before the node stops, as `reboot` does. A node that runs on for longer was not restarted. */
-const stopGraceMs = 30_000
+export const stopGraceMs = 30_000
 
 /**
  * Finds the state of a node.
@@ -42,10 +43,11 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
   const replicas = new ReplicaMonitor((node) => node !== name)
   return async (client) => {
     const states = await fetchNodeStates(client)
-    const isInService = describeOutOfService(findState(states, name)) === undefined
+    const state = findState(states, name)
+    const isInService = describeOutOfService(state) === undefined && !(state.isDrained ?? current?.isDrained)
     const problems = [...(await listClusterProblems(client, states, current?.name)), ...(await listConversions(client))]
     if (problems.length > 0) return problems
-    const nodeNames = states.map((state) => state.name)
+    const nodeNames = states.map((node) => node.name)
     const queues = await fetchQueueStates(client)
     const losses = allowsLoss ? [] : listLosses(queues, nodeNames, [name])
     // Consumers may yet take the messages, and the statistics may be outdated. Nothing else changes by itself.
@@ -58,7 +60,7 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
     if (risks.length > 0) throw new StepFailed(summarize(risks))
     const blockers = [...(await replicas.listLagging(client, states, queues)), ...losses.map(describeLoss)]
     // While one node is out of service, the check fails on all others.
-    return blockers.length === 0 && isInService && !current?.isDrained ? listQuorumCritical(client, name) : blockers
+    return blockers.length === 0 && isInService ? listQuorumCritical(client, name) : blockers
   }
 }
 
@@ -75,11 +77,14 @@ async function listQuorumCritical(client: HttpClient, name: string): Promise<str
     : [`the quorum check fails: ${result.reason}`]
 }
 
-/** Creates the check that all nodes are in service, and all replicas have caught up. */
-export function isHealthy(): Check {
+/** Creates the check that all nodes are in service with the target version, and all replicas have caught up. */
+export function isComplete({targetVersion}: RestartOptions): Check {
   const replicas = new ReplicaMonitor(() => true)
   return async (client) => {
     const states = await fetchNodeStates(client)
+    for (const {name, process} of states)
+      if (process && targetVersion && !matchesTarget(process.version, targetVersion))
+        throw new StepFailed(`node ${name} runs RabbitMQ ${process.version} instead of ${targetVersion}`)
     const problems = await listClusterProblems(client, states)
     return problems.length > 0 ? problems : replicas.listLagging(client, states, await fetchQueueStates(client))
   }
@@ -121,7 +126,12 @@ export class NodeReturn {
     if (outage) return [outage]
     const downVhosts = await vhosts.listDownOn(client, this.name)
     if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${this.name}`)
-    const lagging = await this.#replicas.listLagging(client, states, await fetchQueueStates(client))
+    const queues = await fetchQueueStates(client)
+    const unrecovered = queues.filter(
+      (queue) => queue.type === 'classic' && queue.node === this.name && !isAvailable(queue),
+    )
+    if (unrecovered.length > 0) return unrecovered.map(describeOutage)
+    const lagging = await this.#replicas.listLagging(client, states, queues)
     // Another node that is down is the likely cause: 4.2.5 then reports the status of no member.
     return lagging.length === 0 ? [] : [...states.flatMap((other) => describeOutOfService(other) ?? []), ...lagging]
   }

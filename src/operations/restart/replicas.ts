@@ -1,5 +1,5 @@
 import * as mirrors from '../../client/api/mirrors.js'
-import {describeState, isAvailable} from '../../client/api/queue_counts.js'
+import {describeOutage, describeState, isAvailable} from '../../client/api/queue_counts.js'
 import * as quorumStatus from '../../client/api/quorum_status.js'
 import {supports} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
@@ -92,8 +92,8 @@ export class ReplicaMonitor {
 
   #findMissingCopy(queue: QueueState, nodeNames: readonly string[]): string | undefined {
     const {node = '', slave_nodes: existing = []} = queue
-    if (!isAvailable(queue))
-      return this.isRelevant(node) ? `${describeQueue(queue)} ${describeState(queue)}` : undefined
+    // A broken queue without mirrors has nothing to catch up on, and the restart of its node may repair it.
+    if (!isAvailable(queue)) return existing.length > 0 && this.isRelevant(node) ? describeOutage(queue) : undefined
     if (hasSingleCopy(queue, nodeNames)) return undefined
     const unsynchronised = this.#listUnsynchronised(queue)
     if (unsynchronised.length > 0)

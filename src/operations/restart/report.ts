@@ -76,7 +76,8 @@ function listNotes(
     withUnknownLag.length > 0 &&
       `The API shows no replication lag for ${formatList(withUnknownLag)}. rmqctl relies on membership, the quorum check and a settling time of ${formatDuration(settlingTimeMs)}.`,
     nodes.some(({commands}) => !commands.drain) && 'Nodes are not drained before they stop, because --via is not set.',
-    enablesFeatureFlags && 'All stable feature flags are enabled at the end. This cannot be undone.',
+    enablesFeatureFlags &&
+      'All stable feature flags are enabled at the end, from 4.2 on also khepri_db. This cannot be undone.',
   ].filter((note) => typeof note === 'string')
 }
 

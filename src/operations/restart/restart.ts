@@ -8,7 +8,7 @@ import {type CurrentNode, RestartJournal, RivalRun} from './journal.js'
 import type {NodeCommand} from './node_commands.js'
 import {fetchNodeStates, type NodeState} from './nodes.js'
 import type {PlannedNode, RestartOptions, RestartPlan} from './plan.js'
-import {canStop, findState, isHealthy, NodeReturn} from './readiness.js'
+import {canStop, findState, isComplete, NodeReturn, stopGraceMs} from './readiness.js'
 import {type Check, StepFailed, Waiter} from './wait.js'
 
 interface RunContext {
@@ -78,6 +78,8 @@ export class RestartRun {
     const startedAt = clock.now()
     if (!current.isExecuted) await this.#run(node.commands.restart)
     current.isExecuted = true
+    // A package may restart the node at once, and the reboot that the command has scheduled a second time.
+    this.#waiter.notSettledBefore = clock.now() + stopGraceMs
     const nodeReturn = new NodeReturn(node.name, current.before, this.options, startedAt)
     await this.#waiter.until('it is back', this.#whileOnlyRun(nodeReturn.check), startedAt).finally(() => {
       node.version = nodeReturn.version ?? node.version
@@ -113,8 +115,8 @@ export class RestartRun {
     this.#result.hasBegun = true
     if (!commands.drain || !needsDrain) return current
     await this.#run(commands.drain)
-    // A drain can take minutes. It also closes the node's management port.
-    if (name !== this.plan.apiNode)
+    // A drain can take minutes. It also closes the node's management port, which may be the only one.
+    if (name !== this.plan.apiNode || (await this.#findState(name)))
       await this.#waiter.until(goal, this.#whileOnlyRun(canStop(name, this.options, current)))
     this.#waiter.assertNotInterrupted()
     return current
@@ -136,7 +138,11 @@ export class RestartRun {
     const result = this.#result
     this.#waiter.label = this.plan.cluster
     const record: Check = () => this.#journal.save().then(() => [])
-    await this.#waiter.untilSettled('all replicas have caught up', () => this.#whileOnlyRun(isHealthy()), record)
+    await this.#waiter.untilSettled(
+      'all replicas have caught up',
+      () => this.#whileOnlyRun(isComplete(options)),
+      record,
+    )
     result.hasBegun = true
     if (options.enablesFeatureFlags) {
       context.onStep(`${this.plan.cluster}: enabling feature flags`)

@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {InvalidName, ToolError} from '../../lib/errors.js'
+import {InvalidName, isAccessDenied, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
 import {poll} from '../../lib/poll.js'
 import type {Io} from '../../output/io.js'
@@ -22,6 +22,9 @@ const pollIntervalMs = 1000
 /** The last observation before a timeout still gets this long. */
 const minCheckTimeoutMs = 15_000
 
+/** Credentials that are refused for this long have expired, for example an OAuth 2 token. */
+const maxDeniedMs = 30_000
+
 /** Returns the first of several clauses, and how many follow. */
 export const summarize = ([first, ...others]: readonly string[]): string =>
   `${first}${others.length > 0 ? ` (and ${others.length} more)` : ''}`
@@ -30,6 +33,8 @@ export const summarize = ([first, ...others]: readonly string[]): string =>
 export class Waiter {
   /** Begins the text of each wait, such as `rabbit@mq2 (2 of 3)`. */
   label = ''
+  /** The earliest end of the next settling time, by `clock.now`. */
+  notSettledBefore = Number.NEGATIVE_INFINITY
 
   constructor(
     private readonly client: HttpClient,
@@ -44,13 +49,21 @@ export class Waiter {
    * @param goal completes "waiting until …"
    * @param startedAt when the timeout began, by `clock.now`
    * @throws StepFailed on a timeout or a signal, or from the check
+   * @throws ToolError (77) if the broker keeps refusing the credentials
    */
   async until(goal: string, check: Check, startedAt = clock.now()): Promise<void> {
     const remainingMs = () => startedAt + this.timeoutMs - clock.now()
     let blockers: string[] = []
+    let deniedAt: number | undefined
     const attempt = async () => {
       const client = this.client.withTimeout(Math.ceil(Math.max(remainingMs(), minCheckTimeoutMs) / 1000))
-      blockers = await check(client).catch(toBlocker)
+      const previouslyDeniedAt = deniedAt
+      deniedAt = undefined
+      blockers = await check(client).catch((error) => {
+        if (isAccessDenied(error)) deniedAt = previouslyDeniedAt ?? clock.now()
+        if (deniedAt !== undefined && clock.now() - deniedAt > maxDeniedMs) throw error
+        return toBlocker(error)
+      })
       return blockers.length === 0
     }
     const describe = () =>
@@ -72,15 +85,16 @@ export class Waiter {
   async untilSettled(goal: string, createCheck: () => Check, commit: Check): Promise<void> {
     const startedAt = clock.now()
     await this.until(goal, createCheck(), startedAt)
-    const describe = () => `${this.label}: waiting for the settling time of ${formatDuration(settlingTimeMs)}`
-    const options = {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: settlingTimeMs, signal: this.signal}
+    const pauseMs = Math.max(settlingTimeMs, this.notSettledBefore - clock.now())
+    const describe = () => `${this.label}: waiting for the cluster to settle`
+    const options = {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: pauseMs, signal: this.signal}
     await this.io.withProgress({kind: 'wait', describe}, () => poll(async () => false, options))
     const check = createCheck()
     const checkAndCommit: Check = async (client) => {
       const blockers = await check(client)
       return blockers.length > 0 ? blockers : commit(client)
     }
-    await this.until(goal, checkAndCommit, startedAt + settlingTimeMs)
+    await this.until(goal, checkAndCommit, startedAt + pauseMs)
   }
 
   /** @throws StepFailed after SIGINT or SIGTERM */

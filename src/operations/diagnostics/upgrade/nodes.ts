@@ -113,6 +113,19 @@ export const khepriRule: UpgradeRule = {
   },
 }
 
+/** Not one of `upgradeRules`: it applies only if all feature flags are to be enabled right after the upgrade. */
+export const prematureKhepriRule: UpgradeRule = {
+  name: 'premature-khepri',
+  level: 'stops',
+  source: khepriRule.source,
+  find(upgrade) {
+    if (seriesOf(upgrade.to) !== '4.2' || upgrade.featureFlags?.some(isKhepriEnabled)) return []
+    return findingsByVhost('queue', listTransientQueues(upgrade), (queues) => ({
+      message: `${selectPlural(queues, 'is', 'are')} neither durable nor exclusive, and with the feature flag khepri_db such a queue keeps 4.3 from starting: leave out --enable-feature-flags`,
+    }))
+  },
+}
+
 export const ramNodesRule: UpgradeRule = {
   name: 'ram-nodes',
   level: 'stops',
