@@ -83,6 +83,8 @@ export interface StartOptions {
   hasDefaultIntervals?: boolean
   /** Additional plugins to enable, if the installation has them. */
   plugins?: string[]
+  /** Whether the nodes have the host names `mq1`, `mq2` and so on, which only Erlang resolves, instead of `localhost`. */
+  hasHostNames?: boolean
   /** Logs slow or persistent steps, such as an installation. */
   log?: Logger
   installation?: Installation
@@ -130,6 +132,10 @@ const buildClassicConfig = (address: string, ports: NodePorts) => `[
 ].
 `
 
+/** Builds an Erlang inetrc file that resolves the host names to the loopback address. */
+export const buildInetrc = (hostNames: string[]) =>
+  `{host, {127,0,0,1}, [${hostNames.map((name) => `"${name}"`).join(', ')}]}.\n{lookup, [file, native]}.\n`
+
 /** Builds the rabbitmq.conf lines that make the nodes form a cluster at boot. */
 const buildClusterConfig = (nodes: ClusterSettings) => [
   'cluster_formation.peer_discovery_backend = classic_config',
@@ -145,16 +151,19 @@ function launch(
   ports: NodePorts[],
   options: StartOptions,
 ) {
-  const {config = [], plugins: extraPlugins = [], hasDefaultIntervals} = options
+  const {config = [], plugins: extraPlugins = [], hasDefaultIntervals, hasHostNames} = options
   const home = mkdtempSync(join(tmpdir(), 'rmqctl-'))
+  const hostNames = ports.map((_, i) => `mq${i + 1}`)
   const nodes = ports.map((ports, i): NodeSettings => {
     const name = `${basename(home)}-${i + 1}`
-    return {node: `${name}@localhost`, home, directory: join(home, name), ports}
+    const settings = {node: `${name}@localhost`, home, directory: join(home, name), ports}
+    return hasHostNames ? {...settings, node: `${name}@${hostNames[i]}`, inetrc: join(home, 'inetrc')} : settings
   }) as ClusterSettings
   const {plan, tools} = launch(nodes)
   const write = (name: string, text: string, mode = 0o644) => writeFileSync(join(home, name), text, {mode})
   write('plan.json', JSON.stringify(plan), 0o600)
   write('.erlang.cookie', randomBytes(20).toString('hex'), 0o400)
+  if (hasHostNames) write('inetrc', buildInetrc(hostNames))
   for (const {directory, ports} of nodes) {
     const configLines = [
       ...buildNodeConfig(listenAddress, ports, hasDefaultIntervals),

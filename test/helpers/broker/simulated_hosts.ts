@@ -11,6 +11,7 @@ import {
   attachBroker,
   attachSupervisor,
   type Broker,
+  buildInetrc,
   buildNodeConfig,
   defaultPassword,
   defaultPlugins,
@@ -73,10 +74,7 @@ export async function createSimulatedHosts(version: BrokerVersion, size: number)
   ) as ClusterSettings
   const {plan, tools: nodeTools} = installation.launch(settings)
   // Only Erlang can resolve the names of the simulated hosts.
-  writeFileSync(
-    inetrc,
-    `{host, {127,0,0,1}, [${hostNames.map((name) => `"${name}"`).join(', ')}]}.\n{lookup, [file, native]}.\n`,
-  )
+  writeFileSync(inetrc, buildInetrc(hostNames))
   writeFileSync(join(home, '.erlang.cookie'), randomBytes(20).toString('hex'), {mode: 0o400})
   mkdirSync(join(home, 'bin'))
   mkdirSync(join(home, 'work'))
