@@ -31,6 +31,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/provisioning_guide': ['4.2.5'],
   'safety/provisioning_properties': ['4.2.5'],
   'safety/removed_messages': ['4.2.5'],
+  'safety/rolling_restart': ['4.2.5'],
   'safety/routing_properties': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/started_node': ['3.13.7', '4.2.5'],
   'safety/upgrade': ['3.13.7'],
@@ -41,6 +42,10 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/mirrors': ['3.10.8', '3.13.7'],
   'cluster/placement': ['3.13.7', '4.2.5'],
   'cluster/replicas': ['3.10.8', '4.0.5', '4.2.5', '4.3'],
+  'cluster/rolling_restart/endpoints': ['4.2.5'],
+  'cluster/rolling_restart/failures': ['4.2.5'],
+  'cluster/rolling_restart/mnesia': ['3.13.7'],
+  'cluster/rolling_restart/refusals': ['4.2.5'],
   'cluster/clustering_guide': ['3.10.8', '4.0.5'],
   // These choose their versions themselves.
   'cluster/upgrade/early_khepri': ['3.13.7'],

@@ -1,0 +1,129 @@
+import amqp from 'amqplib'
+import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
+
+import type {Broker} from '../../helpers/broker/index.js'
+import {startNode} from '../../helpers/live/dedicated_brokers.js'
+import {findRunningPid} from '../../helpers/live/node_control.js'
+import {fillQueue} from '../../helpers/live/queue_messages.js'
+import {sendRequest} from '../../helpers/live/requests.js'
+import {RestartFixture} from '../../helpers/live/restart_fixture.js'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {runUntil} from '../../safety/interruptions.js'
+import {runCtl, takeDown} from '../../safety/nodes.js'
+
+let fixture: RestartFixture
+let mq1: Broker
+let mq2: Broker
+let mq3: Broker
+
+beforeAll(async () => {
+  fixture = await RestartFixture.start(inject('release'))
+  ;[mq1, mq2, mq3] = fixture.nodes
+})
+afterAll(() => fixture?.close())
+
+const deleteAfterTest = (queue: string) => onTestFinished(() => sendRequest(mq1, 'DELETE', `/queues/%2F/${queue}`))
+
+describe('rolling_restart refuses', () => {
+  // Each refusal is therefore caused by what its test does.
+  beforeEach(() => fixture.awaitAccepted())
+
+  it('to run in a script without --yes', async () => {
+    const args = ['rolling_restart', '--exec', fixture.control.restartTemplate]
+    expect(await runRmqctl(mq1, args, asRmqctl)).toMatchObject({exitCode: 2, stderr: expect.stringContaining('--yes')})
+    expect(fixture.listCalls()).toEqual([])
+    expect(await fixture.listJournals()).toEqual([])
+  })
+
+  it.each([
+    ['quorum', {'x-quorum-initial-group-size': 1}],
+    ['quorum', {'x-quorum-initial-group-size': 2}],
+    ['stream', {'x-initial-cluster-size': 1}],
+    ['stream', {'x-initial-cluster-size': 2}],
+  ])('a queue of the type %s with %o, even with --allow-data-loss', async (type, args) => {
+    await fixture.declareQueue(mq2, 'small', type, args)
+    deleteAfterTest('small')
+    await fixture.expectRefusal("'small'", ['--allow-data-loss'])
+  })
+
+  it.each([
+    ['a non-durable queue', {durable: false}, true],
+    ['an exclusive queue', {exclusive: true}, true],
+    ['an auto-delete queue with a consumer', {autoDelete: true}, true],
+    ['a durable queue, if they are transient', {durable: true}, false],
+  ])('messages in %s, unless --allow-data-loss is given', async (_, options, persistent) => {
+    const connection = await amqp.connect(mq2.amqpUrl)
+    const channel = await connection.createConfirmChannel()
+    onTestFinished(() => channel.deleteQueue('volatile').then(() => connection.close()))
+    await channel.assertQueue('volatile', options)
+    if ('autoDelete' in options) await channel.consume('volatile', () => {})
+    // The statistics do not show these messages yet.
+    await fillQueue(mq2, '/', 'volatile', 10, {persistent})
+    await fixture.expectRefusal(/'volatile'.*--allow-data-loss/s)
+    expect(await fixture.run(['--dry-run', '--allow-data-loss'])).toMatchObject({exitCode: 0})
+  })
+
+  it('what check_upgrade finds blocking, but only with --upgrade-to', async () => {
+    await sendRequest(mq1, 'PUT', '/queues/%2F/tmp', {durable: false})
+    deleteAfterTest('tmp')
+    await fixture.expectRefusal(/tmp/, ['--upgrade-to', '4.3'])
+    await fixture.awaitAccepted()
+  })
+
+  it('a downgrade', () => fixture.expectRefusal('3.13', ['--upgrade-to', '3.13']))
+
+  it('an unfinished conversion', async () => {
+    await fixture.declareQueue(mq1, 'orders', 'classic')
+    deleteAfterTest('orders')
+    await fillQueue(mq1, '/', 'orders', 10)
+    await runUntil(mq1, ['convert_queues', 'orders'], /^DELETE \/api\/queues\/%2F\/orders/, (kill) => kill())
+    await fixture.expectRefusal(/orders.* is unfinished/)
+    expect(await runRmqctl(mq1, ['convert_queues', 'orders'], asRmqctl)).toMatchObject({exitCode: 0})
+  })
+
+  it.each([
+    ['memory', ['set_vm_memory_high_watermark', '0.000001'], ['set_vm_memory_high_watermark', '0.6']],
+    ['disk', ['set_disk_free_limit', '100000GB'], ['set_disk_free_limit', '1MB']],
+  ])('a %s alarm', async (resource, raise, clear) => {
+    await runCtl(mq3, ...raise)
+    onTestFinished(async () => void (await runCtl(mq3, ...clear)))
+    await fixture.expectRefusal(`${mq3.node} has a ${resource} alarm`)
+  })
+
+  it('a drained node, also in JSON', async () => {
+    await fixture.control.perform(mq3, 'drain')
+    onTestFinished(() => fixture.control.perform(mq3, 'revive'))
+    await fixture.expectRefusal(`${mq3.node} is drained`)
+    expect(await fixture.runJson()).toMatchObject({exitCode: 2, report: {status: 'refused'}})
+  })
+
+  it('a node that is down', async () => {
+    await takeDown(mq3, 'stop_app', mq1)
+    onTestFinished(async () => void (await runCtl(mq3, 'start_app')))
+    await fixture.expectRefusal(`${mq3.node} is down`)
+  })
+
+  it('a node that does not respond', async () => {
+    const pid = Number(findRunningPid(mq3))
+    process.kill(pid, 'SIGSTOP')
+    onTestFinished(() => void process.kill(pid, 'SIGCONT'))
+    await fixture.expectRefusal(/may be frozen|is down/)
+  })
+
+  it('a cluster of one node', async () => {
+    const single = await startNode()
+    onTestFinished(() => single.stop())
+    await fixture.expectRefusal('has one node', [], {url: single.url})
+  })
+})
+
+describe('-n with several URLs', () => {
+  it('runs a node-local check on that node', async () => {
+    await fixture.declareQueue(mq2, 'single', 'quorum', {'x-quorum-initial-group-size': 1})
+    deleteAfterTest('single')
+    const check = ({node}: Broker) =>
+      runRmqctl({...mq1, url: fixture.urls}, ['-n', node, 'queues', 'check_if_node_is_quorum_critical'], asRmqctl)
+    expect(await check(mq2)).toMatchObject({exitCode: 69, stderr: expect.stringContaining("queue 'single'")})
+    for (const node of [mq1, mq3]) expect(await check(node)).toMatchObject({exitCode: 0})
+  })
+})
