@@ -48,6 +48,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/rolling_restart/refusals': ['4.2.5'],
   'cluster/clustering_guide': ['3.10.8', '4.0.5'],
   // These choose their versions themselves.
+  'cluster/rolling_restart/upgrade_guide': ['3.13.7'],
   'cluster/upgrade/early_khepri': ['3.13.7'],
   'cluster/upgrade/ram_node': ['3.13.7'],
   'cluster/upgrade/single_node': ['3.13.7'],
