@@ -31,6 +31,10 @@ export class TcpProxy {
     return `http://127.0.0.1:${this.#port}`
   }
 
+  get isListening() {
+    return this.#server.listening
+  }
+
   /** Starts listening. After `stopListening`, it reuses the previous port. */
   async open() {
     this.#server = createServer((socket) => this.#relay(socket))

@@ -15,7 +15,7 @@ export const clusterPollOptions = {timeout: 120_000, interval: 250}
 /** Runs rabbitmqctl on a node and returns its stdout. The command must succeed. */
 export async function runCtl(node: Broker, ...args: string[]): Promise<string> {
   const {exitCode, stdout, stderr} = await node.rabbitmqctl(...args)
-  if (exitCode !== 0) expect.fail(`rabbitmqctl ${args.join(' ')}: ${exitCode} ${stderr}`)
+  if (exitCode !== 0) throw new Error(`rabbitmqctl ${args.join(' ')}: ${exitCode} ${stderr}`)
   return stdout
 }
 

@@ -3,16 +3,25 @@ import {dirname, join} from 'node:path'
 import {SourceUnavailable} from './machine.js'
 import type {Argv, Installation, NodeSettings} from './plan.js'
 
+/** Returns the address from which the node with this index connects to its peers, so that a test can partition them. */
+export const nodeSourceAddress = (index: number) => `127.0.1.${index + 1}`
+
 /**
  * Nodes and CLI tools connect to each other from a separate source address. On 3.10.8, statistics stop permanently and
- * the API responds with 500 if such a connection has the same address and port as a client. Only Linux has 127.0.0.2 by
- * default.
+ * the API responds with 500 if such a connection has the same address and port as a client. Only Linux has these
+ * addresses by default.
  */
-const sourceAddressArgs = process.platform === 'linux' ? ' -kernel inet_dist_connect_options [{ip,{127,0,0,2}}]' : ''
-const loopbackArgs = `-kernel inet_dist_use_interface {127,0,0,1}${sourceAddressArgs}`
+function buildLoopbackArgs(sourceAddress: string): string {
+  const sourceArgs = ` -kernel inet_dist_connect_options [{ip,{${sourceAddress.replaceAll('.', ',')}}}]`
+  return `-kernel inet_dist_use_interface {127,0,0,1}${process.platform === 'linux' ? sourceArgs : ''}`
+}
 
 /** Sets every path and port, so that the node does not interfere with a RabbitMQ installed on the machine. */
-const buildNodeEnv = ({node, home, directory, ports, inetrc}: NodeSettings, path: string): Record<string, string> => ({
+const buildNodeEnv = (
+  {node, home, directory, ports, inetrc}: NodeSettings,
+  index: number,
+  path: string,
+): Record<string, string> => ({
   ...(inetrc && {ERL_INETRC: inetrc}),
   PATH: path,
   HOME: home,
@@ -29,11 +38,11 @@ const buildNodeEnv = ({node, home, directory, ports, inetrc}: NodeSettings, path
   RABBITMQ_ADVANCED_CONFIG_FILE: join(directory, 'advanced.config'),
   RABBITMQ_CONF_ENV_FILE: join(directory, 'rabbitmq-env.conf'),
   RABBITMQ_ENABLED_PLUGINS_FILE: join(directory, 'enabled_plugins'),
-  RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: loopbackArgs,
+  RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: buildLoopbackArgs(nodeSourceAddress(index)),
   // Otherwise all nodes would bind their first scheduler to the same processor.
   RABBITMQ_SCHEDULER_BIND_TYPE: 'u',
   // Unlike a node, an idle CLI tool would busy-wait and take CPU time from the nodes.
-  RABBITMQ_CTL_ERL_ARGS: `${loopbackArgs} +sbwt none +sbwtdcpu none +sbwtdio none`,
+  RABBITMQ_CTL_ERL_ARGS: `${buildLoopbackArgs('127.0.0.2')} +sbwt none +sbwtdcpu none +sbwtdio none`,
   // The CLI tools listen on any free port for Erlang distribution.
   RABBITMQ_CTL_DIST_PORT_MIN: '0',
   RABBITMQ_CTL_DIST_PORT_MAX: '0',
@@ -82,13 +91,13 @@ export const createNativeInstallation = (
     const [firstNode] = nodes
     const port = firstNode.ports.epmd
     const wrap = (...argv: Argv): Argv => (wrapper ? [...wrapper, ...argv] : argv)
-    const envs = nodes.map((node) => ({...buildNodeEnv(node, path), ...extraEnv}))
+    const envs = nodes.map((node, index) => ({...buildNodeEnv(node, index, path), ...extraEnv}))
     return {
       plan: {
         processes: [
           {
             words: wrap('epmd', '-address', '127.0.0.1', '-port', String(port)),
-            env: buildNodeEnv(firstNode, path),
+            env: buildNodeEnv(firstNode, 0, path),
             port,
           },
           ...envs.map((env) => ({words: wrap(join(bin, 'rabbitmq-server')), env})),

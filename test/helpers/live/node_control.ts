@@ -3,8 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
-import {vi} from 'vitest'
-
+import {poll} from '../../../src/lib/poll.js'
 import type {Broker, Cluster} from '../broker/index.js'
 import {type BrokerVersion, matchesVersion, matrixVersions} from '../broker/versions.js'
 import {Servers} from '../servers.js'
@@ -95,7 +94,7 @@ export class NodeControl {
   async #startNode(node: Broker): Promise<void> {
     if (findRunningPid(node)) return
     this.cluster.startWithVersion(node, this.#installedVersions.get(node) ?? findInstalledVersion(node))
-    await vi.waitUntil(() => findRunningPid(node), pollOptions)
+    await waitUntil(`${node.node} to start`, () => findRunningPid(node) !== undefined)
   }
 
   async #handle(line: string): Promise<void> {
@@ -110,7 +109,11 @@ export class NodeControl {
   }
 }
 
-const pollOptions = {timeout: 120_000, interval: 100}
+/** Unlike `vi.waitUntil`, this also works outside vitest, as in the chaos suite. */
+async function waitUntil(description: string, isMet: () => boolean): Promise<void> {
+  if (!(await poll(async () => isMet(), {until: Boolean, intervalMs: 100, timeoutMs: 120_000})))
+    throw new Error(`timed out waiting for ${description}`)
+}
 
 /** Unlike `fetch`, `http.request` waits for a response without a time limit. */
 const buildProgram = (port: number) => `#!${process.execPath}
@@ -140,7 +143,7 @@ async function stopNode(node: Broker): Promise<void> {
   const pid = findRunningPid(node)
   if (!pid) return
   await runTool(node, 'rabbitmqctl', 'stop')
-  await vi.waitUntil(() => !existsSync(`/proc/${pid}`), pollOptions)
+  await waitUntil(`${node.node} to exit`, () => !existsSync(`/proc/${pid}`))
 }
 
 async function runTool(node: Broker, tool: string, command: string): Promise<void> {

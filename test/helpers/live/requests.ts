@@ -1,12 +1,10 @@
-import {expect} from 'vitest'
-
 import {callApi} from '../broker/api.js'
 import type {Broker} from '../broker/index.js'
 
 /** Sends a request that must succeed, and returns the response body. */
 export async function sendRequest(broker: Broker, method: string, path: string, body?: unknown) {
   const {status, body: responseBody} = await callApi(broker, method, path, body)
-  if (status >= 300) expect.fail(`${method} ${path}: ${status} ${JSON.stringify(responseBody)}`)
+  if (status >= 300) throw new Error(`${method} ${path}: ${status} ${JSON.stringify(responseBody)}`)
   return responseBody
 }
 
