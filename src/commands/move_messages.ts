@@ -5,6 +5,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {fetchMovableCount} from '../operations/messages/move/counts.js'
+import {finishEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {moveMessages, moveRequirements} from '../operations/messages/move/move.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {withRouteCleanup} from '../operations/messages/move/route.js'
@@ -62,6 +63,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     if (name === to && vhost === toVhost && !toExchange)
       throw new UsageError('the source and the destination are the same queue')
     const source = await fetchMoveSource(this.client, {vhost, name})
+    await finishEarlierMoves(this.client, source, toVhost)
     const ready = await fetchMovableCount(this.client, source)
     const total = Math.min(ready, count)
     if (source.mayDropOnRequeue && total < ready && !isLossAllowed)

@@ -4,6 +4,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {fetchMovableCount} from '../operations/messages/move/counts.js'
+import {finishEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {formatRequeueResult, requeueDeadLetters, requeueRequirements} from '../operations/messages/move/requeue.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource} from '../operations/messages/move/source_destination.js'
@@ -38,6 +39,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
 
   protected override async work() {
     const source = await fetchMoveSource(this.client, {vhost: this.flags.vhost, name: this.args.queue})
+    await finishEarlierMoves(this.client, source, source.vhost)
     const total = await fetchMovableCount(this.client, source, this.flags.count)
     await withCancellation(this.context, this.settings, async (client, cancellation) => {
       const {result, given} = await requeueDeadLetters(client, this.io, source, {total, signal: cancellation.signal})

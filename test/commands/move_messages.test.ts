@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {generateMoveName} from '../../src/operations/messages/move/temporary.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
@@ -147,5 +148,59 @@ describe('move_messages', () => {
   it('exits with 77 if the broker refuses access', async () => {
     broker.on(/^PUT \/exchanges/, () => accessRefused)
     expect(await run('-q', 'move_messages', 'a', 'b')).toMatchObject({exitCode: 77, stdout: ''})
+  })
+
+  describe('after an earlier move', () => {
+    const earlierName = (source: string) => generateMoveName({vhost: '/', name: source})
+
+    it('deletes its shovel, then its entry exchange, then the rest', async () => {
+      const [route, shovel] = [earlierName('a'), earlierName('a')]
+      broker.addQueue('a')
+      broker.addExchange(`${route}-rest`, 'fanout')
+      broker.addExchange(route, 'fanout')
+      broker.addQueue(`${route}-0`)
+      broker.shovels.set(shovel, {'src-queue': 'a'})
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+      expect(broker.writes.slice(0, 4)).toEqual([
+        `DELETE /parameters/shovel/${shovel}`,
+        `DELETE /exchanges/${route}`,
+        `DELETE /exchanges/${route}-rest`,
+        `DELETE /queues/${route}-0`,
+      ])
+      expect(broker.leftovers).toEqual([])
+    })
+
+    it('waits while that move starts further shovels', async () => {
+      const route = earlierName('a')
+      broker.addExchange(route, 'fanout')
+      const endsAt = Date.now() + 60_000
+      let deletedAt = 0
+      broker.on(/^GET \/parameters$/, () => {
+        if (Date.now() < endsAt && Date.now() % 3000 < 1500) broker.shovels.set(earlierName('a'), {'src-queue': 'a'})
+      })
+      broker.on(/^GET \/parameters\/shovel/, () => broker.shovels.clear())
+      broker.on(new RegExp(`^DELETE /exchanges/${route}`), () => {
+        deletedAt = Date.now()
+      })
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+      expect(deletedAt).toBeGreaterThan(endsAt)
+    })
+
+    it('keeps the objects of a move out of another queue', async () => {
+      const route = earlierName('b')
+      broker.addExchange(route, 'fanout')
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+      expect(broker.leftovers).toEqual([route])
+    })
+  })
+
+  it('starts no further shovel if its exchange was deleted', async () => {
+    broker.addQueue('a', createMessages(1500))
+    broker.on(/^GET \/parameters\/shovel/, () => broker.exchanges.clear())
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('its temporary exchange was deleted'),
+    })
+    expect(contents().a).toHaveLength(500)
   })
 })

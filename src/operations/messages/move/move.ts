@@ -74,12 +74,16 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       const onProgress = (ready: number) => {
         progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
       }
-      const outcome = await moveChunk(client, {...options, size, onProgress, initialDepth}).catch(async (error) => {
-        // If the queue was deleted, the original error names only the temporary exchange in front of it.
-        if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
-          throw queues.notFoundError(queue.vhost, queue.name)
-        throw error
-      })
+      const chunk = {...options, size, onProgress, initialDepth}
+      const outcome = await options.route
+        .assertOpen()
+        .then(() => moveChunk(client, chunk))
+        .catch(async (error) => {
+          // If the queue was deleted, the original error names only the temporary exchange in front of it.
+          if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
+            throw queues.notFoundError(queue.vhost, queue.name)
+          throw error
+        })
       Object.assign(result, outcome, {moved: result.moved + size})
       progressCount = result.moved
       capacity -= size

@@ -7,7 +7,7 @@ import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {ResourceRef} from './counts.js'
 import {declareRejectingQueue, fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
-import {generateTemporaryName, isAbandoned} from './temporary.js'
+import {generateMoveName, generateTemporaryName, isAbandoned} from './temporary.js'
 
 export interface BindingDestination {
   name: string
@@ -43,7 +43,7 @@ export class TemporaryRoute {
     readonly vhost: string,
     private readonly name?: string,
   ) {
-    this.exchange = name ?? generateTemporaryName('move')
+    this.exchange = name ?? (source ? generateMoveName(source) : generateTemporaryName('move'))
   }
 
   /** Opens a route to a single queue. */
@@ -134,6 +134,20 @@ export class TemporaryRoute {
   #createBinding(source: string, {name, type}: BindingDestination, routingKey = '', args: JsonObject = {}) {
     const binding = {vhost: this.vhost, source, destination: name, destination_type: type}
     return bindings.create(this.client, {...binding, routing_key: routingKey, arguments: args})
+  }
+
+  /**
+   * A shovel that publishes to a missing exchange requeues its messages until they reach their delivery limit.
+   *
+   * @throws ToolError (3) if the entry exchange is gone, for example because the process was suspended and a later move
+   *   took it for killed
+   */
+  async assertOpen(): Promise<void> {
+    if (await exchanges.find(this.client, this.vhost, this.exchange)) return
+    throw new ToolError(
+      'the move stopped, because its temporary exchange was deleted. Run the command again.',
+      'partial',
+    )
   }
 
   async close(): Promise<void> {

@@ -7,7 +7,7 @@ import {isDefined, poll} from '../../../lib/poll.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {fetchDepth, isSameDepth, type QueueDepth, type ResourceRef} from './counts.js'
 import {MoveInProgressError, type TemporaryRoute} from './route.js'
-import {generateTemporaryName} from './temporary.js'
+import {generateMoveName} from './temporary.js'
 
 export interface ShovelOutcome {
   /** Whether the shovel was deleted because the source had fewer messages than it was to move. */
@@ -66,7 +66,7 @@ const outageTimeoutMs = 120_000
  * @see https://www.rabbitmq.com/docs/shovel-dynamic
  */
 export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
-  const shovel = {vhost: chunk.source.vhost, name: chunk.name ?? generateTemporaryName('move')}
+  const shovel = {vhost: chunk.source.vhost, name: chunk.name ?? generateMoveName(chunk.source)}
   const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, toShovelDefinition(chunk), chunk).then(
     () => false,
     (error) => {

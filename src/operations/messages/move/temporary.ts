@@ -1,4 +1,4 @@
-import {randomBytes} from 'node:crypto'
+import {createHash, randomBytes} from 'node:crypto'
 
 const prefix = 'rmqctl-'
 
@@ -26,6 +26,20 @@ export const isRmqctlObject = (name: string): boolean => isTemporary(name) || na
  */
 export const generateTemporaryName = (purpose: string): string =>
   `${prefix}${purpose}-${Date.now().toString(36)}-${randomBytes(4).toString('hex')}`
+
+const hashQueue = (vhost: string, name: string) =>
+  createHash('sha256')
+    .update(JSON.stringify([vhost, name]))
+    .digest('hex')
+    .slice(0, 8)
+
+/** Generates a temporary name that ends with a hash of the source queue, so that a later move can find the object. */
+export const generateMoveName = ({vhost, name}: {vhost: string; name: string}): string =>
+  `${generateTemporaryName('move')}-${hashQueue(vhost, name)}`
+
+/** Returns a pattern for the names that `generateMoveName` gives for a source queue, with any suffix. */
+export const toMoveNamePattern = ({vhost, name}: {vhost: string; name: string}): RegExp =>
+  new RegExp(`^${prefix}move-[0-9a-z]+-[0-9a-f]{8}-${hashQueue(vhost, name)}\\b`)
 
 /**
  * Returns whether a name generated for this purpose is older than `maxTemporaryAgeMs`, which means that its run was

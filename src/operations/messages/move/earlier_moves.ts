@@ -1,0 +1,45 @@
+import {ignoreNotFound} from '../../../client/api/broker_errors.js'
+import * as exchanges from '../../../client/api/exchanges.js'
+import * as parameters from '../../../client/api/parameters.js'
+import * as queues from '../../../client/api/queues.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {poll} from '../../../lib/poll.js'
+import {fetchDepth, type ResourceRef} from './counts.js'
+import {waitForShovel} from './shovel.js'
+import {toMoveNamePattern} from './temporary.js'
+
+/** A move that has had no shovel for this long has ended. Between two shovels, it may wait for a quorum queue's count. */
+const quietPeriodMs = 6000
+
+/**
+ * Waits for earlier moves out of a queue, and deletes what they have left, for example because rmqctl was killed. Their
+ * last shovel would otherwise take messages from this move, or wait for more forever. A move that is alive but has
+ * paused stops before its next shovel; see `TemporaryRoute.assertOpen`.
+ *
+ * @param vhost of the destination, which has the temporary exchanges
+ * @throws ToolError as `waitForShovel` does
+ */
+export async function finishEarlierMoves(client: HttpClient, source: ResourceRef, vhost: string): Promise<void> {
+  const pattern = toMoveNamePattern(source)
+  const selectNames = (objects: {name: string}[]) => objects.map(({name}) => name).filter((name) => pattern.test(name))
+  const listShovels = async () => selectNames(await parameters.list(client))
+  const [exchangeNames, queueNames, shovelNames] = await Promise.all([
+    exchanges.list(client, vhost, ['name']).then(selectNames),
+    queues.listByPrefix(client, vhost, 'rmqctl-move-').then(selectNames),
+    listShovels(),
+  ])
+  if ([exchangeNames, queueNames, shovelNames].flat().length === 0) return
+
+  const awaitShovels = async (resetTimeout: () => void) => {
+    for (const name of await listShovels()) {
+      await waitForShovel(client, {vhost: source.vhost, name}, {source, initialDepth: await fetchDepth(client, source)})
+      resetTimeout()
+    }
+  }
+  await client.waitFor(`an earlier move out of '${source.name}'`, () =>
+    poll(awaitShovels, {until: () => false, intervalMs: 250, timeoutMs: quietPeriodMs}),
+  )
+  // The entry exchange sorts first. Without it, nothing can be routed into the rest.
+  for (const name of exchangeNames.toSorted()) await ignoreNotFound(exchanges.remove(client, vhost, name))
+  for (const name of queueNames) await ignoreNotFound(queues.remove(client, vhost, name, []))
+}
