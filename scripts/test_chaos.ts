@@ -1,0 +1,17 @@
+import {spawnSync} from 'node:child_process'
+import {parseOptions} from '../test/chaos/options.js'
+import {locateInstallationOrExit} from '../test/helpers/broker/locate.js'
+
+/**
+ * Runs the chaos suite in a new network namespace. It needs root on Linux. See docs/guarantees.md.
+ *
+ * Usage: npm run test:chaos [-- --seed N --rounds N --first N --broker VERSION --operations A,B --faults A,B]
+ */
+
+const args = process.argv.slice(2)
+// The namespace has no network, so a download must come first.
+locateInstallationOrExit(parseOptions(args).version)
+const suite = [process.execPath, '--import', 'tsx', 'test/chaos/main.ts', ...args]
+const {status, error} = spawnSync('unshare', ['--net', ...suite], {stdio: 'inherit'})
+if (error) console.error(`The chaos suite needs Linux and unshare: ${error.message}`)
+process.exitCode = status ?? 1

@@ -1,0 +1,101 @@
+import type {Definitions} from './topology.js'
+
+/** What the clients of one virtual host saw. */
+export interface History {
+  /** The IDs of the confirmed messages, by the queue that they were published to. */
+  confirmed: ReadonlyMap<string, readonly string[]>
+  /** The IDs of the deliveries, by the queue that they came from. An ID occurs once for each delivery. */
+  delivered: ReadonlyMap<string, readonly string[]>
+}
+
+export interface Tally {
+  confirmed: number
+  /** Deliveries beyond the first of each message. */
+  duplicated: number
+  /** The IDs of confirmed messages that were never delivered, by queue. Queues without any are omitted. */
+  lost: Record<string, string[]>
+}
+
+/**
+ * Counts messages by ID. A delivery from a queue in which the message does not belong does not save it.
+ *
+ * @param moves the other queue in which the messages of a queue may be
+ */
+export function tally({confirmed, delivered}: History, moves: Record<string, string> = {}): Tally {
+  const lost: Tally['lost'] = {}
+  for (const [queue, ids] of confirmed) {
+    const arrived = new Set([queue, moves[queue] ?? queue].flatMap((name) => delivered.get(name) ?? []))
+    const missing = ids.filter((id) => !arrived.has(id))
+    if (missing.length > 0) lost[queue] = missing
+  }
+  const deliveries = [...delivered.values()].flat()
+  return {
+    confirmed: [...confirmed.values()].flat().length,
+    duplicated: deliveries.length - new Set(deliveries).size,
+    lost,
+  }
+}
+
+export const countLost = ({lost}: Tally): number => Object.values(lost).flat().length
+
+/**
+ * Describes the losses that RabbitMQ does not explain. It explains those of a queue only if its control queue lost
+ * messages too, and at least half as many: the two publishers are not in step.
+ */
+export function findLosses(tested: Tally, control?: Tally): string[] {
+  return Object.entries(tested.lost)
+    .map(([queue, ids]) => ({queue, ids, controlCount: control?.lost[queue]?.length ?? 0}))
+    .filter(({ids, controlCount}) => ids.length > 2 * controlCount)
+    .map(
+      ({queue, ids, controlCount}) =>
+        `${queue} lost ${ids.length} messages (${ids[0]} to ${ids.at(-1)}), its control queue ${controlCount}`,
+    )
+}
+
+const formatEntries = (object: object) => JSON.stringify(Object.entries(object).sort())
+
+/** Returns one line for each object, with the properties that are compared. */
+function describe(definitions: Partial<Definitions>): string[] {
+  const {queues = [], exchanges = [], bindings = [], policies = [], users = []} = definitions
+  const {permissions = [], topic_permissions: topicPermissions = []} = definitions
+  return [
+    ...queues.map(
+      ({name, type, arguments: {'x-queue-type': _, ...args}}) => `${type} queue ${name} ${formatEntries(args)}`,
+    ),
+    ...exchanges.map(({name, type}) => `${type} exchange ${name}`),
+    ...bindings.map((it) => `binding ${it.source} → ${it.destination_type} ${it.destination} (${it.routing_key})`),
+    ...policies.map(({name, pattern, definition}) => `policy ${name} ${pattern} ${formatEntries(definition)}`),
+    ...permissions.map(({user, configure, write, read}) => `permissions ${user} ${configure} ${write} ${read}`),
+    ...topicPermissions.map(
+      ({user, exchange, write, read}) => `topic permissions ${user} ${exchange} ${write} ${read}`,
+    ),
+    ...users.map(({name, limits}) => `limits ${name} ${formatEntries(limits)}`),
+  ]
+}
+
+/** Describes how the definitions differ from the expected ones. Kinds of objects that `expected` lacks are ignored. */
+export function diffDefinitions(expected: Partial<Definitions>, actual: Definitions): string[] {
+  const expectedLines = describe(expected)
+  const actualLines = describe(Object.fromEntries(Object.entries(actual).filter(([kind]) => kind in expected)))
+  return [
+    ...expectedLines.filter((line) => !actualLines.includes(line)).map((line) => `missing: ${line}`),
+    ...actualLines.filter((line) => !expectedLines.includes(line)).map((line) => `unexpected: ${line}`),
+  ]
+}
+
+export interface Outcome {
+  /** `null` if a signal ended the process. */
+  exitCode: number | null
+  /** Both stdout and stderr. */
+  output: string
+}
+
+/** What a run says about the broker. An internal error (70) or an undocumented exit code is `invalid`. */
+export type Claim = 'done' | 'unchanged' | 'incomplete' | 'invalid'
+
+/** @see docs/exit-codes.md */
+export function readClaim({exitCode, output}: Outcome): Claim {
+  if (exitCode === 0) return 'done'
+  if (exitCode === 2 || /\bnothing was (changed|moved|switched|removed)\b/i.test(output)) return 'unchanged'
+  return [null, 3, 65, 69, 75, 77].includes(exitCode) ? 'incomplete' : 'invalid'
+}

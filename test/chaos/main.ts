@@ -1,0 +1,68 @@
+import {appendFileSync, mkdirSync, mkdtempSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {findLosses} from './check.js'
+import {setUpNamespace} from './network.js'
+import {operations} from './operations/index.js'
+import {formatRepeatCommand, parseOptions} from './options.js'
+import {planRound} from './plan.js'
+import {formatResult, formatSummary, type RoundResult} from './report.js'
+import {Round} from './round.js'
+import {Testbed} from './testbed.js'
+
+async function play(round: Round): Promise<RoundResult> {
+  const {plan, testbed} = round
+  const startedAt = Date.now()
+  const result: RoundResult = {...round.report, plan, problems: round.problems, seconds: 0}
+  round.log(JSON.stringify(plan))
+  try {
+    await testbed.control.reset()
+    await operations[plan.operation](round)
+    const [tested, control] = await Promise.all([round.tested.finish(), round.control.finish()])
+    result.tallies = {tested, control}
+    // A restart touches the control queues too, so they explain nothing.
+    const losses =
+      plan.operation === 'rolling_restart'
+        ? [tested, control].flatMap((it) => findLosses(it))
+        : findLosses(tested, control)
+    round.problems.push(...losses)
+  } catch (error) {
+    round.problems.push(`the round could not be completed: ${error}`)
+  }
+  await round.close()
+  return {...result, ...round.report, seconds: Math.round((Date.now() - startedAt) / 1000)}
+}
+
+/** @returns whether the brokers are fit for the next round */
+async function cleanUp(round: Round): Promise<boolean> {
+  const {tested, control, testbed, peer} = round
+  for (const application of [tested, control]) await application.remove(testbed.nodes[0])
+  if (peer) await tested.remove(peer)
+  return [...(await round.checkLeftovers()), ...(await testbed.listDrainedNodes())].length === 0
+}
+
+const options = parseOptions(process.argv.slice(2))
+setUpNamespace()
+const reportDirectory = mkdtempSync(join(tmpdir(), 'chaos-'))
+console.log(`RabbitMQ ${options.version}, seed ${options.seed}. Transcripts are in ${reportDirectory}`)
+
+const results: RoundResult[] = []
+let testbed: Testbed | undefined
+for (let number = options.first; number < options.first + options.rounds; number++) {
+  const directory = join(reportDirectory, `round-${number}`)
+  mkdirSync(directory)
+  testbed ??= await Testbed.start(options.version)
+  const round = new Round(planRound(options.seed, number, options), testbed, directory)
+  const result = await play(round)
+  results.push(result)
+  appendFileSync(join(reportDirectory, 'results.jsonl'), `${JSON.stringify(result)}\n`)
+  console.log(formatResult(result))
+  if (result.problems.length > 0) console.log(`  Repeat it with: ${formatRepeatCommand(options, number)}`)
+  if (result.problems.length > 0) testbed.copyLogs(directory)
+  if (result.tallies && (await cleanUp(round).catch(() => false))) continue
+  await testbed.stop()
+  testbed = undefined
+}
+await testbed?.stop()
+console.log(`\n${formatSummary(results)}`)
+process.exit(results.every(({problems}) => problems.length === 0) ? 0 : 1)

@@ -1,0 +1,79 @@
+import {writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import type {Broker} from '../../helpers/broker/index.js'
+import {sendRequest} from '../../helpers/live/requests.js'
+import type {Round, Step} from '../round.js'
+import type {Definitions} from '../topology.js'
+import {atWrite} from '../trigger.js'
+import {waitFor} from '../wait.js'
+
+/**
+ * Migrates the virtual host from the three nodes to a single one, or the other way. The fault strikes in one of the three
+ * commands. Clients publish on both clusters until the switch, and whatever stays on the old cluster counts as lost.
+ */
+export async function migrate(round: Round): Promise<void> {
+  const {tested, testbed, plan} = round
+  const peer = await testbed.startPeer()
+  round.peer = peer
+  const isLeaving = plan.variant < 3
+  const [oldNodes, newNodes] = isLeaving ? [testbed.nodes, [peer]] : [[peer], testbed.nodes]
+  const [old, target] = [oldNodes[0], newNodes[0]] as [Broker, Broker]
+  const definitions = round.defineTopology()
+  await round.deploy(definitions, oldNodes)
+  await round.startClients()
+
+  const clusterArgs = ['--from', isLeaving ? 'cluster' : 'peer', '--to', isLeaving ? 'peer' : 'cluster']
+  const commonArgs = ['--config', await writeProfiles(round, peer), ...clusterArgs, '--vhost', tested.vhost]
+  const run = (index: number, args: string[], writesPerQueue: number, checkDone: Step['checkDone']) => {
+    const isTrigger = atWrite(plan.fault, writesPerQueue * plan.queues.length)
+    const step = {args: ['migrate', ...args, ...commonArgs], isTrigger, checkDone}
+    return index === plan.variant % 3 ? round.runUnderFault(step) : round.run(step)
+  }
+  const checkEmpty = async (broker: Broker) => {
+    const path = `/queues/${tested.vhost}?disable_stats=true&enable_queue_totals=true`
+    const queues: {name: string; messages?: number}[] = await sendRequest(broker, 'GET', path)
+    // Messages keep arriving, so a few are always on their way.
+    return queues.filter(({messages = Infinity}) => messages > 100).map(({name}) => `${name} keeps its messages`)
+  }
+
+  await run(0, ['start', '--make-user'], 7, () => checkCopied(round, definitions, target))
+  await tested.startPublishers(newNodes)
+  await run(1, ['switch', '--all'], 1, () => checkEmpty(old))
+  await tested.moveTo(newNodes)
+  await awaitUnused(old, tested.vhost)
+  await run(2, ['finish'], 2, async () => [
+    ...(await round.checkDefinitions(definitions, target)),
+    ...(await round.checkDefinitions(definitions, old)),
+    ...(await round.checkLeftovers()),
+  ])
+}
+
+/** Until `finish`, the new cluster also has the objects of the migration. */
+async function checkCopied(round: Round, definitions: Definitions, target: Broker) {
+  return (await round.checkDefinitions(definitions, target)).filter(
+    (line) => !/^unexpected: .*rmqctl-migrate/.test(line),
+  )
+}
+
+/** Waits as an operator would before `finish`. */
+const awaitUnused = (old: Broker, vhost: string) =>
+  waitFor('the old cluster to be empty and unused', async () => {
+    const queues: {name: string; messages?: number}[] = await sendRequest(old, 'GET', `/queues/${vhost}`)
+    const connections: {user: string}[] = await sendRequest(old, 'GET', `/vhosts/${vhost}/connections`)
+    return [
+      ...queues.filter(({messages}) => messages !== 0).map(({name, messages}) => `${name} has ${messages} messages`),
+      ...connections.filter(({user}) => user === vhost).map(() => 'a client is connected'),
+    ]
+  })
+
+/** Writes a configuration file with the profiles `cluster` and `peer`, and returns its path. */
+async function writeProfiles(round: Round, peer: Broker): Promise<string> {
+  const formatProfile = (name: string, urls: string[]) => `[${name}]\nurl = ${JSON.stringify(urls)}\n`
+  const profiles = [
+    formatProfile('cluster', await round.listUrls()),
+    formatProfile('peer', [await round.gateway.urlOf(peer)]),
+  ]
+  const path = join(round.directory, 'config.toml')
+  writeFileSync(path, profiles.join('\n'), {mode: 0o600})
+  return path
+}

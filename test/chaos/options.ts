@@ -1,0 +1,55 @@
+import {randomInt} from 'node:crypto'
+import {parseArgs} from 'node:util'
+import {type BrokerVersion, defaultVersion} from '../helpers/broker/versions.js'
+import {type Decks, faultNames, operationNames} from './plan.js'
+
+export interface Options extends Decks {
+  version: BrokerVersion
+  seed: number
+  /** The number of the first round. */
+  first: number
+  rounds: number
+}
+
+const text = {type: 'string'} as const
+
+/**
+ * Parses the command line. By default, the seed is random, and there are as many rounds as it takes to cover every
+ * operation and every fault.
+ *
+ * @throws Error for an unknown flag or an invalid value
+ */
+export function parseOptions(args: string[]): Options {
+  const options = {seed: text, rounds: text, first: text, broker: text, operations: text, faults: text}
+  const {values} = parseArgs({args, options})
+  return {
+    version: values.broker ?? defaultVersion,
+    seed: parseCount('seed', values.seed) ?? randomInt(1, 1_000_000),
+    first: parseCount('first', values.first) ?? 1,
+    rounds: parseCount('rounds', values.rounds) ?? Math.max(operationNames.length, faultNames.length),
+    operations: parseChoices('operations', operationNames, values.operations),
+    faults: parseChoices('faults', faultNames, values.faults),
+  }
+}
+
+function parseCount(flag: string, value: string | undefined): number | undefined {
+  if (value === undefined) return undefined
+  if (!/^[1-9]\d*$/.test(value)) throw new Error(`--${flag} takes a positive integer`)
+  return Number(value)
+}
+
+/** Parses a comma-separated list. By default, it has all choices. */
+function parseChoices<T extends string>(flag: string, choices: readonly T[], value = choices.join()): T[] {
+  const names = value.split(',')
+  if (!names.every((name) => choices.includes(name as T))) throw new Error(`--${flag} takes some of ${choices}`)
+  return choices.filter((choice) => names.includes(choice))
+}
+
+/** Returns the command that repeats one round. */
+export function formatRepeatCommand({version, seed, operations, faults}: Options, round: number): string {
+  return [
+    `npm run test:chaos -- --broker ${version} --seed ${seed} --first ${round} --rounds 1`,
+    ...(operations.length < operationNames.length ? [`--operations ${operations}`] : []),
+    ...(faults.length < faultNames.length ? [`--faults ${faults}`] : []),
+  ].join(' ')
+}

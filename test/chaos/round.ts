@@ -1,0 +1,232 @@
+import {type ChildProcess, spawn} from 'node:child_process'
+import {once} from 'node:events'
+import {appendFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
+import type {Broker} from '../helpers/broker/index.js'
+import {program} from '../helpers/paths.js'
+import {Application} from './application.js'
+import {diffDefinitions, type Outcome, readClaim} from './check.js'
+import {awaitDuration, faults, type Target} from './faults.js'
+import {Gateway} from './gateway.js'
+import type {RoundPlan} from './plan.js'
+import type {Testbed} from './testbed.js'
+import {type Definitions, defineTopology, fetchDefinitions, findLeftovers} from './topology.js'
+import {pollProblems} from './wait.js'
+
+/** Returns the ways in which the broker differs from what is expected. */
+type Check = () => Promise<string[]>
+
+/** One command line of rmqctl. */
+export interface Step {
+  args: string[]
+  /** Called with each request, such as `PUT /api/vhosts/orders`. A fault strikes at the first one that it selects. */
+  isTrigger: (request: string) => boolean
+  /** What must hold after exit code 0. */
+  checkDone: Check
+  /** What must hold, besides unchanged definitions, if rmqctl says that it has changed nothing. */
+  checkUnchanged?: Check
+  /** A command line that would lose messages. It runs after the first run, before the fault ends, and must fail. */
+  forbiddenArgs?: string[]
+  /** Whether a run after a successful one would do everything again. It is then left out. */
+  startsOver?: boolean
+}
+
+/** What happened under the fault. */
+export interface FaultReport {
+  /** Whether the fault was in effect while rmqctl ran. */
+  hasHit: boolean
+  /** The request at which the fault struck. */
+  request?: string | undefined
+  /** Whether Mnesia reported a partition, so that the node had to be restarted. */
+  wasSplit: boolean
+  /** Of the first run and the second. */
+  exitCodes: Outcome['exitCode'][]
+}
+
+const runTimeoutMs = 600_000
+/** Longer than the TTL of a lease and than the statistics interval. */
+const checkTimeoutMs = 20_000
+/** rmqctl finds clients in the statistics, which refresh every five seconds. */
+const warmUpMs = 6000
+
+/** The state of a round, and the actions that an operation is written in. */
+export class Round {
+  readonly tested: Application
+  /** The same queues and clients on the three nodes, in a virtual host that rmqctl is never given. */
+  readonly control: Application
+  readonly problems: string[] = []
+  readonly report: FaultReport = {hasHit: false, wasSplit: false, exitCodes: []}
+  /** The other cluster of a migration. */
+  peer: Broker | undefined
+  readonly gateway = new Gateway((line) => this.log(line))
+  readonly #children = new Set<ChildProcess>()
+  readonly #startedAt = Date.now()
+
+  /** @param directory for the transcript and for the files that rmqctl reads */
+  constructor(
+    readonly plan: RoundPlan,
+    readonly testbed: Testbed,
+    readonly directory: string,
+  ) {
+    this.tested = new Application(`tested-${plan.round}`, plan)
+    this.control = new Application(`control-${plan.round}`, plan)
+  }
+
+  log(text: string): void {
+    const seconds = ((Date.now() - this.#startedAt) / 1000).toFixed(1)
+    appendFileSync(
+      join(this.directory, 'transcript.log'),
+      `${new Date().toISOString()} +${seconds} ${text.trimEnd()}\n`,
+    )
+  }
+
+  /** Returns the URLs at which rmqctl reaches the three nodes. */
+  listUrls = (): Promise<string[]> =>
+    Promise.all(this.plan.endpoints.map((index) => this.gateway.urlOf(this.testbed.node(index))))
+
+  /** Appends the URLs of the three nodes to a command line. */
+  withUrls = async (...args: string[]): Promise<string[]> => [
+    ...args,
+    ...(await this.listUrls()).flatMap((url) => ['--url', url]),
+  ]
+
+  /** Returns the planned topology of the tested virtual host. */
+  defineTopology = (): Definitions => defineTopology(this.plan, this.tested.vhost, this.testbed.version)
+
+  /** Creates both virtual hosts, with their backlogs. */
+  async deploy(definitions: Definitions, nodes: readonly Broker[] = this.testbed.nodes): Promise<void> {
+    await Promise.all([
+      this.tested.deploy(nodes, definitions),
+      this.control.deploy(this.testbed.nodes, defineTopology(this.plan, this.control.vhost, this.testbed.version)),
+    ])
+    this.log('deployed')
+  }
+
+  async startClients(): Promise<void> {
+    for (const application of [this.tested, this.control]) application.startConsumers()
+    await Promise.all([this.tested.startPublishers(), this.control.startPublishers()])
+    await sleep(warmUpMs)
+  }
+
+  /** Compares the tested virtual host with the expected definitions, by default on the three nodes. */
+  async checkDefinitions(expected: Partial<Definitions>, broker?: Broker): Promise<string[]> {
+    return diffDefinitions(expected, await this.#fetchDefinitions(broker))
+  }
+
+  async checkLeftovers(): Promise<string[]> {
+    return (await Promise.all((await this.#listClusters()).map(findLeftovers))).flat()
+  }
+
+  /** Runs a command on a healthy cluster, where it must succeed. */
+  async run(step: Step, label = 'a run without a fault'): Promise<Outcome> {
+    const outcome = await this.#spawn(step.args).exited
+    if (outcome.exitCode === 0) await this.#check(`after ${label}`, step.checkDone)
+    else this.problems.push(`${label} exited with ${outcome.exitCode}: ${outcome.output.trim().slice(-500)}`)
+    return outcome
+  }
+
+  /** Runs a command under the planned fault, heals the cluster, checks what the command said, and runs it again. */
+  async runUnderFault(step: Step): Promise<void> {
+    const checkSnapshot = await this.#takeSnapshot()
+    const outcome = await this.#runFirst(step)
+    this.report.exitCodes.push(outcome.exitCode)
+    const claim = readClaim(outcome)
+    const label = `the first run exited with ${outcome.exitCode}, but`
+    if (claim === 'invalid') this.problems.push(`${label} that is no code for an outage: ${outcome.output.slice(-500)}`)
+    if (claim === 'done') await this.#check(label, step.checkDone)
+    if (claim === 'unchanged')
+      for (const check of [checkSnapshot, step.checkUnchanged]) if (check) await this.#check(`${label} changed`, check)
+    if (claim === 'done' && step.startsOver) return
+    this.report.exitCodes.push((await this.run(step, 'the second run')).exitCode)
+  }
+
+  async close(): Promise<void> {
+    for (const child of this.#children) child.kill('SIGKILL')
+    this.gateway.close()
+    await Promise.all([this.tested.stop(), this.control.stop()])
+  }
+
+  async #runFirst(step: Step): Promise<Outcome> {
+    const {fault} = this.plan
+    const node = this.testbed.node(fault.node)
+    let undo: (() => unknown) | undefined
+    const inject = async (rmqctl?: Target['rmqctl']) => {
+      this.log(`injecting ${fault.name}`)
+      const target = {testbed: this.testbed, node, variant: fault.variant, ...(rmqctl && {rmqctl})}
+      undo = await faults[fault.name](target).catch((error) => void this.log(`the fault missed: ${error}`))
+      this.log('injected')
+    }
+
+    if (fault.timing === 'before') await inject()
+    const {child, exited} = this.#spawn(step.args)
+    if (fault.timing === 'during')
+      this.report.request = await this.gateway.intercept(step.isTrigger, exited, (dropResponse) =>
+        inject({child, dropResponse}),
+      )
+    this.report.hasHit = undo !== undefined
+
+    const finished = exited.then(() => this.#runForbidden(step))
+    if (undo) await awaitDuration(fault, finished)
+    this.log('healing')
+    await undo?.()
+    this.report.wasSplit = await this.testbed.awaitRecovery(node)
+    await finished
+    await this.testbed.awaitRecovery(node)
+    this.log('healed')
+    return exited
+  }
+
+  async #runForbidden({forbiddenArgs}: Step): Promise<void> {
+    if (forbiddenArgs && (await this.#spawn(forbiddenArgs).exited).exitCode === 0)
+      this.problems.push(`rmqctl did not refuse ${forbiddenArgs.join(' ')}`)
+  }
+
+  #spawn(args: string[]): {child: ChildProcess; exited: Promise<Outcome>} {
+    this.log(`$ rmqctl ${args.join(' ')}`)
+    const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent'}
+    const child = spawn(process.execPath, [program, ...args], {env, stdio: ['ignore', 'pipe', 'pipe']})
+    this.#children.add(child)
+    const timer = setTimeout(() => {
+      this.problems.push(`rmqctl ${args[0]} did not exit within ${runTimeoutMs / 1000} seconds`)
+      child.kill('SIGKILL')
+    }, runTimeoutMs)
+    let output = ''
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (text) => {
+        output += text
+        this.log(`> ${text}`)
+      })
+    const exited = once(child, 'close').then(([exitCode]) => {
+      clearTimeout(timer)
+      this.log(`exit code ${exitCode}`)
+      return {exitCode, output}
+    })
+    return {child, exited}
+  }
+
+  async #check(label: string, check: Check): Promise<void> {
+    for (const problem of await pollProblems(checkTimeoutMs, check)) this.problems.push(`${label}: ${problem}`)
+  }
+
+  /** Returns a check that the definitions on all clusters are as they are now. */
+  async #takeSnapshot(): Promise<Check> {
+    const fetchAll = async () =>
+      Promise.all((await this.#listClusters()).map((broker) => this.#fetchDefinitions(broker)))
+    const before = await fetchAll()
+    const leftoversBefore = await this.checkLeftovers()
+    return async () => [
+      ...(await fetchAll()).flatMap((definitions, index) => diffDefinitions(before[index] as Definitions, definitions)),
+      ...(await this.checkLeftovers()).filter((leftover) => !leftoversBefore.includes(leftover)),
+    ]
+  }
+
+  async #fetchDefinitions(broker?: Broker): Promise<Definitions> {
+    return fetchDefinitions(broker ?? (await this.testbed.findServingNode()), this.tested.vhost, this.tested.vhost)
+  }
+
+  #listClusters = async (): Promise<Broker[]> => [
+    await this.testbed.findServingNode(),
+    ...(this.peer ? [this.peer] : []),
+  ]
+}

@@ -1,0 +1,10 @@
+import type {FaultPlan} from './plan.js'
+
+/** The number of lease renewals depends on timing, so they do not count. */
+const isWrite = (request: string) => !/^GET |^PUT \/api\/queues\/.*\/rmqctl-replacing-/.test(request)
+
+/** Selects one of the first `count` writes, by the position of the fault. A run should send at least that many. */
+export function atWrite({position}: Pick<FaultPlan, 'position'>, count: number): (request: string) => boolean {
+  let remaining = Math.floor(position * count)
+  return (request) => isWrite(request) && remaining-- === 0
+}
