@@ -29,6 +29,16 @@ describe('move_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  it('moves the messages of a quorum queue whose leader is on another node', async () => {
+    broker.addQueue('a', createMessages(3), {'x-queue-type': 'quorum'})
+    broker.on(/^GET \/nodes/, () => [200, ['one', 'two'].map((host) => ({name: `rabbit@${host}`, running: true}))])
+    // Only the listing asks the leader.
+    const followerView = {name: 'a', vhost: '/', type: 'quorum', state: 'running', arguments: {}}
+    broker.on(/^GET \/queues\/a$/, () => [200, {...followerView, messages: 0, messages_ready: 0}])
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+    expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
+  })
+
   it('moves no more than --count', async () => {
     expect(await run('move_messages', 'a', 'b', '--count', '2')).toMatchObject({exitCode: 0})
     expect(contents()).toEqual({a: ['m3'], b: ['m1', 'm2']})

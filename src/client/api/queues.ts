@@ -10,7 +10,7 @@ import {availabilityFields, countOf, isAvailable, QueueUnavailable, withOutageSt
 import {listQueueFeatures} from './required_features.js'
 import * as session from './session.js'
 import {assertStatistics, noStatistics, queueTotalsOnly} from './statistics.js'
-import {assertSupported, nodeSupports} from './versions.js'
+import {assertSupported, isSingleNode, nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 export type {Queue}
@@ -472,7 +472,9 @@ export async function findIfCounted(client: HttpClient, vhost: string, name: str
   const query = {columns: ['vhost', 'name', ...totalFields, ...availabilityFields].join(), ...queueTotalsOnly}
   // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
   const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
-  return queue && countOf(queue) !== 'unknown' ? queue : undefined
+  if (!queue || countOf(queue) === 'unknown') return undefined
+  // Any node but the leader reports 0 for a quorum queue, or the count from when it last led (3.13.7, 4.2.5).
+  return queue.type === 'classic' || (await isSingleNode(client)) ? queue : undefined
 }
 
 /** See `listWithTotals` for the second request. */

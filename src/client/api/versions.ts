@@ -8,20 +8,32 @@ interface ClusterNode {
   applications?: {name: string; version: string}[]
 }
 
-const cache = new WeakMap<HttpClient, Promise<string[]>>()
+interface ClusterInfo {
+  versions: string[]
+  /** 0 if it is unknown. */
+  nodeCount: number
+}
+
+const cache = new WeakMap<HttpClient, Promise<ClusterInfo>>()
 
 /**
  * Lists the distinct RabbitMQ versions of the running nodes, the oldest first: `GET /api/overview` and `GET /api/nodes`.
  * Without statistics or the monitoring tag, only that of the serving node is known. Cached per client.
  */
-export function list(client: HttpClient): Promise<string[]> {
-  const versions = cache.get(client) ?? fetchVersions(client)
-  cache.set(client, versions)
-  versions.catch(() => cache.delete(client))
-  return versions
+export const list = async (client: HttpClient): Promise<string[]> => (await getClusterInfo(client)).versions
+
+/** Whether the cluster is known to have only one node, running or not: `GET /api/nodes` (cached). */
+export const isSingleNode = async (client: HttpClient): Promise<boolean> =>
+  (await getClusterInfo(client)).nodeCount === 1
+
+function getClusterInfo(client: HttpClient): Promise<ClusterInfo> {
+  const info = cache.get(client) ?? fetchClusterInfo(client)
+  cache.set(client, info)
+  info.catch(() => cache.delete(client))
+  return info
 }
 
-async function fetchVersions(client: HttpClient): Promise<string[]> {
+async function fetchClusterInfo(client: HttpClient): Promise<ClusterInfo> {
   const query = {columns: 'running,applications.name,applications.version'}
   const [{rabbitmq_version: servingVersion}, nodes = []] = await Promise.all([
     overview.get(client),
@@ -30,7 +42,7 @@ async function fetchVersions(client: HttpClient): Promise<string[]> {
   ])
   const applications = nodes.flatMap(({running, applications = []}) => (running ? applications : []))
   const versions = applications.filter(({name}) => name === 'rabbit').map(({version}) => version)
-  return sortVersions(new Set([servingVersion, ...versions]))
+  return {versions: sortVersions(new Set([servingVersion, ...versions])), nodeCount: nodes.length}
 }
 
 /** Whether all running nodes have a capability: `GET /api/overview` and `GET /api/nodes` (cached). */
