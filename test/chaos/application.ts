@@ -131,7 +131,7 @@ export class Application {
       vhost: this.vhost,
       user: {username: this.vhost, password},
       queue,
-      intervalMs: 100,
+      intervalMs: 200,
       ...(route && {route}),
     })
   }

@@ -89,11 +89,11 @@ export const faults: Record<FaultName, Fault> = {
   },
 }
 
-/**
- * Waits for as long as a fault lasts. It ends early when rmqctl has exited, except for a long freeze or partition: those
- * outlast `net_ticktime`, so that the other nodes declare the node down, which takes up to 75 seconds.
- */
-export async function awaitDuration({name, isLong}: FaultPlan, exited: Promise<unknown>): Promise<void> {
-  if (isLong && (name === 'freeze_node' || name === 'partition')) await sleep(80_000)
-  else await Promise.race([exited, sleep(isLong ? 30_000 : 10_000, undefined, {ref: false})])
+/** Whether a fault outlasts `net_ticktime`, so that the other nodes declare its node down. That takes up to 75 seconds. */
+export const outlastsNetTick = ({name, isLong}: FaultPlan) => isLong && (name === 'freeze_node' || name === 'partition')
+
+/** Waits for as long as a fault lasts. Most end early when rmqctl has exited. */
+export async function awaitDuration(fault: FaultPlan, exited: Promise<unknown>): Promise<void> {
+  if (outlastsNetTick(fault)) await sleep(80_000)
+  else await Promise.race([exited, sleep(fault.isLong ? 30_000 : 10_000, undefined, {ref: false})])
 }

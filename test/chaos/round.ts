@@ -7,10 +7,10 @@ import type {Broker} from '../helpers/broker/index.js'
 import {program} from '../helpers/paths.js'
 import {Application} from './application.js'
 import {diffDefinitions, type Outcome, readClaim} from './check.js'
-import {awaitDuration, faults, type Target} from './faults.js'
+import {awaitDuration, faults, outlastsNetTick, type Target} from './faults.js'
 import {Gateway} from './gateway.js'
 import type {RoundPlan} from './plan.js'
-import type {Testbed} from './testbed.js'
+import {restartApplication, type Testbed} from './testbed.js'
 import {type Definitions, defineTopology, fetchDefinitions, findLeftovers} from './topology.js'
 import {pollProblems} from './wait.js'
 
@@ -127,7 +127,7 @@ export class Round {
   }
 
   /** Runs a command under the planned fault, heals the cluster, checks what the command said, and runs it again. */
-  async runUnderFault(step: Step): Promise<void> {
+  async runUnderFault(step: Step): Promise<Outcome> {
     const checkSnapshot = await this.#takeSnapshot()
     const outcome = await this.#runFirst(step)
     this.report.exitCodes.push(outcome.exitCode)
@@ -137,8 +137,10 @@ export class Round {
     if (claim === 'done') await this.#check(label, step.checkDone)
     if (claim === 'unchanged')
       for (const check of [checkSnapshot, step.checkUnchanged]) if (check) await this.#check(`${label} changed`, check)
-    if (claim === 'done' && step.startsOver) return
-    this.report.exitCodes.push((await this.run(step, 'the second run')).exitCode)
+    if (claim === 'done' && step.startsOver) return outcome
+    const second = await this.run(step, 'the second run')
+    this.report.exitCodes.push(second.exitCode)
+    return second
   }
 
   async close(): Promise<void> {
@@ -172,6 +174,8 @@ export class Round {
     await undo?.()
     this.report.wasSplit = await this.testbed.awaitRecovery(node)
     await finished
+    // On 4.2.5, the shovel supervisor of a node that was cut off from Khepri may crash, and is not restarted.
+    if (undo && outlastsNetTick(fault) && !this.report.wasSplit) await restartApplication(node)
     await this.testbed.awaitRecovery(node)
     this.log('healed')
     return exited

@@ -6,6 +6,7 @@ import {type Broker, type Cluster, type StartedBroker, startBroker, startCluster
 import type {BrokerVersion} from '../helpers/broker/versions.js'
 import {NodeControl} from '../helpers/live/node_control.js'
 import {sendRequest} from '../helpers/live/requests.js'
+import {runCtl} from '../safety/nodes.js'
 import {clusterSize} from './plan.js'
 import {waitFor} from './wait.js'
 
@@ -59,7 +60,7 @@ export class Testbed {
       const statuses = await listNodes(await this.findServingNode())
       if (!wasSplit && statuses.some(({partitions = []}) => partitions.length > 0)) {
         wasSplit = true
-        await this.control.perform(victim, 'restart')
+        await restartApplication(victim)
       }
       const serving = this.nodes.filter(({node}) => !statuses.find(({name}) => name === node)?.being_drained)
       return (await Promise.all(serving.map(findNodeProblems))).flat()
@@ -78,6 +79,11 @@ export class Testbed {
   async stop(): Promise<void> {
     await Promise.all([this.cluster.stop(), this.#peer?.stop(), this.control.close()])
   }
+}
+
+/** Restarts RabbitMQ within its Erlang runtime, which is quicker than a restart of the node. */
+export async function restartApplication(node: Broker): Promise<void> {
+  await runCtl(node, 'eval', 'rabbit:stop(), rabbit:start().')
 }
 
 const listNodes = (node: Broker): Promise<NodeStatus[]> =>

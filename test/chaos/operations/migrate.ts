@@ -24,10 +24,11 @@ export async function migrate(round: Round): Promise<void> {
 
   const clusterArgs = ['--from', isLeaving ? 'cluster' : 'peer', '--to', isLeaving ? 'peer' : 'cluster']
   const commonArgs = ['--config', await writeProfiles(round, peer), ...clusterArgs, '--vhost', tested.vhost]
-  const run = (index: number, args: string[], writesPerQueue: number, checkDone: Step['checkDone']) => {
-    const isTrigger = atWrite(plan.fault, writesPerQueue * plan.queues.length)
+  const run = async (index: number, args: string[], writeCount: number, checkDone: Step['checkDone']) => {
+    const isTrigger = atWrite(plan.fault, writeCount)
     const step = {args: ['migrate', ...args, ...commonArgs], isTrigger, checkDone}
-    return index === plan.variant % 3 ? round.runUnderFault(step) : round.run(step)
+    const {exitCode} = await (index === plan.variant % 3 ? round.runUnderFault(step) : round.run(step))
+    if (exitCode !== 0) throw new Error(`migrate ${args[0]} has failed`)
   }
   const checkEmpty = async (broker: Broker) => {
     const path = `/queues/${tested.vhost}?disable_stats=true&enable_queue_totals=true`
@@ -36,12 +37,12 @@ export async function migrate(round: Round): Promise<void> {
     return queues.filter(({messages = Infinity}) => messages > 100).map(({name}) => `${name} keeps its messages`)
   }
 
-  await run(0, ['start', '--make-user'], 7, () => checkCopied(round, definitions, target))
+  await run(0, ['start', '--make-user'], 18, () => checkCopied(round, definitions, target))
   await tested.startPublishers(newNodes)
-  await run(1, ['switch', '--all'], 1, () => checkEmpty(old))
+  await run(1, ['switch', '--all'], 3, () => checkEmpty(old))
   await tested.moveTo(newNodes)
   await awaitUnused(old, tested.vhost)
-  await run(2, ['finish'], 2, async () => [
+  await run(2, ['finish'], 4 + 2 * plan.queues.length, async () => [
     ...(await round.checkDefinitions(definitions, target)),
     ...(await round.checkDefinitions(definitions, old)),
     ...(await round.checkLeftovers()),
