@@ -39,6 +39,34 @@ describe('move_messages', () => {
     expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
   })
 
+  describe('out of a classic queue on a cluster', () => {
+    beforeEach(() => {
+      broker.addQueue('a', createMessages(2500))
+      broker.on(/^GET \/nodes/, () => [200, ['one', 'two'].map((host) => ({name: `rabbit@${host}`, running: true}))])
+    })
+
+    it('leaves no message behind, although the queue misses the last acknowledgements of a shovel', async () => {
+      broker.on(/^GET \/parameters\/shovel/, () => {
+        broker.queues.get('a')?.messages.unshift(...(broker.queues.get('b')?.messages.slice(-50) ?? []))
+      })
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+      expect(new Set(contents().b).size).toBe(2500)
+    })
+
+    it('deletes its shovel at the timeout, and says how far it came', async () => {
+      broker.on(/^POST \/definitions/, ({parameters}) => {
+        broker.queues.get('a')?.messages.splice(0, 700)
+        for (const {name} of parameters as {name: string}[]) broker.shovels.set(name, {})
+        return [204]
+      })
+      expect(await run('move_messages', 'a', 'b', '--timeout', '2')).toMatchObject({
+        exitCode: 75,
+        stderr: expect.stringContaining('700 of 2500 messages were moved'),
+      })
+      expect(broker.leftovers).toEqual([])
+    })
+  })
+
   it('moves no more than --count', async () => {
     expect(await run('move_messages', 'a', 'b', '--count', '2')).toMatchObject({exitCode: 0})
     expect(contents()).toEqual({a: ['m3'], b: ['m1', 'm2']})

@@ -10,7 +10,7 @@ import {availabilityFields, countOf, isAvailable, QueueUnavailable, withOutageSt
 import {listQueueFeatures} from './required_features.js'
 import * as session from './session.js'
 import {assertStatistics, noStatistics, queueTotalsOnly} from './statistics.js'
-import {assertSupported, isSingleNode, nodeSupports} from './versions.js'
+import {assertSupported, countNodes, nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 export type {Queue}
@@ -474,7 +474,7 @@ export async function findIfCounted(client: HttpClient, vhost: string, name: str
   const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
   if (!queue || countOf(queue) === 'unknown') return undefined
   // Any node but the leader reports 0 for a quorum queue, or the count from when it last led (3.13.7, 4.2.5).
-  return queue.type === 'classic' || (await isSingleNode(client)) ? queue : undefined
+  return queue.type === 'classic' || (await countNodes(client)) === 1 ? queue : undefined
 }
 
 /** See `listWithTotals` for the second request. */

@@ -22,9 +22,9 @@ const cache = new WeakMap<HttpClient, Promise<ClusterInfo>>()
  */
 export const list = async (client: HttpClient): Promise<string[]> => (await getClusterInfo(client)).versions
 
-/** Whether the cluster is known to have only one node, running or not: `GET /api/nodes` (cached). */
-export const isSingleNode = async (client: HttpClient): Promise<boolean> =>
-  (await getClusterInfo(client)).nodeCount === 1
+/** Counts the nodes, running or not: `GET /api/nodes` (cached). Without the monitoring tag, the result is `undefined`. */
+export const countNodes = async (client: HttpClient): Promise<number | undefined> =>
+  (await getClusterInfo(client)).nodeCount || undefined
 
 function getClusterInfo(client: HttpClient): Promise<ClusterInfo> {
   const info = cache.get(client) ?? fetchClusterInfo(client)

@@ -1,11 +1,12 @@
 import {QueueUnavailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
+import {countNodes} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
-import {fetchDepth, fetchRejectedCount} from './counts.js'
+import {fetchDepth, fetchRejectedCount, type QueueDepth} from './counts.js'
 import {maxPrefetchCount, moveChunk, type ShovelOutcome} from './shovel.js'
 import type {MoveDestination, MoveSource} from './source_destination.js'
 
@@ -49,6 +50,13 @@ const maxChunkSize = (source: MoveSource): number =>
   Math.min(defaultChunkSize, maxPrefetchCount(source) * Math.max(1, Math.floor(source.remainingRequeues / 2)))
 
 /**
+ * A classic queue on another node than the shovel can miss the shovel's last acknowledgements, and requeues those
+ * messages (seen on 3.13.7 and 4.2.5). A next shovel would count them again, and leave as many others behind.
+ */
+const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
+  type === 'classic' && ((await countNodes(client)) ?? 1) > 1
+
+/**
  * Moves messages in chunks, with one shovel per chunk, so that the move can be cancelled between chunks.
  *
  * @throws ToolError (65) if the source or the destination queue is deleted, (3) if a receiver becomes unavailable; see
@@ -61,7 +69,8 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
     source: await fetchDepth(client, source),
     destination: queue && options.mayRequeue ? await fetchDepth(client, queue) : undefined,
   }
-  const maxSize = source.mayDropOnRequeue ? total : maxChunkSize(source)
+  const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(client, source))
+  const maxSize = source.mayDropOnRequeue || isCancellable ? total : maxChunkSize(source)
   let progressCount = 0
   let capacity = 0
   const describeProgress = () => `${progressCount} of ${total} messages moved`
@@ -74,7 +83,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       const onProgress = (ready: number) => {
         progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
       }
-      const chunk = {...options, size, onProgress, initialDepth}
+      const chunk = {...options, size, onProgress, initialDepth, isCancellable}
       const outcome = await options.route
         .assertOpen()
         .then(() => moveChunk(client, chunk))
@@ -84,11 +93,12 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
             throw queues.notFoundError(queue.vhost, queue.name)
           throw error
         })
-      Object.assign(result, outcome, {moved: result.moved + size})
+      const moved = outcome.wasCancelled ? await countRemoved(client, source, initialDepth, size) : size
+      Object.assign(result, outcome, {moved: result.moved + moved})
       progressCount = result.moved
       capacity -= size
       if (outcome.wasDisrupted) return
-      await assertReceiversAvailable(client, options, result.moved - size)
+      await assertReceiversAvailable(client, options, result.moved - moved)
       if (outcome.isStarved) return
     }
     const isFull = capacity === 0 && result.moved < total && !options.signal.aborted
@@ -99,6 +109,11 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
     result.rejected = isFull ? total - result.moved : requeued
   })
   return result
+}
+
+/** Estimates how many messages a cancelled shovel has moved. Publishers make the result too low. */
+async function countRemoved(client: HttpClient, source: MoveSource, initial: QueueDepth, max: number): Promise<number> {
+  return Math.min(max, Math.max(0, initial.messages - (await fetchDepth(client, source)).messages))
 }
 
 /**

@@ -17,6 +17,8 @@ export interface ShovelOutcome {
    * others not at all.
    */
   wasDisrupted: boolean
+  /** Whether the shovel was deleted because of `isCancellable`. */
+  wasCancelled?: boolean
 }
 
 export interface ChunkOptions {
@@ -34,6 +36,8 @@ export interface ChunkOptions {
   onProgress?: (ready: number) => void
   /** Ends the wait for a broker that does not respond. */
   signal?: AbortSignal | undefined
+  /** Whether the signal also deletes the shovel. The messages in flight may then be in both queues. */
+  isCancellable?: boolean
 }
 
 /**
@@ -114,6 +118,10 @@ export async function waitForShovel(
       downSince = undefined
       lastDepth = pollResult
       chunk.onProgress?.(pollResult.messages_ready)
+      if (chunk.isCancellable && chunk.signal?.aborted) {
+        await removeShovel(client, shovel)
+        return {...outcome, wasCancelled: true}
+      }
       // Messages that were unacknowledged before the shovel started belong to other consumers.
       const isIdle = pollResult.messages_unacknowledged <= initialDepth.messages_unacknowledged
       const unchangedMs = clock.now() - changedAt
