@@ -71,7 +71,7 @@ export interface Decks {
   faults: readonly FaultName[]
 }
 
-export const fullDecks: Decks = {operations: operationNames, faults: faultNames}
+const fullDecks: Decks = {operations: operationNames, faults: faultNames}
 
 /** Deals from a deck that is shuffled whenever it is used up, so that every card comes once before any comes again. */
 function deal<T>(cards: readonly T[], index: number, ...key: (string | number)[]): T {
