@@ -1,11 +1,15 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
 import type {Broker} from '../../helpers/broker/index.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import type {Round, Step} from '../round.js'
 import type {Definitions} from '../topology.js'
 import {atWrite} from '../trigger.js'
 import {waitFor} from '../wait.js'
+
+/** A quorum queue reports its counts every five seconds, and the statistics take as long again. */
+const statisticsDelayMs = 11_000
 
 /**
  * Migrates the virtual host from the three nodes to a single one, or the other way. The fault strikes in one of the three
@@ -41,6 +45,8 @@ export async function migrate(round: Round): Promise<void> {
   await tested.startPublishers(newNodes)
   await run(1, ['switch', '--all'], 3, () => checkEmpty(old))
   await tested.moveTo(newNodes)
+  // Counts from before the last publish may be 0 by chance, and `finish` rightly refuses a later one that is not.
+  await sleep(statisticsDelayMs)
   await awaitUnused(old, tested.vhost)
   await run(2, ['finish'], 4 + 2 * plan.queues.length, async () => [
     ...(await round.checkDefinitions(definitions, target)),
