@@ -99,7 +99,7 @@ export class Waiter {
 
   /** @throws StepFailed after SIGINT or SIGTERM */
   assertNotInterrupted(): void {
-    if (this.signal.aborted) throw new StepFailed(`rmqctl received ${this.signal.reason}`)
+    if (this.signal.aborted) throw new StepFailed(`it was interrupted by ${this.signal.reason}`)
   }
 }
 
