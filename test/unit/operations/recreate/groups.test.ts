@@ -95,6 +95,8 @@ describe('the cost of convert_queues', {timeout: 120_000}, () => {
   it('has no listing, import or journal write for each queue, and a bounded number of other requests', async () => {
     // With a classic queue left, the default type of the virtual host stays.
     broker.addQueue('other')
+    // On a cluster, only the listing has the count of a quorum queue.
+    broker.on(/^GET \/nodes/, () => [200, [{name: 'rabbit@one', running: true}]])
     const [few, many] = [await countRequests('few', 1), await countRequests('many', 4)]
     expect(many.costly).toEqual(few.costly)
     expect((many.total - few.total) / 9).toBeLessThan(25)
