@@ -46,7 +46,7 @@ export async function moveMessages(round: Round): Promise<void> {
   const destination = plan.variant % 2 === 0 ? ['q2'] : ['archive', '--to-exchange']
   await round.runUnderFault({
     args: await round.withUrls('move_messages', '--vhost', tested.vhost, 'q1', ...destination),
-    isTrigger: atWrite(plan.fault, 3 + Math.ceil(plan.queues[0].backlog / 1000)),
+    isTrigger: atWrite(plan.fault, 4),
     ...checkMove(round, definitions, new Map([['q2', tested.backlogOf('q1')]])),
   })
 }
