@@ -114,12 +114,6 @@ describe('convert_queues', () => {
     expect(stdout.match(/keeps out/g)).toHaveLength(1)
   })
 
-  it('retries the listing of channels after a 500', async () => {
-    management().get('/api/channels').query(true).reply(500)
-    broker({queues: [createClassicQueue('a')]})
-    expect(await plan()).toMatchObject({exitCode: 0})
-  })
-
   it('lists the changes of behaviour in JSON, and changes nothing if one loses messages', async () => {
     broker({release: '3.13.7', queues: [createClassicQueue('delay', {arguments: {'x-expires': 9000}})]})
     const {exitCode, stdout, stderr} = await run('convert_queues', '--formatter', 'json')

@@ -1,4 +1,3 @@
-import {ignoreStatus} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import {markDuplicateNames} from './connections.js'
 import type {PollCounters} from './polling.js'
@@ -40,10 +39,3 @@ export const list = async (client: HttpClient, fields: string[]) =>
     await client.list<Channel>('/channels', {columns: fields.join(',')}, {name: 'string'}),
     ({connection_details: connection}) => connection?.name,
   )
-
-/**
- * Like `list`, for callers that run concurrently: `GET /api/channels`. On 3.6.15 and 3.8.19, the first two requests of
- * a node race to start its cache, and one fails with 500 (rabbit_mgmt_db_cache.erl). That one is retried.
- */
-export const listWithRetry = async (client: HttpClient, fields: string[]): Promise<Channel[]> =>
-  (await list(client, fields).catch(ignoreStatus(500))) ?? list(client, fields)

@@ -115,7 +115,7 @@ async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<
 export async function listReceiversByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
   const [receivers, allChannels] = await Promise.all([
     listConsumersByQueue(client, vhost),
-    channels.listWithRetry(client, [...channelFields, ...pollFields]),
+    channels.list(client, [...channelFields, ...pollFields]),
   ])
   const pollingChannels = allChannels.filter(
     (channel) => channel.vhost === vhost && countPolls(channel) > 0 && isRealUser(channel.user),

@@ -41,6 +41,12 @@ function encodeSegment(segment: string): string {
 /** A path that every management user may read. */
 const overviewPath = '/api/overview?columns=node'
 
+/**
+ * The listings that a node caches. Its first two concurrent requests for one of them race to start the cache, and one
+ * fails with an empty 500, which is retried (rabbit_mgmt_db_cache.erl; seen on 3.6.15 and 3.8.19).
+ */
+const cachedListingPattern = /^\/(queues|exchanges|connections|channels|consumers|vhosts)(\/[^/]+)?$/
+
 /** The node that serves the requests. Users without the monitoring tag do not see its name. */
 export interface ServingNode {
   node: string
@@ -161,7 +167,11 @@ export class HttpClient {
    * @throws UnexpectedResponse (69) if the body is not an array of objects of that shape
    */
   async list<T>(path: string, query?: Record<string, string>, shape: ResponseShape<T> = {}): Promise<T[]> {
-    const {value, source} = await this.#getJson(path, query)
+    const {value, source} = await this.#getJson(path, query).catch((error) => {
+      const isCrash = HttpError.is(error, 500) && error.reason === ''
+      if (!isCrash || this.#failover.retries === 0 || !cachedListingPattern.test(path)) throw error
+      return this.#getJson(path, query)
+    })
     return validateList(value, omitUnrequestedFields(shape, query), source)
   }
 

@@ -40,7 +40,7 @@ export async function fetchActivity(client: HttpClient, vhost: string): Promise<
       queues.listWithCounts(client, vhost),
       clients.listReceiversByQueue(client, vhost),
       clients.listConnections(client),
-      channels.listWithRetry(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
+      channels.list(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
       listHashBindings(client, vhost),
     ])
   const connectionsByName = new Map(connections.map((connection) => [connection.name, connection]))
