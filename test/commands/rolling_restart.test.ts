@@ -581,6 +581,17 @@ Notes:
       })
     })
 
+    it('is refused until a restart of its own has upgraded Erlang', async () => {
+      cluster.erlangVersion = '26.2.5'
+      expect(await restartAll('--upgrade-to', '4.3')).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringMatching(/Erlang 26\.2\.5.*: upgrade Erlang first \(/),
+      })
+      afterRestartOf('mq3', () => Object.assign(cluster, {erlangVersion: '27.3'}))
+      expect(await restartAll()).toMatchObject({exitCode: 0})
+      expect(await start('--upgrade-to', '4.3', '--dry-run')).toMatchObject({exitCode: 0})
+    })
+
     it('skips a node that has exactly the target version, but not one of the target series', async () => {
       cluster.node('mq2').version = '4.3.6'
       expect((await start('--upgrade-to', '4.3', '--dry-run')).stdout).not.toContain('skipped')

@@ -26,6 +26,7 @@ export const bootMs = 4000
  */
 export class FakeCluster {
   readonly nodes: FakeNode[]
+  erlangVersion = '27.3'
   queues: Fields[] = []
   alarms: {node: string; resource: string}[] = []
   policies: Fields[] = []
@@ -150,7 +151,7 @@ export class FakeCluster {
         const booted = running.filter(({startedAt}) => Date.now() >= startedAt + bootMs)
         const listeners = booted.map(({name}) => ({node: name, protocol: 'amqp'}))
         const {name: node, version: rabbitmq_version} = servingNode
-        return [200, {node, rabbitmq_version, erlang_version: '27.3', cluster_name: 'prod', listeners}]
+        return [200, {node, rabbitmq_version, erlang_version: this.erlangVersion, cluster_name: 'prod', listeners}]
       }
       case '/nodes':
         return [200, this.nodes.map(describeNode).reverse()]

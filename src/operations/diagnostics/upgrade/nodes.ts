@@ -61,7 +61,7 @@ export const erlangFirstStepRule: UpgradeRule = {
     const [nextVersion] = path ?? []
     if (nextVersion === undefined || !isErlangTooOld(erlangVersion, nextVersion)) return []
     return clusterFinding(
-      `a node runs on Erlang ${erlangVersion}, and ${nextVersion} does not start with less than ${minErlangVersion(nextVersion)}: upgrade Erlang first, or together with RabbitMQ`,
+      `a node runs on Erlang ${erlangVersion}, and ${nextVersion} does not start with less than ${minErlangVersion(nextVersion)}: upgrade Erlang first`,
       {command: ['diagnostics', 'erlang_version']},
     )
   },
