@@ -32,6 +32,33 @@ describe('requeue_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  describe('with more messages than a counter queue keeps', () => {
+    const counts = "2300 messages went back to 'orders'\n200 messages went back to 'mails'\n0 messages stayed"
+    const listCounters = () => [...broker.queues.values()].filter(({name}) => name.startsWith('rmqctl-'))
+    beforeEach(() => {
+      const origins = Array.from({length: 2500}, (_, index) => (index % 25 < 2 ? 'mails' : 'orders'))
+      broker.addQueue('failed', origins.map(deadLetter))
+    })
+
+    it('counts them although the statistics miss the shovels', async () => {
+      broker.on(/^GET \/queues/, () => {
+        for (const counter of listCounters()) counter.publishCount = 0
+        return undefined
+      })
+      expect((await run('requeue_messages', 'failed')).stdout).toContain(counts)
+      expect(['orders', 'mails'].map((name) => broker.getPayloads(name)?.length)).toEqual([2300, 200])
+      expect(broker.leftovers).toEqual([])
+    })
+
+    it('takes the counts from the statistics if a counter queue has overflowed', async () => {
+      broker.on(/^GET \/queues/, () => {
+        for (const counter of listCounters()) counter.messages.splice(100)
+        return undefined
+      })
+      expect((await run('requeue_messages', 'failed')).stdout).toContain(counts)
+    })
+  })
+
   it('stops before a queue would drop its oldest messages', async () => {
     broker.addQueue('orders', [{payload: 'old'}], {'x-dead-letter-exchange': 'missing', 'x-max-length': 2})
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('orders')])

@@ -200,6 +200,7 @@ export class FakeBroker {
         this.addQueue(name, [], body.arguments as Fields)
         return [201]
       case 'DELETE queues':
+        if (segments[0] === 'contents') return this.queues.get(name)?.messages.splice(0) ? [204] : [404, notFound]
         this.bindings = this.bindings.filter(({destination}) => destination !== name)
         return this.queues.delete(name) ? [204] : [404, notFound]
       case 'POST queues':

@@ -16,7 +16,11 @@ describe.concurrent('requeue_messages', () => {
     await fillQueue(broker, vhost, 'many', 1010)
     await rejectAll(broker, vhost, 'many', 1010)
     await waitForMessages(broker, vhost, 'dead', 1010)
-    expect((await rmqctl('requeue_messages', 'dead')).stdout).toContain("1010 messages went back to 'many'")
+    expect(await rmqctl('requeue_messages', 'dead')).toMatchObject({
+      exitCode: 0,
+      stdout: "1010 messages went back to 'many'\n0 messages stayed in 'dead'\n",
+    })
+    expect(await drainQueue(broker, vhost, 'many')).toHaveLength(1010)
   })
 
   for (const type of ['classic', 'quorum'])

@@ -25,6 +25,8 @@ export interface MoveOptions extends Omit<MoveDestination, 'name'> {
   total: number
   /** Ends the move after the messages in flight. */
   signal: AbortSignal
+  /** Awaited before each shovel starts, with the number of messages that it is to move. */
+  beforeChunk?: (size: number) => Promise<void>
 }
 
 export interface MoveResult extends ShovelOutcome {
@@ -79,6 +81,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       if (capacity === 0) capacity = await options.fetchCapacity()
       const size = Math.min(maxSize, capacity, total - result.moved)
       if (size === 0) break
+      await options.beforeChunk?.(size)
       const initialDepth = await fetchDepth(client, source)
       const onProgress = (ready: number) => {
         progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))

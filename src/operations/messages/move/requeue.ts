@@ -51,7 +51,8 @@ export async function requeueDeadLetters(
     const lossyQueues = new Set(origins.queues.filter((queue) => !retainsDeadLetters(queue)))
     const fetchCapacity = () => fetchMinCapacity(client, origins.queues, lossyQueues)
     const {route} = topology
-    const moveOptions = {...options, source, route, receivers, fetchCapacity, mayRequeue: false}
+    const beforeChunk = (size: number) => topology.makeRoom(size)
+    const moveOptions = {...options, source, route, receivers, fetchCapacity, beforeChunk, mayRequeue: false}
     const result = await moveMessages(client, io, moveOptions)
     const countsByQueue = result.wasDisrupted ? undefined : await topology.fetchCounts(result.moved)
     const rejectingQueues = origins.queues.filter(({retention}) => !retention.dropsOldest)

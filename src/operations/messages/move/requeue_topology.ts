@@ -5,7 +5,7 @@ import {hasStatistics} from '../../../client/api/statistics.js'
 import {clusterSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {awaitAll} from '../../../lib/parallel.js'
+import {awaitAll, consumeConcurrently} from '../../../lib/parallel.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import type {ResourceRef} from './counts.js'
 import type {DeadLetterOrigins} from './origins.js'
@@ -13,6 +13,9 @@ import {TemporaryRoute} from './route.js'
 
 /** The TTL of a counter queue, after which the broker deletes it if rmqctl has not. */
 const counterExpiryMs = 3_600_000
+
+/** The number of messages that a counter queue keeps. */
+const counterLength = 1000
 
 /** How long to wait for statistics, which refresh every 5 seconds. */
 const statsTimeoutMs = 15_000
@@ -25,12 +28,16 @@ const deathReasons = ['rejected', 'expired', 'maxlen', 'delivery_limit']
  * queue that last dead-lettered a message; older messages name only the first such queue. Messages that match no queue
  * return to the source.
  *
- * Each queue is paired with a length-limited counter queue, whose length gives small counts and whose statistics give
- * large ones. Statistics alone are not enough, because they sometimes miss a short-lived shovel.
+ * Each queue is paired with a length-limited counter queue, which is counted and purged between shovels. Its statistics
+ * are used only if it has overflowed, because the broker may discard those of a short-lived shovel before it has
+ * collected them (4.2.5).
  */
 export class RequeueTopology {
   readonly route: TemporaryRoute
   readonly #counters: ReadonlyMap<string, string>
+  readonly #purgedCounts = new Map<string, number>()
+  /** The number of messages that shovels were to move since the last purge. */
+  #unpurgedCount = 0
 
   private constructor(
     private readonly client: HttpClient,
@@ -79,7 +86,7 @@ export class RequeueTopology {
     const args = {
       'x-queue-type': 'classic',
       'x-expires': counterExpiryMs,
-      'x-max-length': 1000,
+      'x-max-length': counterLength,
       'x-max-length-bytes': 10_000_000,
       'x-overflow': 'drop-head',
       'x-dead-letter-exchange': `${name}-nowhere`,
@@ -95,22 +102,51 @@ export class RequeueTopology {
       await this.route.bind(exchange, {name, type: 'queue'}, '', bindingArguments)
   }
 
+  /** Counts and purges the counter queues if the next `size` messages might not fit. No shovel may be running. */
+  async makeRoom(size: number): Promise<void> {
+    if (this.#unpurgedCount > 0 && this.#unpurgedCount + size > counterLength) {
+      await consumeConcurrently([...(await this.#fetchLengths())], async ([counter, length]) => {
+        await queues.purge(this.client, this.source.vhost, counter)
+        this.#purgedCounts.set(counter, (this.#purgedCounts.get(counter) ?? 0) + length)
+      })
+      this.#unpurgedCount = 0
+    }
+    this.#unpurgedCount += size
+  }
+
   /**
-   * Returns the number of messages routed to each queue, including the source. Waits for the statistics to refresh.
+   * Returns the number of messages routed to each queue, including the source. If a counter queue has overflowed, waits
+   * for the statistics to refresh.
    *
    * @param total the number of messages moved
    * @returns `undefined` if the counts do not reach the total in time, as when the broker collects no statistics
    */
   async fetchCounts(total: number): Promise<Map<string, number> | undefined> {
-    const statisticsFields = (await hasStatistics(this.client)) ? ['message_stats'] : []
-    const fetchIfComplete = async () => {
-      const stats = await queues.list(this.client, this.source.vhost, ['name', 'messages', ...statisticsFields])
-      // These are lower bounds, and are exact once they add up to the total.
-      const receivedCounts = new Map(stats.map((queue) => [queue.name, minReceivedCount(queue)]))
-      const counts = [...this.#counters].map(([name, counter]) => [name, receivedCounts.get(counter) ?? 0] as const)
+    const lengths = await this.#fetchLengths()
+    // These are lower bounds, and are exact once they add up to the total.
+    const toCountsIfComplete = (statistics: readonly queues.Queue[]) => {
+      const publishCounts = new Map(statistics.map((queue) => [queue.name, queue.message_stats?.publish]))
+      const counts = [...this.#counters].map(([name, counter]) => {
+        const counted = (this.#purgedCounts.get(counter) ?? 0) + (lengths.get(counter) ?? 0)
+        return [name, Math.max(counted, publishCounts.get(counter) ?? 0)] as const
+      })
       return counts.reduce((sum, [, count]) => sum + count, 0) >= total ? new Map(counts) : undefined
     }
+    const counts = toCountsIfComplete([])
+    if (counts || !(await hasStatistics(this.client))) return counts
+    const fetchIfComplete = async () =>
+      toCountsIfComplete(await queues.list(this.client, this.source.vhost, ['name', 'message_stats']))
     return poll(fetchIfComplete, {until: isDefined, intervalMs: 250, timeoutMs: statsTimeoutMs})
+  }
+
+  /** Fetches the current length of each counter queue that is known to have messages. */
+  async #fetchLengths(): Promise<Map<string, number>> {
+    const counters = new Set(this.#counters.values())
+    const lengths = (await queues.listWithCounts(this.client, this.source.vhost)).flatMap((queue) => {
+      const length = countOf(queue)
+      return counters.has(queue.name) && length !== 'unknown' && length > 0 ? [[queue.name, length] as const] : []
+    })
+    return new Map(lengths)
   }
 
   async close(): Promise<void> {
@@ -118,11 +154,6 @@ export class RequeueTopology {
     const remove = (name: string) => ignoreNotFound(queues.remove(this.client, this.source.vhost, name, []))
     await awaitAll([...this.#counters.values()].map(remove))
   }
-}
-
-function minReceivedCount(counter: queues.Queue): number {
-  const length = countOf(counter)
-  return Math.max(length === 'unknown' ? 0 : length, counter.message_stats?.publish ?? 0)
 }
 
 const matchHeader = (header: string, value: string): JsonObject => ({'x-match': 'all-with-x', [header]: value})
