@@ -59,6 +59,21 @@ describe('requeue_messages', () => {
     })
   })
 
+  it.each([
+    ['orders', 3, ['from orders']],
+    ['idle', 0, []],
+  ])('loses nothing if the queue %s is deleted and declared again meanwhile', async (name, exitCode, stayed) => {
+    broker.addQueue('idle', [], toFailed)
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
+    broker.on(/^POST \/definitions/, () => {
+      broker.bindings = broker.bindings.filter(({destination}) => destination !== name)
+      return undefined
+    })
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode})
+    expect(['mails', 'failed'].map(broker.getPayloads)).toEqual([['from mails'], stayed])
+    expect(broker.leftovers).toEqual([])
+  })
+
   it('stops before a queue would drop its oldest messages', async () => {
     broker.addQueue('orders', [{payload: 'old'}], {'x-dead-letter-exchange': 'missing', 'x-max-length': 2})
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('orders')])

@@ -1,8 +1,10 @@
 import {describe, expect} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
 import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {it} from './isolated_vhost.js'
 import {waitForMessages} from './statistics.js'
 
@@ -73,6 +75,33 @@ describe.concurrent('requeue_messages', () => {
       )
       expect((await drainQueue(broker, vhost, work)).sort()).toEqual(numbers(3))
     })
+
+  it('keeps the dead letters of a queue that is deleted just before the shovel starts', async ({
+    own,
+    onTestFinished,
+  }) => {
+    const {vhost, segment, declare, namesOf} = own
+    await declare('dead')
+    for (const name of ['gone', 'kept']) {
+      await declare(name, '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+      await fillQueue(broker, vhost, name, 20)
+      await rejectAll(broker, vhost, name, 20)
+    }
+    await waitForMessages(broker, vhost, 'dead', 40)
+    const proxy = new InterceptingProxy(broker.url)
+    onTestFinished(proxy.close)
+    const url = await proxy.http(async (request, response) => {
+      if (request.method === 'POST' && request.url?.startsWith('/api/definitions'))
+        await callApi(broker, 'DELETE', `/queues/${segment}/gone`)
+      await passThrough(request, response, proxy)
+    })
+    expect(await runRmqctl({...broker, url}, ['-p', vhost, 'requeue_messages', 'dead'], asRmqctl)).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining("queue 'gone' was deleted during the move"),
+    })
+    for (const name of ['dead', 'kept']) expect(await drainQueue(broker, vhost, name)).toEqual(numbers(20))
+    expect([await namesOf('queues'), await namesOf('exchanges')].flat().join()).not.toContain('rmqctl-')
+  })
 
   it('doubles nothing if a policy gives every queue a dead-letter exchange', async ({own}) => {
     const {vhost, segment, rmqctl, declare} = own

@@ -64,7 +64,7 @@ export async function requeueMessages(round: Round): Promise<void> {
   await round.runUnderFault({
     args: await round.withUrls('requeue_messages', '--vhost', tested.vhost, 'q2'),
     // The first writes only declare the temporary exchanges.
-    isTrigger: atWrite({position: Math.sqrt(plan.fault.position)}, 16 + 5 * origins.length),
+    isTrigger: atWrite({position: Math.sqrt(plan.fault.position)}, 16 + 8 * origins.length),
     ...checkMove(round, definitions, new Map(origins.map(({name}) => [name, tested.backlogOf(name)]))),
   })
 }

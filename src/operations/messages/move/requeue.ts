@@ -30,7 +30,7 @@ interface RequeueResult {
 /**
  * Moves dead letters back to the queues that they came from. Messages with no known origin return to the source.
  *
- * @throws ToolError as `fetchDeadLetterOrigins` and `moveMessages` do
+ * @throws ToolError as `fetchDeadLetterOrigins` and `moveMessages` do, and (3) if a queue is deleted during the move
  */
 export async function requeueDeadLetters(
   client: HttpClient,
@@ -55,6 +55,7 @@ export async function requeueDeadLetters(
     const moveOptions = {...options, source, route, receivers, fetchCapacity, beforeChunk, mayRequeue: false}
     const result = await moveMessages(client, io, moveOptions)
     const countsByQueue = result.wasDisrupted ? undefined : await topology.fetchCounts(result.moved)
+    if (!result.wasDisrupted) await topology.assertOriginsBound(countsByQueue)
     const rejectingQueues = origins.queues.filter(({retention}) => !retention.dropsOldest)
     if (!countsByQueue || rejectingQueues.length === 0) return {result, given: countsByQueue}
     const size = result.moved - (countsByQueue.get(source.name) ?? 0)

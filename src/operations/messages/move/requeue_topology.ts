@@ -1,15 +1,17 @@
+import * as bindings from '../../../client/api/bindings.js'
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import {countOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import {hasStatistics} from '../../../client/api/statistics.js'
 import {clusterSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {awaitAll, consumeConcurrently} from '../../../lib/parallel.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import type {ResourceRef} from './counts.js'
 import type {DeadLetterOrigins} from './origins.js'
-import {TemporaryRoute} from './route.js'
+import {type BindingDestination, TemporaryRoute} from './route.js'
 
 /** The TTL of a counter queue, after which the broker deletes it if rmqctl has not. */
 const counterExpiryMs = 3_600_000
@@ -26,7 +28,7 @@ const deathReasons = ['rejected', 'expired', 'maxlen', 'delivery_limit']
 /**
  * Temporary exchanges that route dead letters back to the queues that they came from. From 3.13 on, a header names the
  * queue that last dead-lettered a message; older messages name only the first such queue. Messages that match no queue
- * return to the source.
+ * return to the source, and so do those of a queue that is deleted meanwhile.
  *
  * Each queue is paired with a length-limited counter queue, which is counted and purged between shovels. Its statistics
  * are used only if it has overflowed, because the broker may discard those of a short-lived shovel before it has
@@ -35,6 +37,8 @@ const deathReasons = ['rejected', 'expired', 'maxlen', 'delivery_limit']
 export class RequeueTopology {
   readonly route: TemporaryRoute
   readonly #counters: ReadonlyMap<string, string>
+  /** The exchange in front of each queue of origin, by queue name. */
+  readonly #originExchanges = new Map<string, string>()
   readonly #purgedCounts = new Map<string, number>()
   /** The number of messages that shovels were to move since the last purge. */
   #unpurgedCount = 0
@@ -66,6 +70,7 @@ export class RequeueTopology {
     await awaitAll([...this.#counters.values()].map((name) => this.#declareCounter(name)))
     const fallbackExchange = await route.addExchange('fanout', {suffix: 'rest'})
     await this.#bindWithCounter(fallbackExchange, source.name)
+    await awaitAll(origins.map(({name}, index) => this.#addOriginExchange(name, `origin-${index}`, fallbackExchange)))
     const firstDeathExchange = await route.addExchange('headers', {
       alternateExchange: fallbackExchange,
       ...(hasLastDeathHeaders && {suffix: 'first'}),
@@ -94,12 +99,40 @@ export class RequeueTopology {
     await queues.declare(this.client, this.source.vhost, name, {durable: true, auto_delete: false, arguments: args})
   }
 
+  /** If a queue were bound directly and then deleted, its counter alone would confirm the messages, and drop them. */
+  async #addOriginExchange(queue: string, suffix: string, alternateExchange: string): Promise<void> {
+    const exchange = await this.route.addExchange('fanout', {suffix, alternateExchange, autoDelete: false})
+    await this.route.bind(exchange, {name: queue, type: 'queue'})
+    this.#originExchanges.set(queue, exchange)
+  }
+
   #bindByHeader = (exchange: string, header: string, routes: [value: string, queue: string][]) =>
     awaitAll(routes.map(([value, queue]) => this.#bindWithCounter(exchange, queue, matchHeader(header, value))))
 
   async #bindWithCounter(exchange: string, queue: string, bindingArguments: JsonObject = {}): Promise<void> {
-    for (const name of [queue, this.#counters.get(queue) as string])
-      await this.route.bind(exchange, {name, type: 'queue'}, '', bindingArguments)
+    const originExchange = this.#originExchanges.get(queue)
+    const destinations: BindingDestination[] = [
+      originExchange ? {name: originExchange, type: 'exchange'} : {name: queue, type: 'queue'},
+      {name: this.#counters.get(queue) as string, type: 'queue'},
+    ]
+    for (const destination of destinations) await this.route.bind(exchange, destination, '', bindingArguments)
+  }
+
+  /**
+   * Checks that the queues to which messages were routed are still bound, since their counts are wrong otherwise.
+   *
+   * @param counts the result of `fetchCounts`
+   * @throws ToolError (3) if one was deleted, even if it has been declared again
+   */
+  async assertOriginsBound(counts: ReadonlyMap<string, number> | undefined): Promise<void> {
+    const {vhost, name: source} = this.source
+    await consumeConcurrently([...this.#originExchanges], async ([queue, exchange]) => {
+      if (counts?.get(queue) === 0 || (await bindings.listBySource(this.client, vhost, exchange)).length > 0) return
+      throw new ToolError(
+        `queue '${queue}' was deleted during the move. The messages that had not gone back to it yet are still in '${source}'.`,
+        'partial',
+      )
+    })
   }
 
   /** Counts and purges the counter queues if the next `size` messages might not fit. No shovel may be running. */

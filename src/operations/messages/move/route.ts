@@ -76,18 +76,23 @@ export class TemporaryRoute {
   }
 
   /**
-   * Declares an auto-delete exchange and returns its name.
+   * Declares an exchange and returns its name.
    *
+   * @param autoDelete whether it is deleted with its last binding
    * @param suffix appended to the name of the entry exchange; omit it to declare the entry exchange itself
    */
   async addExchange(
     type: string,
-    {suffix, alternateExchange}: {suffix?: string; alternateExchange?: string} = {},
+    {
+      suffix,
+      alternateExchange,
+      autoDelete = true,
+    }: {suffix?: string; alternateExchange?: string; autoDelete?: boolean} = {},
   ): Promise<string> {
     const name = suffix === undefined ? this.exchange : `${this.exchange}-${suffix}`
     this.#declaredExchanges.push(name)
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
-    const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
+    const properties = {type, durable: true, auto_delete: autoDelete, internal: false, arguments: exchangeArguments}
     await exchanges.declare(this.client, this.vhost, name, properties)
     return name
   }
