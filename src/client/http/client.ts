@@ -325,8 +325,8 @@ export class HttpClient {
       } catch (error) {
         if (!(error instanceof UnknownOutcome) || this.#failover.retries === 0) throw error
         const {recoverChange} = await import('./unknown_outcomes.js')
-        const waitAndFailOver = (ms: number) => this.#failover.waitAndFailOver(ms)
-        return recoverChange(error, {method, outcomeIfLost, resend: send, waitAndFailOver})
+        const backOff = (ms: number) => this.#failover.backOff(ms)
+        return recoverChange(error, {method, outcomeIfLost, resend: send, backOff})
       }
     })
   }

@@ -119,14 +119,14 @@ export class Failover {
     return this.#cluster.allEndpoints.length
   }
 
-  /** The endpoint that responded last, initially the first one. */
+  /** The endpoint that is tried first: the one that responded last, or the one after an endpoint that dropped a change. */
   get current(): Endpoint {
     return this.#cluster.current
   }
 
   /**
    * Tries the endpoints in turn until one responds, and retries the whole sequence if none does. A change does not fail
-   * over once an endpoint may have received it.
+   * over once an endpoint may have received it. If that endpoint drops it, later requests start with the next one.
    *
    * @param credentials overrides the credentials of all endpoints
    * @returns the response, which may have an error status
@@ -157,18 +157,16 @@ export class Failover {
     if (haveAllFailed && canFailOver(request, attempt)) throw allFailedError(request, failures)
     if (attempt.response) return attempt.response
     if (request.method === 'GET' || !attempt.wasSent) throw attempt.error
-    const isSettled = !attempt.isTooLarge && !(attempt.error instanceof TimedOut)
-    throw (await import('./unknown_outcomes.js')).toUnknownOutcome(attempt.error, request, isSettled)
+    throw (await import('./unknown_outcomes.js')).toUnknownOutcome(attempt.error, request, isDropped(attempt))
   }
 
   /**
-   * Waits for `ms`, or until the deadline if that is sooner, and then makes the next endpoint the current one.
+   * Waits for `ms`, or until the deadline if that is sooner.
    *
    * @throws TimedOut (75) if the deadline has already passed
    */
-  async waitAndFailOver(ms: number): Promise<void> {
+  async backOff(ms: number): Promise<void> {
     await clock.sleep(Math.min(ms, this.checkDeadline()))
-    this.#cluster.current = this.#orderEndpoints()[1] ?? this.current
   }
 
   /** Adds a successful request to `recentRequests`. */
@@ -186,7 +184,7 @@ export class Failover {
 
   /** Tries each endpoint once, starting with the current one. Skips endpoints on which this request has timed out. */
   async #tryEndpoints(request: HttpRequest, failures: Failures, credentials?: Credentials): Promise<RequestAttempt> {
-    const candidates = this.#orderEndpoints().filter((endpoint) => !isTimedOut(failures.get(endpoint)))
+    const candidates = this.#orderEndpoints(this.current).filter((endpoint) => !isTimedOut(failures.get(endpoint)))
     let endpointsLeft = candidates.length
     for (const endpoint of candidates) {
       const endpointCredentials = await endpoint.resolveCredentials(credentials)
@@ -195,16 +193,17 @@ export class Failover {
       const isLast = --endpointsLeft === 0
       const shouldFailOver = canFailOver(request, attempt)
       if (shouldFailOver) failures.set(endpoint, attempt)
+      else if (isDropped(attempt)) this.#cluster.current = this.#orderEndpoints(endpoint)[1] ?? endpoint
       else this.#cluster.current = endpoint
       if (!shouldFailOver || isLast) return attempt
     }
     throw new TypeError('There is always a last endpoint.')
   }
 
-  /** Returns all endpoints, starting with the current one. */
-  #orderEndpoints(): readonly Endpoint[] {
-    const {endpoints, current} = this.#cluster
-    const index = endpoints.indexOf(current)
+  /** Returns all endpoints, starting with the given one. */
+  #orderEndpoints(first: Endpoint): readonly Endpoint[] {
+    const {endpoints} = this.#cluster
+    const index = endpoints.indexOf(first)
     return [...endpoints.slice(index), ...endpoints.slice(0, index)]
   }
 
@@ -253,6 +252,13 @@ function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
   const {error, isTooLarge, wasSent} = attempt
   if (!(error instanceof ToolError) || error instanceof ConfigError || isTooLarge) return false
   return method === 'GET' || !wasSent
+}
+
+/** Whether the connection broke, or a reverse proxy lost the broker. After a timeout, the node may only be slow. */
+function isDropped(attempt: RequestAttempt): boolean {
+  if (attempt.response) return isGatewayError(attempt.response) && attempt.response.status !== 504
+  const {error, isTooLarge} = attempt
+  return error instanceof ToolError && !(error instanceof ConfigError || error instanceof TimedOut || isTooLarge)
 }
 
 const isTimedOut = (attempt: RequestAttempt | undefined) => attempt?.error instanceof TimedOut

@@ -30,8 +30,8 @@ export interface RecoveryOptions {
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>) | undefined
   /** Sends the change again and returns the status. */
   resend: () => Promise<number>
-  /** Waits, and then switches to the next endpoint. */
-  waitAndFailOver: (ms: number) => Promise<void>
+  /** Waits before an attempt. */
+  backOff: (ms: number) => Promise<void>
 }
 
 /**
@@ -45,12 +45,12 @@ export interface RecoveryOptions {
  */
 export async function recoverChange(
   error: UnknownOutcome,
-  {method, outcomeIfLost, resend, waitAndFailOver}: RecoveryOptions,
+  {method, outcomeIfLost, resend, backOff}: RecoveryOptions,
 ): Promise<number> {
   const outcomeSource = outcomeIfLost ?? (method === 'POST' ? 'unknown' : 'undone')
   for (const delayMs of error.isSettled ? backoffDelaysMs : []) {
     try {
-      await waitAndFailOver(delayMs)
+      await backOff(delayMs)
       const outcome = typeof outcomeSource === 'string' ? outcomeSource : await outcomeSource()
       if (outcome === 'done') return 201
       if (outcome === 'unknown') break

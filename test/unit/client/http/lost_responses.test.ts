@@ -3,9 +3,11 @@ import type {RequestListener} from 'node:http'
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 import type {HttpClient} from '../../../../src/client/http/client.js'
 import {recoverChange} from '../../../../src/client/http/unknown_outcomes.js'
+import {clock} from '../../../../src/lib/clock.js'
 import {TimedOut, ToolError, UnknownOutcome} from '../../../../src/lib/errors.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
+import {findUnusedPort} from '../../../helpers/servers.js'
 
 const {servers, open} = useConnections()
 
@@ -67,7 +69,30 @@ describe('a change whose answer is lost', () => {
       expect(await (await openLosing([lose, lose])).delete('/x')).toBe(204)
       expect(arrived).toEqual(['PUT a', 'PUT b', 'DELETE a', 'DELETE b', 'DELETE a'])
     })
+
+    it(`leaves the endpoint for all requests, also during the backoff, if ${name}`, async () => {
+      const client = await openLosing([lose])
+      vi.mocked(clock.sleep).mockImplementation(async () => void (await client.post('/y', {})))
+      await client.put('/x', {})
+      expect(arrived).toEqual(['PUT a', 'POST b', 'PUT b'])
+    })
   }
+
+  it('reaches the third endpoint if the first refuses connections and the second loses the response', async () => {
+    const accept: RequestListener = (_request, response) => void response.writeHead(204, brokerHeaders).end()
+    const listening = [await servers.http(gateway(502)), await servers.http(accept)]
+    const ports = [await findUnusedPort(), ...listening]
+    const urls = ports.map((port) => `http://127.0.0.1:${port}`)
+    expect(await open(urls, {retries: 2}).put('/x', {})).toBe(204)
+    expect(sleeps).toEqual([100])
+  })
+
+  it('stays on an endpoint that is only slow', async () => {
+    const client = await openLosing([gateway(504)])
+    await expectToolError(client.put('/x', {}))
+    await client.post('/y', {})
+    expect(arrived).toEqual(['PUT a', 'POST a'])
+  })
 
   it('counts as done if it was a deletion and nothing is left', async () => {
     expect(await (await openLosing([drop], 404)).delete('/x')).toBe(204)
@@ -115,7 +140,7 @@ describe('a change whose answer is lost', () => {
     const late = async () => {
       throw new TimedOut('deadline', 'x')
     }
-    expect(await expectToolError(recoverChange(lost, {method: 'PUT', waitAndFailOver: late, resend: late}))).toBe(lost)
+    expect(await expectToolError(recoverChange(lost, {method: 'PUT', backOff: late, resend: late}))).toBe(lost)
   })
 
   it('is given up if no answer ever comes, within its time limit', async () => {
