@@ -5,6 +5,7 @@ import {expect, onTestFinished} from 'vitest'
 
 import type {Broker} from '../helpers/broker/index.js'
 import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
+import {recordRun} from '../helpers/live/last_run.js'
 import {fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
@@ -73,6 +74,7 @@ export async function runUntil(
   let output = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk))
   const [exitCode] = await once(child, 'close')
+  recordRun(args, exitCode, output)
   await triggered
   await proxy.close()
   expect(triggered, `no request matched: ${output}`).toBeDefined()

@@ -13,6 +13,7 @@ import {PersistentCliPool} from '../broker/persistent_cli.js'
 import {program} from '../paths.js'
 import {PersistentProcess} from '../persistent_process.js'
 import {assertQuietSuccess, scanOutcome, traceEnv} from '../secret_scan.js'
+import {recordRun} from './last_run.js'
 
 /** Erlang 26, which the tools of later versions run on, does not order the keys of a map. */
 const hasOrderedKeys = inject('release') === '3.10.8'
@@ -55,6 +56,12 @@ export const spawnRmqctl = (
   {env = {}, link = createToolLink('rabbitmqctl')}: RmqctlOptions = {},
 ) => spawn(process.execPath, [link, ...args], {env: buildEnv(broker, env), stdio: 'pipe'})
 
+function checkOutcome(rawOutcome: CommandOutcome, link: string, args: string[], env: NodeJS.ProcessEnv) {
+  const outcome = scanOutcome(rawOutcome, args, env)
+  recordRun(args, outcome.exitCode, outcome.stdout + outcome.stderr)
+  return assertQuietSuccess(link, outcome)
+}
+
 /** Like `runRmqctl`, but never reuses a process. */
 export async function runRmqctlInNewProcess(
   broker: Broker,
@@ -72,7 +79,7 @@ export async function runRmqctlInNewProcess(
   })
   child.stdin.on('error', () => {}).end(stdin)
   const [exitCode] = await once(child, 'close')
-  return assertQuietSuccess(link, scanOutcome({...outcome, exitCode}, args, env))
+  return checkOutcome({...outcome, exitCode}, link, args, env)
 }
 
 const rmqctlProcess = new PersistentProcess(process.execPath)
@@ -100,7 +107,7 @@ export async function runRmqctl(broker: Broker, args: string[], options: RmqctlO
   if (rmqctlProcess.isBusy || !canShareProcess(args, options)) return runRmqctlInNewProcess(broker, args, options)
   const {link = createToolLink('rabbitmqctl'), env = {}} = options
   const outcome = await rmqctlProcess.run({program: link, args, env: buildEnv(broker, {...traceEnv, ...env})})
-  return assertQuietSuccess(link, scanOutcome(outcome, args, env))
+  return checkOutcome(outcome, link, args, env)
 }
 
 declare module 'vitest' {
