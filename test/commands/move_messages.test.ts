@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {generateMoveName} from '../../src/operations/messages/move/temporary.js'
+import {generateMoveName, toMoveNamePattern} from '../../src/operations/messages/move/temporary.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
@@ -27,6 +27,11 @@ describe('move_messages', () => {
     })
     expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
     expect(broker.leftovers).toEqual([])
+  })
+
+  it('gives its shovel a temporary name, by which the next move out of the queue finds it', async () => {
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+    expect(broker.startedShovelNames).toEqual([expect.stringMatching(toMoveNamePattern({vhost: '/', name: 'a'}))])
   })
 
   it('moves the messages of a quorum queue whose leader is on another node', async () => {
@@ -181,6 +186,15 @@ describe('move_messages', () => {
     })
     expect(contents()).toEqual({a: ['m1', 'm2', 'm3'], b: []})
     expect(broker.leftovers).toEqual([])
+  })
+
+  it('exits with 69 and says what to do if a shovel supervisor is down', async () => {
+    const reason = '{noproc,{gen_server,call,[<15110.638.0>,which_children,infinity]}}'
+    broker.on(/^POST \/definitions/, () => [400, {error: 'bad_request', reason}])
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('restart the node that was isolated'),
+    })
   })
 
   it('exits with 77 if the broker refuses access', async () => {

@@ -51,6 +51,7 @@ export class FakeBroker {
   readonly shovels = new Map<string, Fields>()
   /** The definitions of all shovels ever created. */
   readonly startedShovels: Fields[] = []
+  readonly startedShovelNames: string[] = []
   /** The names of the queues that have a consumer. */
   readonly consumedQueues = new Set<string>()
   /** The method and path of each request, without `/api`, the virtual host and the query: `DELETE /queues/orders`. */
@@ -289,6 +290,7 @@ export class FakeBroker {
   /** A message rejected by a queue returns to the source only if the shovel waits for publisher confirms. */
   #runShovel(name: string, definition: Fields): void {
     this.startedShovels.push(definition)
+    this.startedShovelNames.push(name)
     const {messages} = this.queues.get(String(definition['src-queue'])) as FakeQueue
     const limit = definition['src-delete-after'] ?? 'never'
     const size = limit === 'queue-length' ? messages.length : Number(limit)

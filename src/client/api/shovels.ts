@@ -1,4 +1,4 @@
-import {HttpError, ToolError, translateStatus} from '../../lib/errors.js'
+import {HttpError, ignoreError, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound, PluginDisabled, ShovelNotFound} from './broker_errors.js'
@@ -70,7 +70,8 @@ export const toLocalUri = (vhost: string) => `amqp:///${encodeURIComponent(vhost
 
 /**
  * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`, or `POST /api/definitions` for an
- * administrator, who then needs no permissions in the virtual host.
+ * administrator, who then needs no permissions in the virtual host. It replaces a shovel of the same name, and deletes
+ * one that fails to start.
  *
  * @param hasPermissions whether the user is known to have them. That avoids the import, after which the broker runs
  *   the garbage collector on all its processes.
@@ -92,12 +93,18 @@ export async function start(
       await client.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {outcomeIfLost})
     else await client.put(parameterPath, {value}, {outcomeIfLost})
   } catch (error) {
-    if (!HttpError.is(error, 400)) throw error
-    const message = /component shovel not found/.test(error.reason)
-      ? 'this needs the shovel plugin of the broker: enable it with rabbitmq-plugins enable rabbitmq_shovel.'
-      : `the broker refused the shovel: ${error.reason.trim()}`
-    throw new ToolError(message, 'unavailable')
+    // The broker stores the parameter first, and would start the shovel when a node restarts (3.13.7, 4.2.5).
+    if (HttpError.is(error, 400, 500)) await remove(client, vhost, name).catch(ignoreError(ToolError))
+    throw HttpError.is(error, 400) ? new ToolError(explainRejection(error.reason), 'unavailable') : error
   }
+}
+
+function explainRejection(reason: string): string {
+  if (reason.includes('component shovel not found'))
+    return 'this needs the shovel plugin of the broker: enable it with rabbitmq-plugins enable rabbitmq_shovel.'
+  if (reason.startsWith('{noproc,'))
+    return 'the broker cannot reach a shovel supervisor (noproc): after a network partition, restart the node that was isolated.'
+  return `the broker refused the shovel: ${reason.trim()}`
 }
 
 /**

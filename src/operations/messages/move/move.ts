@@ -65,7 +65,7 @@ const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): 
  *   also `moveChunk`
  */
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
-  const {source, queue, total} = options
+  const {source, queue, route, total, signal} = options
   const result: MoveResult = {moved: 0, rejected: 0, isStarved: false, wasDisrupted: false}
   const initialDepths = {
     source: await fetchDepth(client, source),
@@ -77,7 +77,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
   let capacity = 0
   const describeProgress = () => `${progressCount} of ${total} messages moved`
   await io.withProgress({kind: 'work', describe: describeProgress}, async () => {
-    while (result.moved < total && !options.signal.aborted) {
+    while (result.moved < total && !signal.aborted) {
       if (capacity === 0) capacity = await options.fetchCapacity()
       const size = Math.min(maxSize, capacity, total - result.moved)
       if (size === 0) break
@@ -86,8 +86,8 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       const onProgress = (ready: number) => {
         progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
       }
-      const chunk = {...options, size, onProgress, initialDepth, isCancellable}
-      const outcome = await options.route
+      const chunk = {source, route, signal, size, onProgress, initialDepth, isCancellable}
+      const outcome = await route
         .assertOpen()
         .then(() => moveChunk(client, chunk))
         .catch(async (error) => {
@@ -104,7 +104,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       await assertReceiversAvailable(client, options, result.moved - moved)
       if (outcome.isStarved) return
     }
-    const isFull = capacity === 0 && result.moved < total && !options.signal.aborted
+    const isFull = capacity === 0 && result.moved < total && !signal.aborted
     const requeued = options.mayRequeue
       ? await fetchRejectedCount(client, {source, destination: queue, size: result.moved}, initialDepths)
       : 0

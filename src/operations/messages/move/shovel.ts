@@ -29,7 +29,7 @@ export interface ChunkOptions {
   /** The message counts of the source before the shovel starts. */
   initialDepth: QueueDepth
   /** The name of the shovel, which no running shovel may have. By default, a new one is generated. */
-  name?: string
+  shovelName?: string
   /** See `shovels.start`. */
   hasPermissions?: boolean
   /** Called after each poll with the number of ready messages in the source. */
@@ -70,7 +70,7 @@ const outageTimeoutMs = 120_000
  * @see https://www.rabbitmq.com/docs/shovel-dynamic
  */
 export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
-  const shovel = {vhost: chunk.source.vhost, name: chunk.name ?? generateMoveName(chunk.source)}
+  const shovel = {vhost: chunk.source.vhost, name: chunk.shovelName ?? generateMoveName(chunk.source)}
   const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, toShovelDefinition(chunk), chunk).then(
     () => false,
     (error) => {
