@@ -10,7 +10,7 @@ import {diffDefinitions, type Outcome, readClaim} from './check.js'
 import {awaitDuration, faults, outlastsNetTick, type Target} from './faults.js'
 import {Gateway} from './gateway.js'
 import type {RoundPlan} from './plan.js'
-import {restartApplication, type Testbed} from './testbed.js'
+import type {Testbed} from './testbed.js'
 import {type Definitions, defineTopology, fetchDefinitions, findLeftovers} from './topology.js'
 import {pollProblems} from './wait.js'
 
@@ -175,7 +175,8 @@ export class Round {
     this.report.wasSplit = await this.testbed.awaitRecovery(node)
     await finished
     // On 4.2.5, the shovel supervisor of a node that was cut off from Khepri may crash, and is not restarted.
-    if (undo && outlastsNetTick(fault) && !this.report.wasSplit) await restartApplication(node)
+    // After stop_app and start_app, the other nodes may still call the old one.
+    if (undo && outlastsNetTick(fault) && !this.report.wasSplit) await this.testbed.control.perform(node, 'restart')
     await this.testbed.awaitRecovery(node)
     this.log('healed')
     return exited

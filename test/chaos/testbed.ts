@@ -82,7 +82,7 @@ export class Testbed {
 }
 
 /** Restarts RabbitMQ within its Erlang runtime, which is quicker than a restart of the node. */
-export async function restartApplication(node: Broker): Promise<void> {
+async function restartApplication(node: Broker): Promise<void> {
   await runCtl(node, 'eval', 'rabbit:stop(), rabbit:start().')
 }
 

@@ -108,11 +108,11 @@ export async function fetchDefinitions(broker: Broker, vhost: string, user: stri
 
 const namedObjects = 'vhosts users queues exchanges policies operator-policies parameters global-parameters'.split(' ')
 
-/** Lists the objects of a whole cluster that are named `rmqctl-*`. */
+/** Lists the objects of a whole cluster that are named `rmqctl-*`, and all shovels, since no topology has one. */
 export async function findLeftovers(broker: Broker): Promise<string[]> {
   const leftovers: string[] = []
   for (const kind of namedObjects)
-    for (const {name} of await list(broker, `/${kind}`))
-      if (name.startsWith('rmqctl-')) leftovers.push(`left over in /${kind}: ${name}`)
+    for (const {name, component} of await list(broker, `/${kind}`))
+      if (name.startsWith('rmqctl-') || component === 'shovel') leftovers.push(`left over in /${kind}: ${name}`)
   return leftovers
 }
