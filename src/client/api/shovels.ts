@@ -93,7 +93,7 @@ export async function start(
       await client.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {outcomeIfLost})
     else await client.put(parameterPath, {value}, {outcomeIfLost})
   } catch (error) {
-    // The broker stores the parameter first, and would start the shovel when a node restarts (3.13.7, 4.2.5).
+    // The broker stores the parameter first (seen on 4.2.5), and would start the shovel when a node restarts.
     if (HttpError.is(error, 400, 500)) await remove(client, vhost, name).catch(ignoreError(ToolError))
     throw HttpError.is(error, 400) ? new ToolError(explainRejection(error.reason), 'unavailable') : error
   }
