@@ -172,6 +172,14 @@ Notes:
         'an unknown number of messages',
         () => cluster.addQueue('q', 'classic', {messages: 3, statistics: {messages: undefined}}),
       ],
+      [
+        'an unknown number of messages, because transient',
+        () => cluster.addQueue('q', 'classic', {...holding, message_bytes: 40, message_bytes_persistent: 30}),
+      ],
+      [
+        '3 messages, because transient',
+        () => cluster.addQueue('empty-bodies', 'classic', {messages: 3, messages_ram: 1, consumers: 1}),
+      ],
       ['a downgrade to 4.2.1 is not supported', () => {}, ['--upgrade-to', '4.2.1']],
       ['upgrade to 4.2 first', () => Object.assign(cluster.node('mq2'), {version: '4.1.3'}), ['--upgrade-to', '4.3']],
       [
@@ -197,7 +205,7 @@ Notes:
 
     it('transient messages that the statistics show only seconds later', async () => {
       cluster = new FakeCluster()
-      const refreshedAt = Date.now() + 5000
+      const refreshedAt = Date.now() + 10_000
       cluster.addQueue('q', 'classic', {
         messages: 3,
         get statistics() {
@@ -205,6 +213,15 @@ Notes:
         },
       })
       expect(await start('--dry-run')).toMatchObject({exitCode: 2, stderr: expect.stringContaining('lose 3 messages')})
+    })
+
+    it.each([
+      ['is consumed', {consumers: 1}],
+      ['grows', {totals: {messages: 9}}],
+    ])('no queue that %s, only because its two counts were collected at different times', async (_, fields) => {
+      cluster = new FakeCluster()
+      cluster.addQueue('q', 'classic', {messages: 5, messages_persistent: 3, ...fields})
+      expect(await restartAll()).toMatchObject({exitCode: 0})
     })
 
     it('no loss that --allow-data-loss permits, or that a mirror prevents', async () => {
@@ -355,9 +372,26 @@ Notes:
       expect(cluster.events).toEqual(['restart mq1'])
     })
 
+    it('waits for the statistics to show that new messages are persistent', async () => {
+      afterRestartOf('mq1', () => {
+        const refreshedAt = Date.now() + 300_000
+        cluster.addQueue('q', 'classic', {
+          node: 'rabbit@mq2',
+          messages: 3,
+          get messages_persistent() {
+            return Date.now() < refreshedAt ? 0 : 3
+          },
+        })
+      })
+      expect(await restartAll()).toMatchObject({exitCode: 0})
+    })
+
     it.each<[string, () => unknown]>([
       ['would lose its quorum', () => cluster.addQueue('q', 'quorum', {members: ['rabbit@mq2']})],
-      ['would lose 3 messages', () => cluster.addQueue('q', 'classic', {node: 'rabbit@mq2', messages: 3})],
+      [
+        'would lose 3 messages',
+        () => cluster.addQueue('q', 'classic', {node: 'rabbit@mq2', messages: 3, message_bytes: 30}),
+      ],
     ])('does not wait for a new queue that %s', async (message, arrange) => {
       afterRestartOf('mq1', arrange)
       const {exitCode, stderr} = await restartAll()

@@ -94,7 +94,7 @@ export class FakeCluster {
   /** Adds a durable queue on `mq1`, with members on all nodes if its type has members. Fields may be getters. */
   addQueue(name: string, type: string, fields: Fields = {}): Fields {
     const all = this.nodes.map((node) => node.name)
-    const counts = {messages: 0, messages_persistent: 0, consumers: 0}
+    const counts = {messages: 0, messages_persistent: 0, message_bytes: 0, message_bytes_persistent: 0, consumers: 0}
     const queue = {name, vhost: '/', type, node: all[0], state: 'running', durable: true, arguments: {}, ...counts}
     if (type !== 'classic') Object.assign(queue, {leader: all[0], members: all, online: all})
     this.queues.push(Object.defineProperties(queue, Object.getOwnPropertyDescriptors(fields)))

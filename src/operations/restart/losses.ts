@@ -41,12 +41,29 @@ export function listLosses(
   })
 }
 
-const countTransient = ({statistics: {messages, messages_persistent: persistent}}: QueueState): Count =>
-  messages === undefined || persistent === undefined ? 'unknown' : Math.max(0, messages - persistent)
+/**
+ * The broker collects `messages` and `messages_persistent` on separate timers (seen on 3.10.8 and 4.2.5), so their
+ * difference is reliable only for a queue whose length does not change.
+ */
+function countTransient(queue: QueueState): Count {
+  const {messages, messages_persistent: persistent, consumers} = queue.statistics
+  if (messages === undefined || persistent === undefined) return 'unknown'
+  if (reportsTransient(queue)) return messages > persistent ? messages - persistent : 'unknown'
+  const isIdle = consumers === 0 && messages === queue.messages
+  return isIdle ? Math.max(0, messages - persistent) : 0
+}
 
-/** Whether the statistics of a classic queue do not describe the messages that it holds now. */
-export const hasOutdatedStatistics = (queue: QueueState): boolean =>
-  queue.type === 'classic' && isAvailable(queue) && queue.messages !== 0 && queue.messages !== queue.statistics.messages
+/** Compares only fields that are collected together. Messages with an empty body show only in `messages_ram`. */
+const reportsTransient = ({statistics}: QueueState): boolean =>
+  statistics.message_bytes !== statistics.message_bytes_persistent ||
+  Number(statistics.messages_ram) > Number(statistics.messages_persistent)
+
+/** Whether the statistics of a classic queue may not describe the messages that it holds now. */
+export function hasOutdatedStatistics(queue: QueueState): boolean {
+  const {type, messages, statistics} = queue
+  if (type !== 'classic' || !isAvailable(queue) || messages === 0) return false
+  return messages !== statistics.messages || (messages !== statistics.messages_persistent && !reportsTransient(queue))
+}
 
 /** Describes a loss as a clause. */
 export const describeLoss = ({queue, messages, cause}: MessageLoss): string =>

@@ -1,6 +1,7 @@
 import {createHash} from 'node:crypto'
 import * as features from '../../client/api/features.js'
 import * as overview from '../../client/api/overview.js'
+import {queueStatisticsDelayMs} from '../../client/api/statistics.js'
 import {supports} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
@@ -76,8 +77,6 @@ export interface RestartPlan {
 
 /** How long a run can be resumed. The same command a month later is meant for a new patch. */
 const maxResumeAgeMs = 24 * 3_600_000
-/** A little more than RabbitMQ's default statistics interval. */
-const statisticsDelayMs = 6000
 
 /**
  * Plans a rolling restart, or the rest of an interrupted one, and checks its preconditions. It changes nothing.
@@ -174,7 +173,7 @@ async function planNode(
 async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boolean}): Promise<QueueState[]> {
   const queues = await fetchQueueStates(client)
   if (!isNeeded || !queues.some(hasOutdatedStatistics)) return queues
-  await client.waitFor('the statistics of queues', () => clock.sleep(statisticsDelayMs))
+  await client.waitFor('the statistics of queues', () => clock.sleep(queueStatisticsDelayMs))
   return fetchQueueStates(client)
 }
 

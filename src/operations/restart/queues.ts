@@ -12,6 +12,9 @@ const currentFields = ['vhost', 'name', 'durable', 'messages', ...availabilityFi
 const statisticsFields = [
   'messages',
   'messages_persistent',
+  'messages_ram',
+  'message_bytes',
+  'message_bytes_persistent',
   'consumers',
   'effective_policy_definition',
   'members',

@@ -6,7 +6,7 @@ import {clock} from '../../lib/clock.js'
 import {formatDuration} from '../../lib/numbers.js'
 import {matchesTarget} from '../diagnostics/upgrade/versions.js'
 import type {CurrentNode} from './journal.js'
-import {describeLoss, listLosses} from './losses.js'
+import {describeLoss, hasOutdatedStatistics, listLosses} from './losses.js'
 import {
   describeOutOfService,
   fetchNodeStates,
@@ -51,9 +51,7 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
     const queues = await fetchQueueStates(client)
     const losses = allowsLoss ? [] : listLosses(queues, nodeNames, [name])
     // Consumers may yet take the messages, and the statistics may be outdated. Nothing else changes by itself.
-    const lasting = losses.filter(
-      ({queue: {messages, statistics}}) => statistics.consumers === 0 && statistics.messages === messages,
-    )
+    const lasting = losses.filter(({queue}) => queue.statistics.consumers === 0 && !hasOutdatedStatistics(queue))
     if (lasting.length > 0)
       throw new StepFailed(`${summarize(lasting.map(describeLoss))}: move them, or add --allow-data-loss`)
     const risks = listQuorumRisks(queues, (_, node) => nodeNames.includes(node))

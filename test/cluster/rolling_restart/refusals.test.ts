@@ -117,6 +117,38 @@ describe('rolling_restart refuses', () => {
   })
 })
 
+describe('rolling_restart, when one statistics collector is behind the other', () => {
+  /** Creates a queue with ten persistent messages and a consumer, and suspends a collector once it has seen them. */
+  async function suspendCollector(table: 'queue_metrics' | 'queue_coarse_metrics'): Promise<void> {
+    await fixture.awaitAccepted()
+    await fixture.declareQueue(mq2, 'busy', 'classic')
+    deleteAfterTest('busy')
+    await fillQueue(mq2, '/', 'busy', 10)
+    const connection = await amqp.connect(mq2.amqpUrl)
+    onTestFinished(() => connection.close())
+    await (await connection.createChannel()).consume('busy', () => {})
+    await expect.poll(getStatistics).toMatchObject({messages: 10, messages_persistent: 10, consumers: 1})
+    await runCtl(mq2, 'eval', `sys:suspend(${table}_metrics_collector).`)
+    onTestFinished(async () => void (await runCtl(mq2, 'eval', `sys:resume(${table}_metrics_collector).`)))
+  }
+
+  const getStatistics = () => sendRequest(mq2, 'GET', '/queues/%2F/busy')
+
+  it('does not take new persistent messages for transient ones', async () => {
+    await suspendCollector('queue_metrics')
+    await fillQueue(mq2, '/', 'busy', 5)
+    await expect.poll(getStatistics).toMatchObject({messages: 15, messages_persistent: 10})
+    expect(await fixture.run(['--dry-run'])).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
+  it('finds transient messages that the total does not include yet', async () => {
+    await suspendCollector('queue_coarse_metrics')
+    await fillQueue(mq2, '/', 'busy', 5, {persistent: false})
+    await expect.poll(getStatistics).toMatchObject({messages: 10, message_bytes: 15})
+    await fixture.expectRefusal(/'busy'.*because transient/, ['--dry-run'])
+  })
+})
+
 describe('-n with several URLs', () => {
   it('runs a node-local check on that node', async () => {
     await fixture.declareQueue(mq2, 'single', 'quorum', {'x-quorum-initial-group-size': 1})

@@ -2,7 +2,7 @@ import {QueueNotFound} from '../../../client/api/broker_errors.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
-import {hasStatistics} from '../../../client/api/statistics.js'
+import {hasStatistics, queueStatisticsDelayMs} from '../../../client/api/statistics.js'
 import {assertSupported} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {countsFromStatistics} from '../../../client/old_responses.js'
@@ -80,9 +80,6 @@ export async function fetchFreshDepth(
   return poll(() => fetchDepth(client, queueRef), {initial, until, intervalMs: 250, timeoutMs: quorumRefreshMs})
 }
 
-/** How long new messages take to appear in the `message_bytes` statistic. */
-const byteStatsDelayMs = 10_500
-
 /**
  * Fetches the total size in bytes of the messages in a queue, after waiting about 10 seconds for the statistics to
  * include all of them. Returns `'unknown'` for a stream, which does not report it, and without statistics.
@@ -95,7 +92,7 @@ export async function fetchMessageBytes(
   since?: number,
 ): Promise<Count> {
   if (!(await hasStatistics(client))) return 'unknown'
-  const delayMs = since === undefined ? byteStatsDelayMs : since + byteStatsDelayMs - clock.now()
+  const delayMs = since === undefined ? queueStatisticsDelayMs : since + queueStatisticsDelayMs - clock.now()
   if (delayMs > 0) await client.waitFor(`the statistics of queue '${name}'`, () => clock.sleep(delayMs))
   return countOf(await queues.get(client, vhost, name, ['message_bytes', ...availabilityFields]), 'message_bytes')
 }
