@@ -303,7 +303,10 @@ async function start(installation: Installation, ports: NodePorts[], options: St
     const restartDeadline = Date.now() + startTimeoutMs
     for (const broker of brokers) {
       while (!(await probeNode(broker, brokers.length))) {
-        if (Date.now() > restartDeadline) throw new Error(`${broker.node} was not one of ${brokers.length} nodes again`)
+        if (Date.now() > restartDeadline) {
+          const logTail = readFileSync(join(home, 'output.log'), 'utf8').split('\n').slice(-60).join('\n')
+          throw new Error(`${broker.node} was not one of ${brokers.length} nodes again:\n${logTail}`)
+        }
         await sleep(100)
       }
     }
