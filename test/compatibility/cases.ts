@@ -4,6 +4,7 @@ import type {Broker} from '../helpers/broker/index.js'
 import {rejectAll} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {clusterPollOptions} from '../safety/nodes.js'
+import {waitForConsumers} from '../safety/statistics.js'
 import {consume, messageIds} from './fixture.js'
 import type {State} from './states.js'
 
@@ -524,7 +525,7 @@ const definitions: Record<string, Case | Case[]> = {
       when: ({version, statisticsSetting}) => version !== '3.6.15' && !statisticsSetting,
       async always(scene) {
         await connectClient(scene)
-        await awaitListed(scene.broker, `/consumers/${scene.vhost}`, 'consumer_tag', 'packer')
+        await waitForConsumers(scene.broker, scene.vhost, ['target'])
       },
       leaves: [
         '/user-limits/{vhost}',
