@@ -11,6 +11,24 @@ export const resultsFile = (project: string) => join('test-results', `${project.
 
 const listTests = (modules: readonly TestModule[]) => modules.flatMap((module) => [...module.children.allTests()])
 
+const listSuites = (modules: readonly TestModule[]) =>
+  modules.flatMap((module) => [module, ...module.children.allSuites()])
+
+const maxReasonLength = 300
+
+/** Returns a line for each failed test, hook or import of a file. The full errors can fill thousands of lines. */
+function formatFailures(module: TestModule): string[] {
+  const failures = [
+    ...listSuites([module]).map((suite) => ({name: suite.type === 'suite' && suite.name, error: suite.errors()[0]})),
+    ...listTests([module]).map((test) => ({name: test.name, error: test.result().errors?.[0]})),
+  ]
+  return failures.flatMap(({name, error}) => {
+    if (!error) return []
+    const location = [module.project.name, module.relativeModuleId, name].filter(Boolean).join(' > ')
+    return `Failed: ${location}: ${error.message.replaceAll(/\s+/g, ' ').slice(0, maxReasonLength)}`
+  })
+}
+
 /**
  * Returns text such as `12 passed, 0 failed, 1 skipped`. An error in a hook or at the top level of a file counts as a
  * failed test.
@@ -18,8 +36,7 @@ const listTests = (modules: readonly TestModule[]) => modules.flatMap((module) =
 function formatCounts(modules: readonly TestModule[], otherErrorCount = 0) {
   const states = listTests(modules).map((test) => test.result().state)
   const countStates = (...matchingStates: string[]) => states.filter((state) => matchingStates.includes(state)).length
-  const suites = modules.flatMap((module) => [module, ...module.children.allSuites()])
-  const failedSuiteCount = suites.filter((suite) => suite.errors().length > 0).length
+  const failedSuiteCount = listSuites(modules).filter((suite) => suite.errors().length > 0).length
   const [failed, skipped] = [
     countStates('failed', 'pending') + failedSuiteCount + otherErrorCount,
     countStates('skipped'),
@@ -35,7 +52,7 @@ function sumSeconds(modules: readonly TestModule[]) {
   )
 }
 
-/** Prints a line for each project, and then the line `N passed, N failed` that .ci/run reads. */
+/** Prints a line for each project and each failure, and then the line `N passed, N failed` that .ci/run reads. */
 export default class SummaryReporter implements Reporter {
   #isFiltered = false
 
@@ -50,6 +67,7 @@ export default class SummaryReporter implements Reporter {
       console.log(`${project.name}: ${formatCounts(projectModules)} (${sumSeconds(projectModules)} s)`)
       await this.#save(project, projectModules)
     }
+    for (const line of modules.flatMap(formatFailures).sort()) console.log(line)
     const scannedCount = listTests(modules).reduce((sum, test) => sum + (test.meta().searched ?? 0), 0)
     console.log(`${scannedCount} outputs were searched for secrets.\n${formatCounts(modules, errors.length)}`)
   }

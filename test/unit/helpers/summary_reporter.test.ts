@@ -30,10 +30,13 @@ function runVitest(...args: string[]) {
   return {lines: stdout.trimEnd().split('\n'), saved: join(directory, 'test-results/4.3-parity.json')}
 }
 
-it('counts broken hooks and files as failures, and saves the comparisons', () => {
+it('names and counts failed tests, hooks and files, and saves the comparisons', () => {
   const {lines, saved} = runVitest()
   expect(lines).toEqual([
     expect.stringMatching(/^4\.3 parity: 2 passed, 3 failed, 2 skipped \(\d+ s\)$/),
+    'Failed: 4.3 parity > bad.test.js > fails: expected 1 to be 2 // Object.is equality',
+    'Failed: 4.3 parity > bad.test.js > with a broken hook: hook',
+    'Failed: 4.3 parity > broken.test.js: import',
     '2 outputs were searched for secrets.',
     '2 passed, 3 failed, 2 skipped',
   ])
