@@ -508,26 +508,36 @@ const clients: Record<string, Test> = {
 }
 
 const listRunning = async (path: string) =>
-  (await get(`${path}/${v}`)).filter(
-    (each: {state?: string; status?: string}) => (each.state ?? each.status) === 'running',
-  )
+  (await get(path)).filter((each: {state?: string; status?: string}) => (each.state ?? each.status) === 'running')
 
 async function startShovel() {
   await createQueue('source')
   const uri = `amqp:///${v}`
   const value = {'src-uri': uri, 'src-queue': 'source', 'dest-uri': uri, 'dest-queue': 'quorum'}
   const path = await create(`/parameters/shovel/${v}/mover`, {value})
-  await expect.poll(() => listRunning('/shovels')).toHaveLength(1)
+  await expect.poll(() => listRunning(`/shovels/${v}`)).toHaveLength(1)
   return path
 }
 
-/** Federates an exchange of the virtual host with another one of the same virtual host. */
-async function startLink() {
-  await create(`/exchanges/${v}/federated`, {type: 'topic'})
-  await create(upstream, {value: {uri: `amqp:///${v}`, exchange: 'amq.topic'}})
-  await create(`/policies/${v}/federate`, {pattern: '^federated$', definition: {'federation-upstream': 'origin'}})
-  await expect.poll(() => listRunning('/federation-links')).toHaveLength(1)
-  return (await listRunning('/federation-links'))[0]
+const federated = `${prefix}-federated`
+const listLinks = () => listRunning(`/federation-links/${federated}`)
+
+/**
+ * Federates two exchanges of a virtual host. Setting an upstream, as other files do, fails with 500 while a link in any
+ * virtual host is deleted, and restarts links whose upstream has the same name (seen on 4.2.5). So the link stays until
+ * the broker stops, and its upstream has a unique name.
+ */
+async function ensureLink() {
+  if (!(await exists(`/vhosts/${federated}`))) {
+    await createVhost(broker, federated)
+    const value = {uri: `amqp:///${federated}`, exchange: 'amq.topic'}
+    const definition = {'federation-upstream': federated}
+    await send('PUT', `/exchanges/${federated}/federated`, {type: 'topic'})
+    await send('PUT', `/parameters/federation-upstream/${federated}/${federated}`, {value})
+    await send('PUT', `/policies/${federated}/federate`, {pattern: '^federated$', definition})
+  }
+  await expect.poll(listLinks).toHaveLength(1)
+  return (await listLinks())[0]
 }
 
 const links: Record<string, Test> = {
@@ -548,15 +558,13 @@ const links: Record<string, Test> = {
   },
   delete_shovel: deletes(startShovel, ...inVhost, 'mover'),
   async federation_status(run) {
-    await startLink()
-    await expectRow(run, inVhost, {exchange: 'federated', status: 'running'})
+    await ensureLink()
+    await expectRow(run, ['-p', federated], {exchange: 'federated', status: 'running'})
   },
   async restart_federation_link(run) {
-    const {id, local_connection: before} = await startLink()
+    const {id, local_connection: before} = await ensureLink()
     await run(id)
-    await expect
-      .poll(() => listRunning('/federation-links'))
-      .toEqual([expect.not.objectContaining({local_connection: before})])
+    await expect.poll(listLinks).toEqual([expect.not.objectContaining({local_connection: before})])
   },
 }
 
