@@ -83,6 +83,33 @@ describe('move_messages', () => {
     expect(broker.startedShovels.map((shovel) => shovel['src-delete-after'])).toEqual([1000, 1000, 500])
   })
 
+  describe('after its first shovel', () => {
+    const expectPartialMove = async (reason: string) => {
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({
+        exitCode: 3,
+        stderr: expect.stringContaining(`the move stopped after about 1000 of 1500 messages: ${reason}`),
+      })
+      expect([contents().a?.length, contents().b?.length]).toEqual([500, 1000])
+      expect(broker.leftovers).toEqual([])
+    }
+    beforeEach(() => void broker.addQueue('a', createMessages(1500)))
+
+    it('exits with 3 if the broker stores the next one but never starts it', async () => {
+      broker.on(/^POST \/definitions/, ({parameters}) => {
+        if (broker.startedShovels.length === 0) return undefined
+        for (const {name} of parameters as {name: string}[]) broker.shovels.set(name, {})
+        return [204]
+      })
+      await expectPartialMove("the broker moves no messages out of 'a'")
+    })
+
+    it('exits with 3 if the broker refuses the next one', async () => {
+      const refusal = {error: 'bad_request', reason: 'limit reached'}
+      broker.on(/^POST \/definitions/, () => (broker.startedShovels.length > 0 ? [400, refusal] : undefined))
+      await expectPartialMove('the broker refused the shovel: limit reached')
+    })
+  })
+
   it.each([
     [{'x-max-length': 2}, "'b' keeps at most 2 messages and would drop 1 of 3"],
     [{'x-max-length-bytes': 5}, "'b' keeps at most 5 B"],

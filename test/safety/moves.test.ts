@@ -6,6 +6,7 @@ import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 import {it} from './isolated_vhost.js'
+import {runCtl} from './nodes.js'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 
@@ -239,19 +240,25 @@ describe('move_messages', () => {
     await callApi(broker, 'DELETE', `/vhosts/${other}`)
   })
 
-  // Without care, the broker would forget some of the last acknowledgements in about every tenth move.
+  // With a larger prefetch count, the broker discards the last acknowledgements of about one move in four.
   it('moves no message twice out of quorum queues if the disk is slow', async ({own}) => {
     const {vhost, rmqctl, declare} = own
-    const each = Array.from({length: 16}, (_, at) => ({from: `slow ${at}`, to: `slow ${at} to`}))
-    const wal = 'whereis(ra_log_wal)'
-    const stall = `Loop = fun(Loop, P) -> erlang:suspend_process(P), timer:sleep(10), erlang:resume_process(P), timer:sleep(2), Loop(Loop, P) end`
-    for (const {from, to} of each) await Promise.all([declare(from, '--type', 'quorum'), declare(to)])
-    for (const {from} of each) await fillQueue(broker, vhost, from, 1000)
-    await broker.rabbitmqctl('eval', `register(slow_disk, spawn(fun() -> ${stall}, Loop(Loop, ${wal}) end)).`)
+    const each = Array.from({length: 8}, (_, at) => ({from: `slow ${at}`, to: `slow ${at} to`}))
+    const stall = 'sys:suspend(ra_log_wal, infinity), timer:sleep(200), sys:resume(ra_log_wal, infinity)'
+    const loop = `fun Loop() -> ${stall}, receive stop -> ok after 2 -> Loop() end end`
+    for (const {from, to} of each) {
+      // With this limit, a move needs one shovel. Dozens compete for a lock until the broker drops their requests.
+      await Promise.all([declare(from, '--type', 'quorum', '--argument', 'x-delivery-limit=100'), declare(to)])
+      // Transient messages are confirmed in smaller batches, so there are more acknowledgements.
+      await fillQueue(broker, vhost, from, 1000, {persistent: false})
+    }
+    await runCtl(broker, 'eval', `register(slow_disk, spawn(${loop})).`)
     try {
-      await Promise.all(each.map(({from, to}) => rmqctl('move_messages', from, to)))
+      for (const outcome of await Promise.all(each.map(({from, to}) => rmqctl('move_messages', from, to))))
+        expect(outcome).toEqual({exitCode: 0, stdout: '1000 messages moved\n', stderr: ''})
     } finally {
-      await broker.rabbitmqctl('eval', 'exit(whereis(slow_disk), kill).')
+      // This fails if the loop has crashed.
+      await runCtl(broker, 'eval', 'slow_disk ! stop.')
     }
     for (const {from, to} of each)
       expect([await drainQueue(broker, vhost, from), await drainQueue(broker, vhost, to)]).toEqual([[], numbers(1000)])
