@@ -34,7 +34,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/rolling_restart': ['4.2.5'],
   'safety/routing_properties': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/started_node': ['3.13.7', '4.2.5'],
-  'safety/temporary_shovels': ['3.13.7', '4.2.5'],
+  'safety/temporary_shovels': ['3.13.7', '4.2.5', '4.3'],
   'safety/upgrade': ['3.13.7'],
 
   'cluster/doctor': ['3.13.7'],

@@ -77,10 +77,21 @@ describe('move_messages', () => {
     expect(contents()).toEqual({a: ['m3'], b: ['m1', 'm2']})
   })
 
-  it('starts one shovel for each 1,000 messages', async () => {
+  it('starts one shovel for each 1,000 messages, all under one name', async () => {
     broker.addQueue('a', createMessages(2500))
     expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
     expect(broker.startedShovels.map((shovel) => shovel['src-delete-after'])).toEqual([1000, 1000, 500])
+    expect(new Set(broker.startedShovelNames).size).toBe(1)
+  })
+
+  it.each([
+    {versions: ['4.2.5', '4.3.4'], delay: 1},
+    {versions: ['4.2.5', '4.3.5'], delay: 0},
+  ])('sets a reconnect delay of $delay on nodes with $versions', async ({versions, delay}) => {
+    const toNode = (version: string) => ({name: version, running: true, applications: [{name: 'rabbit', version}]})
+    broker.on(/^GET \/nodes/, () => [200, versions.map(toNode)])
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+    expect(broker.startedShovels).toMatchObject([{'reconnect-delay': delay}])
   })
 
   describe('after its first shovel', () => {

@@ -264,6 +264,20 @@ describe('move_messages', () => {
       expect([await drainQueue(broker, vhost, from), await drainQueue(broker, vhost, to)]).toEqual([[], numbers(1000)])
   })
 
+  it('leaves at most one shovel supervisor on the broker, however many shovels it runs', async ({own}) => {
+    const {vhost, rmqctl, declare} = own
+    const countSupervisors = async () =>
+      Number(
+        await runCtl(broker, 'eval', 'length(mirrored_supervisor:which_children(rabbit_shovel_dyn_worker_sup_sup)).'),
+      )
+    await Promise.all([declare('long'), declare('long to')])
+    await fillQueue(broker, vhost, 'long', 5000)
+    const before = await countSupervisors()
+    expect(await rmqctl('move_messages', 'long', 'long to')).toMatchObject({exitCode: 0})
+    expect(await countSupervisors()).toBeLessThanOrEqual(before + 1)
+    expect(await drainQueue(broker, vhost, 'long to')).toEqual(numbers(5000))
+  })
+
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     it(`loses and doubles nothing if it is interrupted by ${signal}`, async ({own}) => {
       const {vhost, declare, shovels} = own

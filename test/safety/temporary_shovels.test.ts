@@ -14,10 +14,10 @@ beforeAll(async () => {
   return () => node.stop()
 })
 
-async function createQueues(vhost: string): Promise<void> {
+async function createQueues(vhost: string, count = ids.length): Promise<void> {
   await createVhost(node, vhost, ['guest'])
   for (const name of ['orders', 'archive']) await sendRequest(node, 'PUT', `/queues/${vhost}/${name}`, {durable: true})
-  await fillQueue(node, vhost, 'orders', ids.length)
+  await fillQueue(node, vhost, 'orders', count)
 }
 
 const listShovels = (vhost: string) => sendRequest(node, 'GET', `/parameters/shovel/${vhost}`)
@@ -30,6 +30,20 @@ it('move_messages does not touch a shovel that has the name of the destination',
   expect(await runRmqctl(node, args, asRmqctl)).toMatchObject({exitCode: 0})
   expect(await listShovels('named')).toMatchObject([{name: 'archive', value}])
   expect(new Set(await drainQueue(node, 'named', 'archive'))).toEqual(new Set(ids))
+})
+
+it('convert_queues finishes although the connections of its shovel fail midway', async () => {
+  const count = 20_000
+  await createQueues('failing', count)
+  const depth =
+    'element(2, rabbit_amqqueue:stat(element(2, rabbit_amqqueue:lookup({resource, <<"failing">>, queue, <<"orders">>}))))'
+  const kill = '[exit(Pid, kill) || Pid <- rabbit_direct:list_local()], persistent_term:put(has_killed, true)'
+  const loop = `fun Loop() -> case ${depth} < ${count - 3000} of true -> ${kill}; false -> timer:sleep(5), Loop() end end`
+  await runCtl(node, 'eval', `spawn(${loop}).`)
+  const args = ['convert_queues', '-p', 'failing', '--match', '^orders$']
+  expect(await runRmqctl(node, args, asRmqctl)).toMatchObject({exitCode: 0})
+  expect(await runCtl(node, 'eval', 'persistent_term:get(has_killed).')).toBe('true\n')
+  expect(new Set(await drainQueue(node, 'failing', 'orders')).size).toBe(count)
 })
 
 const controlSupervisor = (action: 'terminate_child' | 'restart_child') =>
@@ -53,5 +67,24 @@ describe('while the shovel supervisor is down, as it can be after a network part
 
     expect(await rmqctl()).toMatchObject({exitCode: 0})
     expect(new Set(await drainQueue(node, vhost, destination))).toEqual(new Set(ids))
+  })
+})
+
+// From 4.3.5, a shovel that may reconnect runs again if it exits after its name has been reused.
+describe('while other shovels often hold the lock that a shovel needs to start and to end', () => {
+  beforeAll(async () => {
+    const hold = 'global:trans({dynamic_shovel, other}, fun() -> timer:sleep(100) end, [node()], 0)'
+    const loop = `fun Loop() -> ${hold}, receive stop -> ok after 100 -> Loop() end end`
+    await runCtl(node, 'eval', `register(other_shovels, spawn(${loop})).`)
+    return () => runCtl(node, 'eval', 'other_shovels ! stop.')
+  })
+
+  it('move_messages moves each message once, and no more than --count', async () => {
+    const numbers = Array.from({length: 21_000}, (_, index) => `${index}`)
+    await createQueues('counted', numbers.length)
+    const args = ['move_messages', '-p', 'counted', 'orders', 'archive', '--count', '20000']
+    expect(await runRmqctl(node, args, asRmqctl)).toMatchObject({exitCode: 0})
+    expect(await drainQueue(node, 'counted', 'orders')).toEqual(numbers.slice(20_000))
+    expect(await drainQueue(node, 'counted', 'archive')).toEqual(numbers.slice(0, 20_000))
   })
 })

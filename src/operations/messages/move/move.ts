@@ -9,6 +9,7 @@ import type {Requirements} from '../../preflight.js'
 import {fetchDepth, fetchRejectedCount, type QueueDepth} from './counts.js'
 import {maxPrefetchCount, moveChunk, type ShovelOutcome} from './shovel.js'
 import type {MoveDestination, MoveSource} from './source_destination.js'
+import {generateMoveName} from './temporary.js'
 
 /** What every move needs: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {
@@ -73,6 +74,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
   }
   const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(client, source))
   const maxSize = source.mayDropOnRequeue || isCancellable ? total : maxChunkSize(source)
+  const shovelName = generateMoveName(source)
   let progressCount = 0
   let capacity = 0
   const describeProgress = () => `${progressCount} of ${total} messages moved`
@@ -86,7 +88,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       const onProgress = (ready: number) => {
         progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
       }
-      const chunk = {source, route, signal, size, onProgress, initialDepth, isCancellable}
+      const chunk = {source, route, signal, size, shovelName, onProgress, initialDepth, isCancellable}
       const outcome = await route
         .assertOpen()
         .then(() => moveChunk(client, chunk))

@@ -1,5 +1,6 @@
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import * as shovels from '../../../client/api/shovels.js'
+import {clusterSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {HttpError, isTransient, ToolError, UnknownOutcome} from '../../../lib/errors.js'
@@ -7,14 +8,13 @@ import {isDefined, poll} from '../../../lib/poll.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {fetchDepth, isSameDepth, type QueueDepth, type ResourceRef} from './counts.js'
 import {MoveInProgressError, type TemporaryRoute} from './route.js'
-import {generateMoveName} from './temporary.js'
 
 export interface ShovelOutcome {
   /** Whether the shovel was deleted because the source had fewer messages than it was to move. */
   isStarved: boolean
   /**
-   * Whether the broker was unavailable or the shovel stalled, so that some messages may have been moved twice and
-   * others not at all.
+   * Whether the broker was unavailable or the shovel stalled or failed, so that some messages may have been moved
+   * twice and others not at all.
    */
   wasDisrupted: boolean
   /** Whether the shovel was deleted because of `isCancellable`. */
@@ -28,8 +28,11 @@ export interface ChunkOptions {
   size: number | 'queue-length'
   /** The message counts of the source before the shovel starts. */
   initialDepth: QueueDepth
-  /** The name of the shovel, which no running shovel may have. By default, a new one is generated. */
-  shovelName?: string
+  /**
+   * A name that no running shovel has. Reuse it: a shovel that deletes itself leaves its supervisor behind until its name
+   * is used again, and each of those slows down the start of every later shovel (seen on 4.2.5).
+   */
+  shovelName: string
   /** See `shovels.start`. */
   hasPermissions?: boolean
   /** Called after each poll with the number of ready messages in the source. */
@@ -62,6 +65,12 @@ const stallTimeoutMs = 15_000
 const outageTimeoutMs = 120_000
 
 /**
+ * Whether shovels may reconnect after a failure. From RabbitMQ 4.3.5, such a shovel runs again, with its old definition,
+ * if its name is reused between its deletion and the exit of its process.
+ */
+const mayReconnect = (client: HttpClient): Promise<boolean> => clusterSupports(client, 'transientShovels')
+
+/**
  * Moves one chunk of messages with a self-deleting dynamic shovel. The shovel is not deleted while it makes progress,
  * because the messages in flight would end up in both queues.
  *
@@ -70,8 +79,9 @@ const outageTimeoutMs = 120_000
  * @see https://www.rabbitmq.com/docs/shovel-dynamic
  */
 export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
-  const shovel = {vhost: chunk.source.vhost, name: chunk.shovelName ?? generateMoveName(chunk.source)}
-  const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, toShovelDefinition(chunk), chunk).then(
+  const shovel = {vhost: chunk.source.vhost, name: chunk.shovelName}
+  const definition = {...toShovelDefinition(chunk), 'reconnect-delay': (await mayReconnect(client)) ? 1 : 0}
+  const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, definition, chunk).then(
     () => false,
     (error) => {
       if (!UnknownOutcome.findInCauses(error)) throw error
@@ -91,9 +101,10 @@ export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promis
 export async function waitForShovel(
   client: HttpClient,
   shovel: ResourceRef,
-  chunk: Omit<ChunkOptions, 'route' | 'size'>,
+  chunk: Omit<ChunkOptions, 'route' | 'size' | 'shovelName'>,
 ): Promise<ShovelOutcome> {
   const {source, initialDepth} = chunk
+  const reconnects = await mayReconnect(client)
   const outcome = {isStarved: false, wasDisrupted: false}
   let lastDepth = initialDepth
   let changedAt = clock.now()
@@ -125,7 +136,10 @@ export async function waitForShovel(
       // Messages that were unacknowledged before the shovel started belong to other consumers.
       const isIdle = pollResult.messages_unacknowledged <= initialDepth.messages_unacknowledged
       const unchangedMs = clock.now() - changedAt
-      if (isIdle && unchangedMs > idleTimeoutMs(pollResult)) {
+      // A shovel that has run and cannot reconnect counts as stalled, not as one that never started.
+      const mayHaveRun = outcome.wasDisrupted || pollResult.messages < initialDepth.messages
+      const mayHaveFailed = !reconnects && mayHaveRun && pollResult.messages_ready > 0
+      if (isIdle && !mayHaveFailed && unchangedMs > idleTimeoutMs(pollResult)) {
         await removeIdleShovel(client, source, shovel, pollResult)
         return {...outcome, isStarved: true}
       }
@@ -156,7 +170,6 @@ const toShovelDefinition = ({source, route, size, initialDepth}: ChunkOptions): 
   'dest-uri': shovels.toLocalUri(route.vhost),
   'dest-exchange': route.exchange,
   'ack-mode': 'on-confirm',
-  'reconnect-delay': 1,
 })
 
 /**

@@ -11,15 +11,14 @@ const headStartMs = 1000
  *
  * - A shovel takes a cluster-wide lock when it starts and when it ends, and backs off for seconds if another one has
  *   it. So short moves run one after the other.
- * - A shovel that deletes itself leaves its supervisor behind until its name is used again, and every start scans
- *   those. So names are reused.
+ * - Names are reused; see `ChunkOptions.shovelName`.
  */
 export class ShovelScheduler {
   readonly #unusedNames: string[] = []
   #nextTurn: Promise<void> = Promise.resolve()
 
   /** Like `moveChunk`, for a user who has permissions in the virtual host. */
-  async move(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
+  async move(client: HttpClient, chunk: Omit<ChunkOptions, 'shovelName'>): Promise<ShovelOutcome> {
     const endTurn = await this.#takeTurn()
     const cancelTimer = clock.setTimer(endTurn, headStartMs)
     try {
