@@ -95,7 +95,7 @@ export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promis
 /**
  * Polls a self-deleting shovel until it ends. Deletes it if it is idle or stalled.
  *
- * @throws ToolError (69) if the shovel is idle although the source has ready messages
+ * @throws ToolError (69) if the shovel takes none of the source's ready messages
  * @throws MoveInProgressError (3) if the broker is unavailable for two minutes, or when the wait for it is cancelled
  */
 export async function waitForShovel(
@@ -104,7 +104,6 @@ export async function waitForShovel(
   chunk: Omit<ChunkOptions, 'route' | 'size' | 'shovelName'>,
 ): Promise<ShovelOutcome> {
   const {source, initialDepth} = chunk
-  const reconnects = await mayReconnect(client)
   const outcome = {isStarved: false, wasDisrupted: false}
   let lastDepth = initialDepth
   let changedAt = clock.now()
@@ -136,9 +135,9 @@ export async function waitForShovel(
       // Messages that were unacknowledged before the shovel started belong to other consumers.
       const isIdle = pollResult.messages_unacknowledged <= initialDepth.messages_unacknowledged
       const unchangedMs = clock.now() - changedAt
-      // A shovel that has run and cannot reconnect counts as stalled, not as one that never started.
+      // The broker does not restart every shovel that fails midway (seen on 3.13.7). Such a shovel counts as stalled.
       const mayHaveRun = outcome.wasDisrupted || pollResult.messages < initialDepth.messages
-      const mayHaveFailed = !reconnects && mayHaveRun && pollResult.messages_ready > 0
+      const mayHaveFailed = mayHaveRun && pollResult.messages_ready > 0
       if (isIdle && !mayHaveFailed && unchangedMs > idleTimeoutMs(pollResult)) {
         await removeIdleShovel(client, source, shovel, pollResult)
         return {...outcome, isStarved: true}

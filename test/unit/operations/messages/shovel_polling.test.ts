@@ -72,26 +72,12 @@ describe('the loop that polls a shovel', () => {
     expect(broker.shovels.size).toBe(0)
   })
 
-  describe('on a version where shovels do not reconnect', () => {
-    beforeEach(
-      () =>
-        void broker.on(/^GET \/overview/, () => [
-          200,
-          {node: 'rabbit@one', cluster_name: 'mq', rabbitmq_version: '4.3.5'},
-        ]),
-    )
-
-    it('reports possible duplicates if the shovel stops midway', async () => {
-      onPoll(() => {
-        if (seconds() > 0) queue.messages = createMessages(2)
-      })
-      expect(await followShovel()).toEqual({isStarved: false, wasDisrupted: true})
-      expect(broker.shovels.size).toBe(0)
+  it('reports possible duplicates if the shovel stops midway', async () => {
+    onPoll(() => {
+      if (seconds() > 0) queue.messages = createMessages(2)
     })
-
-    it('fails if the shovel takes no message', async () => {
-      await expect(followShovel()).rejects.toThrow("the broker moves no messages out of 'source'")
-    })
+    expect(await followShovel()).toEqual({isStarved: false, wasDisrupted: true})
+    expect(broker.shovels.size).toBe(0)
   })
 
   it('gives a shovel with unacknowledged messages 15 s, and then reports possible duplicates', async () => {
