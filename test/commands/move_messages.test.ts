@@ -114,6 +114,11 @@ describe('move_messages', () => {
       await expectPartialMove("the broker moves no messages out of 'a'")
     })
 
+    it('exits with 65 if the source is deleted', async () => {
+      broker.on(/^GET \/parameters\/shovel/, () => void broker.queues.delete('a'))
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 65})
+    })
+
     it('exits with 3 if the broker refuses the next one', async () => {
       const refusal = {error: 'bad_request', reason: 'limit reached'}
       broker.on(/^POST \/definitions/, () => (broker.startedShovels.length > 0 ? [400, refusal] : undefined))

@@ -3,7 +3,7 @@ import * as queues from '../../../client/api/queues.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import {countNodes} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {isPartialFailure, ToolError} from '../../../lib/errors.js'
+import {ToolError} from '../../../lib/errors.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
 import {fetchDepth, fetchRejectedCount, type QueueDepth} from './counts.js'
@@ -62,8 +62,8 @@ const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): 
 /**
  * Moves messages in chunks, with one shovel per chunk, so that the move can be cancelled between chunks.
  *
- * @throws ToolError (3) if a receiver becomes unavailable, and for any failure after the first chunk. Before that, (65)
- *   if the source or the destination queue is deleted; see also `moveChunk`.
+ * @throws ToolError (65) if the source or the destination queue is deleted; (3) if a receiver becomes unavailable, and
+ *   for other failures after the first chunk; see also `moveChunk`.
  */
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
   const {source, queue, route, total, signal} = options
@@ -114,7 +114,8 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
     result.rejected = isFull ? total - result.moved : requeued
   }
   await io.withProgress({kind: 'work', describe: describeProgress}, moveChunks).catch((error) => {
-    if (result.moved === 0 || !(error instanceof ToolError) || isPartialFailure(error)) throw error
+    if (result.moved === 0 || !(error instanceof ToolError) || ['partial', 'dataError'].includes(error.exit))
+      throw error
     const message = `the move stopped after about ${result.moved} of ${total} messages: ${error.message}`
     throw new ToolError(message, 'partial', {cause: error})
   })

@@ -35,7 +35,7 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
     const destinationText =
       destinationCount === undefined ? '' : ` and ${describeMessages(destinationCount)} in '${name}'`
     throw new ToolError(
-      `the broker was away during the move. There are ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. Those that were on their way may be in both.`,
+      `the broker or its shovel failed during the move. There are ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. Those that were on their way may be in both.`,
       'partial',
     )
   }
