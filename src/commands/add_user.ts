@@ -3,6 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {missingPasswordError, newUserErrorTexts} from '../cli/base/error_texts.js'
 import {secret} from '../cli/parser/redact_argv.js'
+import {UserExists} from '../client/api/broker_errors.js'
 import * as users from '../client/api/users.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -32,6 +33,9 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
     'pre-hashed-password': Flags.boolean({summary: 'The password is a Base64 hash, as hash_password prints it'}),
   }
   static override errorTexts = newUserErrorTexts
+  static override extensionFlags = {
+    'if-not-exists': Flags.boolean({summary: 'Succeed if the user exists, and keep its password and tags'}),
+  }
 
   protected override validate() {
     const {username, password} = this.args
@@ -42,6 +46,13 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
 
   protected override banner() {
     return `Adding user "${this.args.username}" ...`
+  }
+
+  protected override async work() {
+    await super.work().catch((error) => {
+      if (!(error instanceof UserExists && this.hasFlag('if-not-exists'))) throw error
+      return this.printSkipped('the user exists, and its password was not changed')
+    })
   }
 
   protected override async perform() {

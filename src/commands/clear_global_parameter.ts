@@ -1,5 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
+import {ifExistsFlag} from '../cli/parser/flags.js'
 import * as parameters from '../client/api/parameters.js'
 
 export default class ClearGlobalParameter extends ActionCommand<typeof ClearGlobalParameter> {
@@ -10,6 +11,7 @@ export default class ClearGlobalParameter extends ActionCommand<typeof ClearGlob
   static override access = 'the policymaker tag'
   static override verifyWith = 'list_global_parameters'
   static override args = {name: Args.string({required: true, description: 'Name of the parameter to delete'})}
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Clearing global runtime parameter "${this.args.name}" ...`

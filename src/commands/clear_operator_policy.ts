@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {vhost} from '../cli/parser/flags.js'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import * as policies from '../client/api/policies.js'
 
 export default class ClearOperatorPolicy extends ActionCommand<typeof ClearOperatorPolicy> {
@@ -12,6 +12,7 @@ export default class ClearOperatorPolicy extends ActionCommand<typeof ClearOpera
   static override verifyWith = 'list_operator_policies'
   static override args = {name: Args.string({required: true, description: 'Name of the policy to delete'})}
   static override flags = vhost
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Clearing operator policy "${this.args.name}" on vhost "${this.flags.vhost}" ...`

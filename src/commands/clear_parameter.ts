@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {vhost} from '../cli/parser/flags.js'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import * as parameters from '../client/api/parameters.js'
 
 export default class ClearParameter extends ActionCommand<typeof ClearParameter> {
@@ -15,6 +15,7 @@ export default class ClearParameter extends ActionCommand<typeof ClearParameter>
     name: Args.string({required: true, description: 'Name of the parameter to delete'}),
   }
   static override flags = vhost
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     const {component_name: component, name} = this.args

@@ -1,5 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
+import {ifExistsFlag} from '../cli/parser/flags.js'
 import * as users from '../client/api/users.js'
 
 export default class ClearPassword extends ActionCommand<typeof ClearPassword> {
@@ -12,6 +13,7 @@ export default class ClearPassword extends ActionCommand<typeof ClearPassword> {
   static override access = 'the administrator tag'
   static override verifyWith = 'authenticate_user'
   static override args = {username: Args.string({required: true, description: 'User whose password to remove'})}
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Clearing password for user "${this.args.username}" ...`

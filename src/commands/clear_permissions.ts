@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {permissionErrorTexts} from '../cli/base/error_texts.js'
-import {vhost} from '../cli/parser/flags.js'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import * as permissions from '../client/api/permissions.js'
 
 export default class ClearPermissions extends ActionCommand<typeof ClearPermissions> {
@@ -14,6 +14,7 @@ export default class ClearPermissions extends ActionCommand<typeof ClearPermissi
   static override args = {username: Args.string({required: true, description: 'User whose permissions to remove'})}
   static override flags = vhost
   static override errorTexts = permissionErrorTexts
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Clearing permissions for user "${this.args.username}" in vhost "${this.flags.vhost}" ...`

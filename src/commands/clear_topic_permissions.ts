@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {permissionErrorTexts} from '../cli/base/error_texts.js'
-import {vhost} from '../cli/parser/flags.js'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import * as permissions from '../client/api/permissions.js'
 
 export default class ClearTopicPermissions extends ActionCommand<typeof ClearTopicPermissions> {
@@ -17,6 +17,7 @@ export default class ClearTopicPermissions extends ActionCommand<typeof ClearTop
   }
   static override flags = vhost
   static override errorTexts = permissionErrorTexts
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     const {username, exchange} = this.args

@@ -1,5 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
+import {ifExistsFlag} from '../cli/parser/flags.js'
 import * as limits from '../client/api/limits.js'
 
 export default class ClearUserLimits extends ActionCommand<typeof ClearUserLimits> {
@@ -17,6 +18,7 @@ export default class ClearUserLimits extends ActionCommand<typeof ClearUserLimit
     username: Args.string({required: true, description: 'User whose limits to remove'}),
     limit_type: Args.string({required: true, description: 'Limit to remove: max-connections, max-channels or all'}),
   }
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     const {username, limit_type: limit} = this.args

@@ -1,5 +1,5 @@
 import {ActionCommand} from '../cli/base/action.js'
-import {vhost} from '../cli/parser/flags.js'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import * as limits from '../client/api/limits.js'
 
 export default class ClearVhostLimits extends ActionCommand<typeof ClearVhostLimits> {
@@ -10,6 +10,7 @@ export default class ClearVhostLimits extends ActionCommand<typeof ClearVhostLim
   static override access = 'the policymaker tag and access to the virtual host'
   static override verifyWith = 'list_vhost_limits'
   static override flags = vhost
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Clearing vhost "${this.flags.vhost}" limits ...`

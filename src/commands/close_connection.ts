@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import type {ErrorTexts} from '../cli/base/error_texts.js'
-import {RemovalCommand} from '../cli/base/removal.js'
+import {bulkFlags, RemovalCommand} from '../cli/base/removal.js'
 import {prepareCloseReason} from '../cli/flags/close_reason.js'
 import {decodeConnectionName} from '../cli/views/connection_names.js'
 import {amqpConnectionColumns} from '../cli/views/connections.js'
@@ -39,6 +39,8 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     }),
     explanation: Args.string({required: true, description: 'Reason to send to the client'}),
   }
+  /** Without --if-exists: a connection that is not found may be too new for the statistics. */
+  static override extensionFlags = bulkFlags
   static override errorTexts: ErrorTexts = {
     ConnectionNotFound: (name) => ({
       text: pidPattern.test(name)

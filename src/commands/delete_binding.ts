@@ -1,7 +1,9 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
+import {ifExistsFlag} from '../cli/parser/flags.js'
 import * as bindings from '../client/api/bindings.js'
-import {ToolError} from '../lib/errors.js'
+import * as queues from '../client/api/queues.js'
+import {NoSuchObject, ToolError} from '../lib/errors.js'
 
 export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   static override isExtension = true
@@ -18,6 +20,7 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   static override verifyWith = 'list_bindings'
   static override args = bindingArgs
   static override flags = bindingFlags
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Deleting the binding of ${describeBinding(this.args, this.flags)} ...`
@@ -34,8 +37,12 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
         (argument === undefined || bindings.hasSameArguments(each, binding)),
     )
     const [first] = matches
-    if (!first)
-      throw new ToolError(`there is no such binding of ${describeBinding(this.args, this.flags)}.`, 'dataError')
+    if (!first) {
+      // With Mnesia, the bindings of a queue are not listed while its node is down.
+      if (binding.destination_type === 'queue')
+        await queues.assertNodeRunning(this.client, binding.vhost, binding.destination)
+      throw new NoSuchObject(`there is no such binding of ${describeBinding(this.args, this.flags)}.`, 'dataError')
+    }
     if (matches.length > 1) {
       const lines = matches.map(
         (each) => `--routing-key ${JSON.stringify(each.routing_key)} with arguments ${JSON.stringify(each.arguments)}`,

@@ -5,7 +5,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
 import {ExchangeNotFound} from '../client/api/broker_errors.js'
 import * as exchanges from '../client/api/exchanges.js'
-import {ToolError} from '../lib/errors.js'
+import {NoSuchObject} from '../lib/errors.js'
 
 export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange, exchanges.Exchange> {
   static override isExtension = true
@@ -20,7 +20,6 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
   static override flags = {
     ...vhost,
     'if-unused': Flags.boolean({summary: 'Delete the exchange only if it has no bindings'}),
-    'if-exists': Flags.boolean({summary: 'Succeed if there is no such exchange'}),
     ...timeout,
   }
   static override columns = exchangeColumns
@@ -40,12 +39,12 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
   }
 
   protected override async perform() {
-    const {vhost, 'if-unused': ifUnused, 'if-exists': ifExists} = this.flags
+    const {vhost, 'if-unused': ifUnused} = this.flags
     try {
       await exchanges.remove(this.client, vhost, this.args.exchange, ifUnused)
     } catch (error) {
       if (!(error instanceof ExchangeNotFound)) throw error
-      if (!ifExists) throw new ToolError(`there is no exchange '${error.subject}' in vhost '${vhost}'.`, 'dataError')
+      throw new NoSuchObject(`there is no exchange '${error.subject}' in vhost '${vhost}'.`, 'dataError')
     }
   }
 }

@@ -71,17 +71,16 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   private async removeNamed() {
     const remove = (conditions: queues.DeleteCondition[]) =>
       queues.remove(this.client, this.flags.vhost, this.args.queue_name, conditions)
-    await remove(this.conditions).catch((error) => {
+    await remove(this.conditions).catch(async (error) => {
+      // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
+      if (error instanceof QueueNotFound && this.hasFlag('if-exists'))
+        throw await queues.explainNotFound(this.client, this.flags.vhost, this.args.queue_name)
       // Only the refusals of rmqctl are overridden, not that of the broker for a quorum queue.
       const isUnchecked =
         error instanceof QueueUnavailable || (error instanceof AmqpError && error.subject.endsWith('by streams'))
-      if (!isUnchecked || !this.isLossAllowed) throw error
+      if (!isUnchecked || !this.hasFlag('allow-data-loss')) throw error
       return remove([])
     })
-  }
-
-  private get isLossAllowed() {
-    return (this.flags as {'allow-data-loss'?: boolean})['allow-data-loss'] === true
   }
 
   protected get targets() {

@@ -1,12 +1,12 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {vhost} from '../cli/parser/flags.js'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import {formatShovelNotFound} from '../cli/views/links.js'
 import {ShovelNotFound} from '../client/api/broker_errors.js'
 import * as shovels from '../client/api/shovels.js'
 import {nodeSupports} from '../client/api/versions.js'
-import {HttpError, ToolError} from '../lib/errors.js'
+import {HttpError, NoSuchObject} from '../lib/errors.js'
 
 export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
   static override summary = 'Delete a dynamic shovel'
@@ -23,6 +23,7 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
     force: Flags.boolean({summary: 'Delete it even if it is protected; needs --via'}),
   }
   static override effect = 'write' as const
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Deleting shovel ${this.args.name} in vhost ${this.flags.vhost}`
@@ -38,7 +39,8 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
         this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
       const mentionsParameter = await nodeSupports(this.client, 'cliDeletesShovelParameter')
-      throw ToolError.block(formatShovelNotFound(await this.node(), vhost, mentionsParameter), 'unavailable')
+      const message = formatShovelNotFound(await this.node(), vhost, mentionsParameter)
+      throw new NoSuchObject(message, 'unavailable', {layout: 'block'})
     }
   }
 }

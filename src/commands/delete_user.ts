@@ -42,6 +42,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
     try {
       await users.remove(this.client, this.args.username)
     } catch (error) {
+      if (this.hasFlag('if-exists')) throw error
       const isIgnored = error instanceof UserNotFound && (await nodeSupports(this.client, 'cliIgnoresMissingUsers'))
       if (!isIgnored) throw error
     }

@@ -203,6 +203,11 @@ export class NoProfile extends ToolError {
   }
 }
 
+/** An object does not exist, in the words and with the exit code of one command. --if-exists turns it into success. */
+export class NoSuchObject extends ToolError {
+  override name = 'NoSuchObject'
+}
+
 /** A name that cannot be used as a segment of an API path (65). Thrown before any request is sent. */
 export class InvalidName extends ToolError {
   override name = 'InvalidName'

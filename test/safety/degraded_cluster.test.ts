@@ -126,7 +126,7 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
   const allowed = (name: string) => `${name}-${round}`
 
   beforeAll(async () => {
-    for (const name of ['pruned', 'converted', 'deleted']) await prepare(allowed(name))
+    for (const name of ['pruned', 'converted', 'deleted', 'optional']) await prepare(allowed(name))
     await prepareExchange(allowed('rebound'))
     await takeDown(third, outage, first)
   })
@@ -139,6 +139,18 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
       expect(outcome.exitCode).toBe(exitCode)
       expect(await listQueues(vhostOf(index))).toEqual(before)
     })
+
+  it('--if-exists does not take the queue or its binding for missing', async () => {
+    for (const args of [
+      ['purge_queue', 'orders'],
+      ['delete_binding', 'amq.fanout', 'orders'],
+      ['delete_queue', 'orders'],
+    ]) {
+      const {stdout, exitCode} = await rmqctl(...args, '-p', allowed('optional'), '--if-exists')
+      expect(stdout).not.toContain('Skipped')
+      expect([0, 69]).toContain(exitCode)
+    }
+  })
 
   it('a quorum queue without a member online is guarded too', async () => {
     for (const args of [limitLength, pruneQueues, pruneVhost]) {

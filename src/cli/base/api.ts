@@ -64,7 +64,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** Whether none of RabbitMQ's CLI tools can run this command line. */
   protected get isExtension(): boolean {
-    return this.statics.isExtension
+    const {isExtension, extensionFlags} = this.statics
+    // --yes also confirms a command on several clusters, and is not passed on.
+    return isExtension || Object.keys(extensionFlags).some((name) => name !== 'yes' && this.hasFlag(name))
   }
 
   /** Whether the node's CLI tool would do something else, such as read a file on its own machine. */
@@ -77,6 +79,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.explicitVhost ??= this.flags.vhost
     if (this.explicitVhost !== undefined && this.statics.isForAllVhosts)
       throw new UsageError(`${this.invocation.name} acts in all virtual hosts: leave out --vhost.`)
+    if (this.hasFlag('if-exists') && this.hasFlag('force'))
+      throw new UsageError("--force needs the node's CLI tool, which has no --if-exists: leave out one of them")
   }
 
   /** Finds the cluster that the command acts on, and the credentials. */
@@ -157,12 +161,20 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     try {
       await super.run()
     } catch (error) {
+      if (this.hasFlag('if-exists') && this.connection?.isOpen) return await this.skipIfAbsent(error)
       const call = await this.fallback?.planAfter(error, this.client)
       if (!call) throw error
       await this.runVia(call)
     } finally {
       this.io.flushDeferredLine()
     }
+  }
+
+  /** Implements --if-exists. @throws the error, unless it shows that the object does not exist */
+  private async skipIfAbsent(error: unknown): Promise<void> {
+    const {confirmAbsence} = await import('./if_exists.js')
+    const vhost = this.statics.flags?.vhost ? this.flags.vhost : undefined
+    await this.printSkipped(await confirmAbsence(this.client, error, vhost))
   }
 
   /** The commands of rabbitmqctl print only their banner. */

@@ -1,10 +1,10 @@
 import {format} from 'node:util'
 
 import {Command} from '@oclif/core/command'
-import type {InferredArgs, InferredFlags, Input, ParserOutput} from '@oclif/core/interfaces'
+import type {FlagInput, InferredArgs, InferredFlags, Input, ParserOutput} from '@oclif/core/interfaces'
 
 import type {Recorder} from '../../client/http/recorder.js'
-import type {Row, Term} from '../../lib/erlang/term.js'
+import {type Row, type Term, termMap} from '../../lib/erlang/term.js'
 import {AlreadyReported, type ExitName, exitCodes, ToolError, toExitName} from '../../lib/errors.js'
 import {type Context, createContext} from '../../output/context.js'
 import type {AlignedListOptions, FormatOptions} from '../../output/formatters/formatter.js'
@@ -89,6 +89,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static ignoresExtraArgs = false
   /** Whether it runs despite --dry-run, because its exit code is its result, and skipping it would look like success. */
   static ignoresDryRun = false
+  /** Flags that RabbitMQ's CLI tools lack. They are not available in compatibility mode. */
+  static extensionFlags: FlagInput = {}
   static defaultFormatter: FormatterName = 'string'
 
   declare config: Only<Command['config'], 'bin' | 'runCommand' | 'version'>
@@ -131,6 +133,15 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Whether -q or -s was given. */
   get isQuiet(): boolean {
     return this.flags.quiet || this.flags.silent
+  }
+
+  private get showsBanner(): boolean {
+    return !this.isQuiet && !machineReadableFormatters.has(this.flags.formatter?.toLowerCase() ?? '')
+  }
+
+  /** Whether a flag is on the command line. `flags` has no types for `extensionFlags`. */
+  protected hasFlag(name: string): boolean {
+    return this.invocation.options.has(name)
   }
 
   /** Checks the command line, as `start` does too. @throws UsageError */
@@ -176,8 +187,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     if (this.recording && route === 'local') return
     await this.prepare()
     const banner = this.fullBanner()
-    const isMachineReadable = machineReadableFormatters.has(this.flags.formatter?.toLowerCase() ?? '')
-    if (banner !== undefined && !this.isQuiet && !isMachineReadable) this.printBanner(banner)
+    if (banner !== undefined && this.showsBanner) this.printBanner(banner)
     await this.preflight()
     if (this.isDryRun) return this.preview()
     await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
@@ -302,6 +312,12 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     else if (name === 'markdown' && markdown !== undefined) this.io.print(markdown)
     else if (this.isObjectFormat || name === 'erlang') await this.printValue(object)
     else await this.printRows(rows)
+  }
+
+  /** Reports that --if-exists or --if-not-exists has skipped the change. @param reason a clause */
+  protected async printSkipped(reason: string): Promise<void> {
+    if (this.isObjectFormat) await this.printValue(termMap({result: 'ok', skipped: reason}))
+    else if (this.showsBanner) this.io.log(`Skipped: ${reason}.`)
   }
 
   /** What a command that this one runs inherits. */

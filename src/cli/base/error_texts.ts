@@ -1,7 +1,7 @@
 import {AmqpError, QueueNotFound} from '../../client/api/broker_errors.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {type ExitName, ToolError} from '../../lib/errors.js'
+import {type ExitName, NoSuchObject, ToolError} from '../../lib/errors.js'
 
 interface ErrorText {
   text: string
@@ -55,7 +55,9 @@ export const missingPasswordError = (exit: ExitName) =>
  */
 export async function toDeletionError(client: HttpClient, error: unknown): Promise<unknown> {
   if (error instanceof QueueNotFound)
-    return (await nodeSupports(client, 'cliNoSuchQueue')) ? ToolError.block('No such queue was found', 'usage') : error
+    return (await nodeSupports(client, 'cliNoSuchQueue'))
+      ? new NoSuchObject('No such queue was found', 'usage', {layout: 'block'})
+      : error
   if (!(error instanceof AmqpError && error.code === 'precondition_failed')) return error
   if (await nodeSupports(client, 'cliAmqpErrors')) return error
   return ToolError.block(error.subject.endsWith('in use') ? 'Queue is in use' : 'Queue is not empty', 'usage')

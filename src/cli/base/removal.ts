@@ -1,14 +1,16 @@
 import type {Command} from '@oclif/core/command'
-import type {InferredFlags} from '@oclif/core/interfaces'
+import type {FlagInput, InferredFlags} from '@oclif/core/interfaces'
 import type {Row, Term} from '../../lib/erlang/term.js'
 import type {Columns} from '../../output/columns.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
-import {selectionFlags, yesFlag} from '../parser/flags.js'
+import {ifExistsFlag, selectionFlags, yesFlag} from '../parser/flags.js'
 import type {Effect} from '../parser/load.js'
 import type {Selection} from '../views/conditions.js'
 import {ApiCommand} from './api.js'
 import type {RemovalWording} from './bulk_removal.js'
 import type {RemovalTargets} from './revalidate_removal.js'
+
+export const bulkFlags = {...selectionFlags, ...yesFlag}
 
 /**
  * A command that removes one object by name. Outside compatibility mode, it also removes all objects that --match and
@@ -16,7 +18,7 @@ import type {RemovalTargets} from './revalidate_removal.js'
  */
 export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCommand<T> {
   static override effect: Effect = 'write'
-  static extensionFlags = {...selectionFlags, ...yesFlag}
+  static override extensionFlags: FlagInput = {...ifExistsFlag, ...bulkFlags}
   static override exits = {
     differs: 'With --match or --where: nothing was changed, since --yes is missing',
     partial: 'With --match or --where: some were left, for the reasons that are printed',
@@ -56,16 +58,11 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   }
 
   private get selectionFlags() {
-    return this.flags as unknown as InferredFlags<typeof RemovalCommand.extensionFlags>
+    return this.flags as unknown as InferredFlags<typeof bulkFlags>
   }
 
   private get nameColumn(): string {
     return this.statics.defaultColumns[0] ?? 'name'
-  }
-
-  /** The node's CLI tool has no --match or --where. */
-  protected override get isExtension(): boolean {
-    return super.isExtension || this.selection !== undefined
   }
 
   override get formatterName(): FormatterName {

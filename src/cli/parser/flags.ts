@@ -99,6 +99,11 @@ export const yesFlag = {
   yes: Flags.boolean({summary: 'Make a change on all clusters or objects that a pattern chooses'}),
 }
 
+/** For the `extensionFlags` of every command that deletes or clears an object. `ApiCommand` implements it. */
+export const ifExistsFlag = {
+  'if-exists': Flags.boolean({summary: 'Succeed if it does not exist'}),
+}
+
 /** The global flags that the help shows, by heading. */
 export const globalFlagGroups = {'General Options': generalFlags, 'Connection Options': connectionFlags}
 

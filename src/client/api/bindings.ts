@@ -1,4 +1,4 @@
-import {InvalidName, ignoreStatus, ToolError} from '../../lib/errors.js'
+import {InvalidName, ignoreStatus, NoSuchObject} from '../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ResponseShape} from '../http/validate.js'
@@ -136,14 +136,14 @@ export const listBetween = (client: HttpClient, binding: SourceAndDestination) =
  * Checks that a binding's source and destination exist: `GET /api/exchanges/{vhost}/{name}` and
  * `GET /api/queues/{vhost}/{name}`.
  *
- * @throws ToolError (65) naming the exchange or queue that does not exist
+ * @throws NoSuchObject (65) naming the exchange or queue that does not exist
  */
 export async function assertSourceAndDestinationExist(
   client: HttpClient,
   {vhost, source, destination_type: type, destination}: SourceAndDestination,
 ): Promise<void> {
   const notFoundError = (kind: string, name: string) =>
-    new ToolError(`there is no ${kind} '${name}' in vhost '${vhost}'.`, 'dataError')
+    new NoSuchObject(`there is no ${kind} '${name}' in vhost '${vhost}'.`, 'dataError')
   if (!(await exchanges.find(client, vhost, source))) throw notFoundError('exchange', source)
   const destinationExists =
     type === 'queue'

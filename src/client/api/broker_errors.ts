@@ -4,6 +4,7 @@ import {
   type ExitName,
   HttpError,
   ignoreError,
+  NoSuchObject,
   ToolError,
   UnsupportedFeature,
 } from '../../lib/errors.js'
@@ -137,7 +138,7 @@ export const rejectionError = (reason: string) => ToolError.block(reason, 'unava
 
 /** Creates the error (65) for commands where RabbitMQ's CLI tools do not name the type of the missing object. */
 export const objectNotFoundError = () =>
-  ToolError.bare('Object (queue, stream, exchange, etc) was not found', 'dataError')
+  new NoSuchObject('Object (queue, stream, exchange, etc) was not found', 'dataError', {layout: 'bare'})
 
 /** Whether an error means that the object does not exist: a 404 response or one of the `…NotFound` errors. */
 export const isNotFound = (error: unknown): boolean =>

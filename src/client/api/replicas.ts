@@ -1,5 +1,5 @@
 import {clock} from '../../lib/clock.js'
-import {HttpError, ToolError, UsageError} from '../../lib/errors.js'
+import {HttpError, NoSuchObject, ToolError, UsageError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
@@ -253,7 +253,7 @@ export async function describeWrongType(client: HttpClient, queue: QueueRef, rea
  * Creates the error (65) that rabbitmq-queues prints on 4.x, without its second line, which does not apply over HTTP.
  */
 export const queueNotFoundError = (vhost: string, queue: string) =>
-  ToolError.bare(`queue '${queue}' was not found in virtual host '${vhost}'`, 'dataError')
+  new NoSuchObject(`queue '${queue}' was not found in virtual host '${vhost}'`, 'dataError', {layout: 'bare'})
 
 const changesForbiddenError = () =>
   new ToolError(

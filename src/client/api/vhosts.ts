@@ -3,6 +3,7 @@ import {
   InvalidName,
   ignoreError,
   MissingFromApi,
+  onStatus,
   ToolError,
   translateStatus,
   UnsupportedFeature,
@@ -292,6 +293,16 @@ export async function withNameSuggestion(client: HttpClient, name: string, error
   const {message, exit, layout} = error
   return new ToolError(`${message}\nDid you mean '${similarName}'?`, exit, {cause: error, layout})
 }
+
+/**
+ * Whether every object of a virtual host looks missing to the user, even its default exchange:
+ * `GET /api/exchanges/{vhost}/amq.default`. `explainNotFound` tells why. A version that responds with 401 hides nothing.
+ */
+export const isHiddenOrMissing = (client: HttpClient, name: string): Promise<boolean> =>
+  client.get(path`/exchanges/${name}/amq.default`, {...noStatistics, columns: 'name'}).then(
+    () => false,
+    onStatus([401, 404], ({status}) => status === 404),
+  )
 
 /**
  * Determines the cause of a 404 for a virtual host: `GET /api/whoami`, and `GET /api/vhosts` for a monitoring user. The

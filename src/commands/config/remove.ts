@@ -1,5 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ConfigCommand} from '../../cli/base/config.js'
+import {ifExistsFlag} from '../../cli/parser/flags.js'
 import {removeProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {NoProfile, ToolError} from '../../lib/errors.js'
@@ -9,6 +10,14 @@ export default class Remove extends ConfigCommand<typeof Remove> {
   static override examples = ['<%= config.bin %> <%= command.id %> lab']
   static override args = {profile: Args.string({required: true, description: 'Name of the profile'})}
   static override effect = 'write' as const
+  static override extensionFlags = ifExistsFlag
+
+  override async run() {
+    await super.run().catch((error) => {
+      if (!(error instanceof NoProfile && this.hasFlag('if-exists'))) throw error
+      return this.printSkipped(`there is no profile ${JSON.stringify(this.args.profile)}`)
+    })
+  }
 
   protected override prepare() {
     return this.prepareEdit((profiles) => this.assertRemovable(profiles))

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
-import {vhost} from '../../cli/parser/flags.js'
+import {ifExistsFlag, vhost} from '../../cli/parser/flags.js'
 import * as replicas from '../../client/api/replicas.js'
 
 export default class DeleteMember extends ActionCommand<typeof DeleteMember> {
@@ -15,6 +15,7 @@ export default class DeleteMember extends ActionCommand<typeof DeleteMember> {
     node: Args.string({required: true, description: 'Node to remove the replica from'}),
   }
   static override flags = vhost
+  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Removing a replica of queue ${this.args.queue} on node ${this.args.node}...`

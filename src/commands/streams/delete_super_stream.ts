@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
-import {vhost} from '../../cli/parser/flags.js'
+import {ifExistsFlag, vhost} from '../../cli/parser/flags.js'
 import * as superStreams from '../../client/api/super_streams.js'
 import {nodeSupports} from '../../client/api/versions.js'
-import {ToolError} from '../../lib/errors.js'
+import {NoSuchObject} from '../../lib/errors.js'
 
 export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperStream> {
   static override summary = 'Delete a super stream: its exchange and the stream of each partition'
@@ -16,6 +16,7 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
   static override verifyWith = 'list_queues'
   static override args = {name: Args.string({required: true, description: 'Name of the super stream'})}
   static override flags = vhost
+  static override extensionFlags = ifExistsFlag
 
   private isExperimental = false
 
@@ -31,6 +32,6 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
   protected override async perform() {
     const {name} = this.args
     if (await superStreams.remove(this.client, this.flags.vhost, name)) return `Super stream ${name} has been deleted`
-    throw ToolError.block('stream_not_found', 'software')
+    throw new NoSuchObject('stream_not_found', 'software', {layout: 'block'})
   }
 }

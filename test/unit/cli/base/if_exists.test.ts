@@ -1,0 +1,45 @@
+import nock from 'nock'
+import {expect, it} from 'vitest'
+
+import {management, notFound, origin} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run, runAs} from '../../../helpers/run.js'
+import {manifest} from '../../../helpers/sources.js'
+
+mockNetwork()
+
+const removals = Object.values(manifest.commands).filter(
+  ({id, viaReason}) => /(^|:)((delete|clear|purge)_|remove$)/.test(id) && !viaReason,
+)
+
+it.each(removals)('$id has --if-exists', ({flags}) => {
+  expect(flags['if-exists']).toMatchObject({isExtension: true})
+})
+
+it('is not available in compatibility mode', async () => {
+  const {exitCode, stderr} = await runAs('rabbitmqctl', {}, 'delete_vhost', 'orders', '--if-exists')
+  expect({exitCode, stderr}).toEqual({exitCode: 64, stderr: expect.stringContaining('Invalid options')})
+})
+
+it.each([
+  [401, 77],
+  [500, 69],
+])('does not hide the status %i', async (status, exitCode) => {
+  management().delete('/api/users/app').reply(status, {error: 'failed', reason: 'no'})
+  expect(await run('-q', 'delete_user', 'app', '--if-exists')).toMatchObject({exitCode, stdout: ''})
+})
+
+it('does not take the 404 of a reverse proxy for absence', async () => {
+  nock(origin).delete('/api/users/app').reply(404, 'Not Found').get('/api/overview').query(true).reply(404, 'Not Found')
+  expect(await run('delete_user', 'app', '--if-exists')).toMatchObject({exitCode: 69})
+})
+
+it("is not passed to the node's CLI tool", async () => {
+  management().delete('/api/users/app').reply(404, notFound)
+  expect(await run('delete_user', 'app', '--if-exists', '--via', 'echo', '--via-always')).toEqual({
+    exitCode: 0,
+    stdout: 'Deleting user "app" ...\nSkipped: it does not exist.\n',
+    stderr: '',
+  })
+  expect(await run('delete_queue', 'jobs', '--if-exists', '--force')).toMatchObject({exitCode: 64})
+})
