@@ -38,7 +38,7 @@ describe('batch', () => {
     expect(outcome).toEqual({
       exitCode: 0,
       stdout: `Running 3 commands ...\n${banner('alice')}${banner('bob', 'v')}`,
-      stderr: '',
+      stderr: expect.stringMatching(/^.*Dry run: nothing was changed\.\n$/),
     })
   })
 
@@ -184,7 +184,7 @@ describe('batch', () => {
     expect(await batch([granting('alice')], '--dry-run')).toEqual({
       exitCode: 0,
       stdout: 'Running 1 commands ...\n',
-      stderr: 'Nothing was done, because of --dry-run.\n',
+      stderr: 'Dry run: nothing was changed.\n',
     })
   })
 

@@ -11,7 +11,7 @@ describe('publish_message', () => {
   it('does not warn of --file, which means nothing to other commands', async () => {
     const file = writeDefinitionsFile('hello')
     const {exitCode, stderr} = await run('publish_message', '--dry-run', '--routing-key', 'invoices', '--file', file)
-    expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: 'Nothing was done, because of --dry-run.\n'})
+    expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: 'Dry run: nothing was changed.\n'})
   })
 
   it('says which permissions an administrator lacks', async () => {

@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {dryRunMessage} from '../helpers/base_commands.js'
 
 import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
@@ -71,6 +72,6 @@ describe('restart_shovel', () => {
 
   it('checks only the node in a dry run', async () => {
     mockOverview()
-    expect(await run(...words, '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await run(...words, '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: dryRunMessage})
   })
 })

@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {dryRunMessage} from '../helpers/base_commands.js'
 
 import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
@@ -112,6 +113,6 @@ describe('restart_vhost', () => {
 
   it('prints its banner and does not check the node in a dry run', async () => {
     const outcome = await run(...words, '--url', origin, '-n', 'rabbit@one', '--dry-run')
-    expect(outcome).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(outcome).toEqual({exitCode: 0, stdout: banner, stderr: dryRunMessage})
   })
 })

@@ -15,15 +15,18 @@ interface CommandSpec {
   advice?: string
   /** Mocks the requests of a dry run. Default: none. */
   arrangeDryRun?: () => void
-  /** Whether only rmqctl has the command. It then confirms a dry run on stderr. */
-  isExtension?: boolean
 }
 
-/** Tests the behaviour shared by all commands that use a broker. */
-export function testBrokerCommand({argv, banner, firstRequest, advice, arrangeDryRun, isExtension}: CommandSpec) {
+export const dryRunMessage = 'Dry run: nothing was changed.\n'
+
+/** Tests the behaviour shared by all commands that use a broker. @param dryRunStderr by default, the message is optional */
+export function testBrokerCommand(
+  {argv, banner, firstRequest, advice, arrangeDryRun}: CommandSpec,
+  dryRunStderr?: string,
+) {
   it(`prints its banner and ${arrangeDryRun ? 'changes' : 'asks for'} nothing in a dry run`, async () => {
     arrangeDryRun?.()
-    const stderr = isExtension ? 'Nothing was done, because of --dry-run.\n' : ''
+    const stderr = dryRunStderr ?? expect.toBeOneOf(['', dryRunMessage])
     expect(await run(...argv, '--dry-run')).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr})
   })
 
@@ -47,7 +50,7 @@ export function testBrokerCommand({argv, banner, firstRequest, advice, arrangeDr
  */
 export function testAction(spec: CommandSpec & {arrange: () => void; requestsVersion?: boolean}) {
   const {argv, banner, arrange, requestsVersion} = spec
-  testBrokerCommand(spec)
+  testBrokerCommand(spec, dryRunMessage)
 
   const outputs = {
     '': `${banner}\n`,

@@ -26,8 +26,7 @@ export async function abortAndReport(
     io.warn(`Note: ${describeJournal(journal)} is unfinished, but was not named.`)
   const selected = journals.filter(isSelected)
   if (isDryRun || recording) {
-    for (const journal of selected)
-      io.warn(`Nothing was done, because of --dry-run: it would abort ${describeJournal(journal)}.`)
+    for (const journal of selected) io.warn(`Dry run: nothing was changed. It would abort ${describeJournal(journal)}.`)
     if (selected.length > 0) return
   }
   // A run that has started since the listing must not be aborted, least of all in a dry run.

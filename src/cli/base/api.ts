@@ -18,8 +18,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   static override singleClusterReason: string | undefined = undefined
   /** For a command that writes: the command that shows the change, with its columns if they matter. */
   static verifyWith?: string
-  /** Whether its first argument is a file that it writes. RMQCTL_DRY_RUN then skips it, and several clusters cannot share it. */
-  static writesFile = false
   /** Whether it acts on one node. `flags.node` then names it for the banner, also without -n. */
   static actsOnNode = false
   /** Whether it acts on all virtual hosts, so that --vhost would be misleading. */
@@ -175,11 +173,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     const {confirmAbsence} = await import('./if_exists.js')
     const vhost = this.statics.flags?.vhost ? this.flags.vhost : undefined
     await this.printSkipped(await confirmAbsence(this.client, error, vhost))
-  }
-
-  /** The commands of rabbitmqctl print only their banner. */
-  protected override async preview(): Promise<void> {
-    if (this.isExtension) this.io.warn('Nothing was done, because of --dry-run.')
   }
 
   protected override async workOrWatch(): Promise<void> {

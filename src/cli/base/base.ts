@@ -67,6 +67,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static override examples: Command.Example[] = ['<%= config.bin %> <%= command.id %>']
   /** Required. RMQCTL_DRY_RUN skips a command that writes, and it needs --yes on several clusters. */
   static effect: Effect
+  /** Whether its first argument is a file that it writes. RMQCTL_DRY_RUN then skips it, and several clusters cannot share it. */
+  static writesFile = false
   /** The heading below which `help` lists the command. */
   static section = 'Other'
   /** Pages below rabbitmq.com/docs. */
@@ -222,8 +224,17 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Checks that the work can be completed, before it or a dry run begins. */
   protected async preflight(): Promise<void> {}
 
-  /** What --dry-run does after the banner. */
-  protected async preview(): Promise<void> {}
+  /** What --dry-run does after the banner. A command that prints a plan overrides it. */
+  protected async preview(): Promise<void> {
+    this.reportDryRun()
+  }
+
+  /** rabbitmqctl prints only the banner, which for a change looks like the real run. */
+  private reportDryRun(): void {
+    const {effect, writesFile, isExtension} = this.statics
+    if (this.invocation.tool.isCompatibilityMode) return
+    if (effect === 'write' || writesFile || isExtension) this.io.warn('Dry run: nothing was changed.')
+  }
 
   protected abstract work(): Promise<void>
 
@@ -243,6 +254,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     if (this.recording) return
     const {runProgram} = await import('../via/run.js')
     await runProgram(this.context.env, call.argv, call.source, call.stdin)
+    if (this.isDryRun) this.reportDryRun()
   }
 
   /**

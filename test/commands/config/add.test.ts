@@ -2,6 +2,7 @@ import {execFileSync} from 'node:child_process'
 import {fileURLToPath} from 'node:url'
 import {parse} from 'smol-toml'
 import {beforeEach, describe, expect, it} from 'vitest'
+import {dryRunMessage} from '../../helpers/base_commands.js'
 
 import {useConfigFile} from '../../helpers/config_file.js'
 
@@ -83,7 +84,7 @@ describe('config add', () => {
   })
 
   it('changes nothing in a dry run', async () => {
-    expect(await config.run('add', 'prod', 'vhost=a', '--dry-run')).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await config.run('add', 'prod', 'vhost=a', '--dry-run')).toMatchObject({exitCode: 0, stderr: dryRunMessage})
     expect(config.exists()).toBe(false)
   })
 

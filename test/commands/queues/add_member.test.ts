@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../../helpers/base_commands.js'
+import {dryRunMessage, testAction} from '../../helpers/base_commands.js'
 import {management, mockOverview, mockQueueLookup, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
@@ -36,7 +36,7 @@ describe('queues add_member', () => {
     nodes().reply(200, all)
     mockOverview('4.2.9')
     const stdout = 'Adding a replica for queue invoices on node rabbit@two...\n'
-    expect(await run(...words, '--dry-run')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...words, '--dry-run')).toEqual({exitCode: 0, stdout, stderr: dryRunMessage})
     nodes().reply(200, all)
     const elsewhere = await run(...words.slice(0, -1), 'rabbit@four', '--dry-run')
     expect(elsewhere.exitCode).toBe(64)

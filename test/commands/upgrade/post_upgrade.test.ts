@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {dryRunMessage} from '../../helpers/base_commands.js'
 
 import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
@@ -39,6 +40,10 @@ describe('upgrade post_upgrade', () => {
 
   it('does nothing in a dry run', async () => {
     mockOverview()
-    expect(await run('upgrade', 'post_upgrade', '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await run('upgrade', 'post_upgrade', '--dry-run')).toEqual({
+      exitCode: 0,
+      stdout: banner,
+      stderr: dryRunMessage,
+    })
   })
 })

@@ -69,7 +69,7 @@ it('docs/rabbitmqadmin.md has command lines of rmqctl that are complete', async 
   writeFileSync(file, lines.join('\n'))
   expect(await run('--dry-run', 'batch', file)).toMatchObject({
     exitCode: 0,
-    stderr: 'Nothing was done, because of --dry-run.\n',
+    stderr: 'Dry run: nothing was changed.\n',
   })
   rmSync(dirname(file), {recursive: true})
 })

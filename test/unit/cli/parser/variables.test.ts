@@ -45,7 +45,9 @@ describe('RMQCTL_DRY_RUN', () => {
   })
 
   it('says why nothing happens, but not to scripts for rabbitmqctl', async () => {
-    expect((await run('delete_queue q', dry)).stderr).toBe('Note: this is a dry run, because RMQCTL_DRY_RUN is set.\n')
+    expect((await run('delete_queue q', dry)).stderr).toBe(
+      'Note: this is a dry run, because RMQCTL_DRY_RUN is set.\nDry run: nothing was changed.\n',
+    )
     expect((await run('--script-name rabbitmqctl delete_queue q', dry)).stderr).toBe('')
   })
 

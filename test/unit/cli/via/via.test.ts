@@ -4,8 +4,8 @@ import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-
 import {afterAll, describe, expect, it} from 'vitest'
+import {dryRunMessage} from '../../../helpers/base_commands.js'
 
 import {type RecordedInvocation, runVia, spawnVia, writeRecorder} from '../../../helpers/via.js'
 
@@ -15,7 +15,7 @@ const tell = writeRecorder(folder)
 
 async function given(words: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<RecordedInvocation> {
   const {stdout, stderr, exitCode} = await runVia(words, {RMQCTL_VIA: tell, ...env}, stdin)
-  expect({stderr, exitCode}).toEqual({stderr: '', exitCode: 0})
+  expect({stderr, exitCode}).toEqual({stderr: words.includes('--dry-run') ? dryRunMessage : '', exitCode: 0})
   return JSON.parse(stdout)
 }
 

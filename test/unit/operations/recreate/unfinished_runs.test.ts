@@ -170,7 +170,7 @@ describe('with an interrupted run', () => {
     })
 
     it.each([
-      ['--dry-run', 0, /^Nothing was done, because of --dry-run: it would abort the replacement of 'orders'/],
+      ['--dry-run', 0, /^Dry run: nothing was changed\. It would abort the replacement of 'orders'/],
       ['--vhost web', 0, /^Note: the replacement of 'orders' in vhost '\/' is unfinished, but was not named/],
       ['--disconnect', 64, /^Error: --abort and --disconnect exclude each other/],
       ['--allow-data-loss', 64, /^Error: --abort and --allow-data-loss exclude each other/],
