@@ -34,6 +34,7 @@ function createEntry(id, Class) {
     ...{id, aliases, summary, description, usage, section, examples, guides, limitation, access, viaReason},
     ...(Object.keys(exits).length > 0 && {exits}),
     ...(isExtension && {isExtension}),
+    ...(Class.supportsNagios && {supportsNagios: true}),
     args: mapValues(Class.args, ({description, required, multiple, secret, ...arg}, name) => ({
       ...{name, description: withDefault(description, arg.default), required, multiple, secret},
     })),

@@ -4,12 +4,13 @@ import {findCommand} from './cli/parser/find_command.js'
 import {type Invocation, lastValue, parseCommandLine} from './cli/parser/invocation.js'
 import {createCommand, loadCommand} from './cli/parser/load.js'
 import {type Command, listCommands, type Registry, readManifest} from './cli/parser/manifest.js'
+import {isNagiosMode} from './cli/parser/nagios_mode.js'
 import {redactCommandName} from './cli/parser/redact_argv.js'
 import {reportError} from './cli/parser/report_error.js'
 import {identifyTool} from './cli/parser/tools.js'
 import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
 import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
-import {exitCodes} from './lib/errors.js'
+import {exitCodes, ToolError} from './lib/errors.js'
 import {type Context, createContext} from './output/context.js'
 import {Shutdown} from './output/signals.js'
 
@@ -52,7 +53,7 @@ export async function main(
   }
   const rawArgv = expandLeadingFlag(argv)
   const commandLine = await parseCommandLine(rawArgv)
-  const {options} = commandLine
+  const {options, tokens} = commandLine
   const tool = identifyTool(lastValue(options, 'script-name') ?? program)
   const isQuiet = options.get('quiet') === true || options.get('silent') === true
   const context = createContext({isCompatibilityMode: tool.isCompatibilityMode, isQuiet, shutdown})
@@ -70,7 +71,7 @@ export async function main(
     await runCommand(context, invocation, invocation.command)
     return exitCodes.success
   } catch (error) {
-    return await reportError(context, error, invocation ?? {tool, rawArgv})
+    return await reportError(context, error, invocation ?? {tool, rawArgv, tokens})
   }
 }
 
@@ -97,9 +98,9 @@ async function printUsage(context: Context, invocation: Invocation): Promise<num
   const redactedName = redactCommandName(name, rawArgv)
   if (name !== '' && !tool.isCompatibilityMode) {
     const {describeUnknownCommand} = await import('./cli/parser/usage_errors.js')
-    io.error(await describeUnknownCommand(invocation, name, redactedName))
-    return exitCodes.usage
+    throw ToolError.bare(await describeUnknownCommand(invocation, name, redactedName), 'usage')
   }
+  if (isNagiosMode(invocation.tokens)) throw new ToolError('the command line names no health check', 'usage')
   const pages = await (await import('./cli/help/index.js')).loadHelpPages(tool)
   if (name !== '') {
     const {findClosestMatch} = await import('./lib/suggestion.js')

@@ -20,10 +20,11 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
 
   protected override async probe() {
     const used = await features.listDeprecated(this.client, 'used')
+    this.metrics.push({label: 'deprecated_features', value: used.length})
     if (used.length === 0) return {passed: true, message: 'Cluster reported no deprecated features in use'}
     const names = used.map(({name}) => name).sort(compareBytes)
     const message = 'Cluster reported deprecated features in use'
     const object = {result: 'error', deprecated_features: atoms(names), message}
-    return {passed: false, message: names.join('\n'), object}
+    return {passed: false, message: (this.isNagios ? [`${message}:`, ...names] : names).join('\n'), object}
   }
 }

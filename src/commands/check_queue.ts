@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import {CheckCommand} from '../cli/base/check.js'
 import {repeatable, timeout, vhost} from '../cli/parser/flags.js'
 import {parseCondition, Selection} from '../cli/views/conditions.js'
+import {toQueueMetrics} from '../cli/views/queue_metrics.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {ignoreNotFound} from '../client/api/broker_errors.js'
 import {describeOutage, withOutageState} from '../client/api/queue_counts.js'
@@ -21,6 +22,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     'check_queue <queue> [<condition> ...] [--min <column>=<number>] [--max <column>=<number>] [--vhost <vhost>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> -p orders invoices state=running --max messages=1000',
+    '<%= config.bin %> <%= command.id %> jobs --warn-max messages=9 --max messages=99 -o nagios',
   ]
   static override limitation = 'counts can be a few seconds old; with await, they must hold for six seconds'
   static override ignoresDryRun = true
@@ -37,38 +39,57 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     ...vhost,
     min: limitFlag('Column and the least number it may have; can be repeated'),
     max: limitFlag('Column and the greatest number it may have; can be repeated'),
+    'warn-min': limitFlag('Like --min, but only warn'),
+    'warn-max': limitFlag('Like --max, but only warn'),
     ...timeout,
   }
   static columns = queueColumns
 
-  private expected = new Selection([], queueColumns)
+  private critical = parseLimits()
+  private warning = parseLimits()
 
   protected override validate() {
-    const {min = [], max = []} = this.flags
-    const conditions = [
-      ...((this.args.condition as string[] | undefined) ?? []),
-      ...min.map((text) => text.replace('=', '>=')),
-      ...max.map((text) => text.replace('=', '<=')),
-    ].map((text) => parseCondition(text, queueColumns))
-    this.expected = new Selection(conditions, queueColumns)
+    const {min, max, 'warn-min': warnMin, 'warn-max': warnMax} = this.flags
+    this.critical = parseLimits(min, max, this.args.condition as string[] | undefined)
+    this.warning = parseLimits(warnMin, warnMax)
   }
 
   /** A quorum queue reports its counts every five seconds. */
   override get stableSeconds() {
-    return this.expected.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
+    return this.critical.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
   }
 
   protected override async probe() {
+    const {client, critical, warning} = this
     const {vhost} = this.flags
     const name = this.args.queue
-    const fields = [...new Set(['name', ...this.expected.requiredFields])]
-    const queue = await ignoreNotFound(queues.find(this.client, vhost, name, fields))
-    if (!queue) return fail(`there is no queue '${name}' in vhost '${vhost}'.`)
-    const outage = (await listUnavailable(this.client, vhost)).find((each) => each.name === name)
-    if (outage && !fields.includes('state')) return fail(`${describeOutage(outage)}.`)
-    const violations = this.expected.listViolations(outage ? withOutageState(outage) : queue)
-    return violations.length > 0
-      ? fail(`queue '${name}' in vhost '${vhost}': ${violations.join('; ')}.`)
-      : {passed: true, message: `Queue '${name}' in vhost '${vhost}' is as expected.`}
+    const subject = `'${name}' in vhost '${vhost}'`
+    const fields = [...new Set(['name', ...critical.requiredFields, ...warning.requiredFields])]
+    const found = await ignoreNotFound(queues.find(client, vhost, name, fields))
+    if (!found) return fail(`there is no queue ${subject}.`)
+    const outage = (await listUnavailable(client, vhost)).find((each) => each.name === name)
+    const queue = outage ? withOutageState(outage) : found
+    if (this.isNagios) {
+      const totals = outage ? undefined : await queues.findWithCounts(client, vhost, name)
+      this.metrics.push(...toQueueMetrics(queue, totals, warning, critical))
+    }
+    if (outage && !critical.requiredFields.includes('state')) return fail(`${describeOutage(outage)}.`)
+    const [violations, warnings] = [critical, warning].map((limits) => limits.listViolations(queue).join('; '))
+    if (violations) return fail(`queue ${subject}: ${violations}.`)
+    if (!warnings) return {passed: true, message: `Queue ${subject} is as expected.`}
+    const message = `Warning: queue ${subject}: ${warnings}.`
+    return {passed: true, isWarning: true, message, object: {result: 'ok', message}}
   }
+}
+
+function parseLimits(min: string[] = [], max: string[] = [], conditions: string[] = []): Selection {
+  const texts = [
+    ...conditions,
+    ...min.map((text) => text.replace('=', '>=')),
+    ...max.map((text) => text.replace('=', '<=')),
+  ]
+  return new Selection(
+    texts.map((text) => parseCondition(text, queueColumns)),
+    queueColumns,
+  )
 }

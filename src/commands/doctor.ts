@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../cli/base/config.js'
 import {toConnectionArgs} from '../cli/parser/connection_args.js'
+import {toDoctorStatus} from '../cli/views/doctor_status.js'
 import {hasInaccessibleVhosts, takeSnapshot} from '../client/api/snapshot.js'
 import {addLimits} from '../client/api/snapshot_limits.js'
 import {addLinks} from '../client/api/snapshot_links.js'
@@ -28,6 +29,7 @@ import {colorizeCell} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
 import {formatDescriptionList, getWrapWidth} from '../output/description_list.js'
 import type {Output} from '../output/io.js'
+import {finishCheck} from '../output/nagios.js'
 import {escapeLineForTerminal} from '../output/terminal.js'
 
 /** A check of an endpoint or, without one, of the configuration file. */
@@ -44,6 +46,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     '<%= config.bin %> <%= command.id %> --profile prod --vhost orders',
   ]
   static override singleClusterReason = undefined
+  static override supportsNagios = true
   static override ignoresDryRun = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['management', 'troubleshooting-networking']
@@ -67,6 +70,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const checks = await this.checkConnectivity(settings)
     const failures = checks.filter(({verdict}) => verdict === 'failed')
     const {findings, hidden} = failures.length === 0 ? await this.checkCluster(settings) : {findings: [], hidden: []}
+    if (this.isNagios) return finishCheck(this.io, toDoctorStatus(checks, findings, hidden))
     const results = checks.map(({isAccessDenied: _, ...result}) => result)
     await this.printResultAs({
       text: describeChecks(this.io.stdout, checks, this.flags.verbose) + this.describe(findings, failures.length === 0),

@@ -3,6 +3,7 @@ import {timeout} from '../cli/parser/flags.js'
 import {NodeNotRunning} from '../client/api/broker_errors.js'
 import * as nodes from '../client/api/nodes.js'
 import {isTransient, ToolError} from '../lib/errors.js'
+import {finishCheck} from '../output/nagios.js'
 
 export default class Ping extends ApiCommand<typeof Ping> {
   static override summary = 'Check that a node answers and accepts the credentials'
@@ -17,6 +18,7 @@ export default class Ping extends ApiCommand<typeof Ping> {
   static override flags = timeout
   static override defaultTimeout = 60
   static override effect = 'read' as const
+  static override supportsNagios = true
   static override actsOnNode = true
 
   /** The banner comes first, so `work` checks the node instead. */
@@ -29,10 +31,14 @@ export default class Ping extends ApiCommand<typeof Ping> {
   protected override async work() {
     const {node} = this.settings
     if (node) await nodes.assertRunning(this.client, node.name)
-    await this.printValue('Ping succeeded')
+    const message = 'Ping succeeded'
+    if (this.isNagios) finishCheck(this.io, {status: 'OK', message})
+    else await this.printValue(message)
   }
 
   override async catch(error: Error) {
+    if (this.isNagios && error instanceof NodeNotRunning)
+      return finishCheck(this.io, {status: 'CRITICAL', message: `Node ${error.subject} is not running`})
     if (!isTransient(error)) throw error
     const detail = error instanceof NodeNotRunning ? '' : `\n${error.message}`
     const target = this.flags.node ?? this.client.url

@@ -19,6 +19,9 @@ export const exitCodes = {
 /** The exit codes of rabbitmqadmin, which does not distinguish between kinds of failure. */
 export const rabbitmqadminExitCodes = {failure: 1, badOption: 2} as const
 
+/** The exit codes of `--formatter nagios`, the only formatter that changes them. */
+export const nagiosExitCodes = {OK: 0, WARNING: 1, CRITICAL: 2, UNKNOWN: 3} as const
+
 export type ExitName = keyof typeof exitCodes
 
 /** Returns the name of an exit code, or `software` if the code is unknown. */

@@ -193,6 +193,15 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     expect(stderr).toContain('1 of them holds an unknown number of messages.')
   })
 
+  it('--formatter nagios is CRITICAL for the queue and the node', async () => {
+    const check = (...args: string[]) => rmqctl(...args, '--formatter', 'nagios')
+    expect(await check('check_queue', '-p', 'observed', 'orders', '--warn-max', 'messages=500')).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('| messages=U;500 messages_ready=U '),
+    })
+    expect(await check('diagnostics', 'check_running', '-n', third.node)).toMatchObject({exitCode: 2})
+  })
+
   it('a condition on its counts does not select the queue', async () => {
     for (const condition of ['messages=0', 'consumers=0']) {
       const {stdout} = await rmqctl('delete_queue', '-p', 'observed', '--where', condition, '--yes')

@@ -64,7 +64,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   protected get isExtension(): boolean {
     const {isExtension, extensionFlags} = this.statics
     // --yes also confirms a command on several clusters, and is not passed on.
-    return isExtension || Object.keys(extensionFlags).some((name) => name !== 'yes' && this.hasFlag(name))
+    return (
+      isExtension || this.isNagios || Object.keys(extensionFlags).some((name) => name !== 'yes' && this.hasFlag(name))
+    )
   }
 
   /** Whether the node's CLI tool would do something else, such as read a file on its own machine. */

@@ -91,6 +91,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static ignoresExtraArgs = false
   /** Whether it runs despite --dry-run, because its exit code is its result, and skipping it would look like success. */
   static ignoresDryRun = false
+  /** Whether it is a health check that implements `--formatter nagios`, with `finishCheck`. */
+  static supportsNagios = false
   /** Flags that RabbitMQ's CLI tools lack. They are not available in compatibility mode. */
   static extensionFlags: FlagInput = {}
   static defaultFormatter: FormatterName = 'string'
@@ -276,6 +278,10 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     const {defaultFormatter: name} = this.statics
     if (this.flags.formatter) return this.flags.formatter.toLowerCase() as FormatterName
     return this.io.stdout.isInteractive && (name === 'table' || name === 'pretty_table') ? 'aligned' : name
+  }
+
+  protected get isNagios(): boolean {
+    return this.flags.formatter?.toLowerCase() === 'nagios'
   }
 
   /** Whether the output is one JSON or YAML document, in which results and errors are objects. */

@@ -99,6 +99,7 @@ const toCompletions = (names: readonly string[]): Completions => ({candidates: n
 /** Finds the completions for the value of an argument or a flag. */
 export async function completeValue(query: ValueQuery): Promise<Completions> {
   const {id, Class, name, placeholder, isArgument} = query
+  if (name === 'formatter' && Class?.supportsNagios) return toCompletions([...formatterNames, 'nagios'])
   const values = staticValues[`${id} ${name}`] ?? staticValues[name]
   if (values) return toCompletions(values)
   const columns = Object.keys(Class?.columns ?? {})

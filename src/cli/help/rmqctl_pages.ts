@@ -97,6 +97,8 @@ export const rmqctlPages: HelpPages = {
     const notes = [
       entry.flags.match?.isExtension &&
         'In place of the name, --match and --where select several. They are listed first: add --yes to go ahead.',
+      entry.supportsNagios &&
+        'With --formatter nagios it prints one line, and exits with 0 (OK), 1 (WARNING), 2 (CRITICAL) or, after any error, 3 (UNKNOWN).',
       entry.viaReason &&
         `The management API cannot do this: ${entry.viaReason}. With --via, the node's own ${getToolName(topic)} does it.`,
       entry.limitation && `Over the management API: ${entry.limitation}.`,

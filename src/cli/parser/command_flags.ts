@@ -5,6 +5,7 @@ import {assertNodeIsNotCount, assertSingleMatch, expandFlagAliases} from './flag
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from './flags.js'
 import {type Invocation, lastValue} from './invocation.js'
 import type {CommandClass} from './load.js'
+import {assertRunsCheck, isNagiosMode} from './nagios_mode.js'
 import {isFlagVisible, redactCommandLine} from './redact_argv.js'
 import {type FlagDefinitions, type Options, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.js'
 import {isDryRunByVariable} from './variables.js'
@@ -20,6 +21,8 @@ export async function parseCommandFlags(
   Class: CommandClass,
   env: NodeJS.ProcessEnv,
 ): Promise<Invocation> {
+  const isNagios = isNagiosMode(invocation.tokens)
+  if (isNagios) assertRunsCheck(invocation, Class)
   if (Class.wrapsCommand && invocation.args.length > 0) return {...invocation, options: new Map()}
   const {isCompatibilityMode} = invocation.tool
   const tokens = isCompatibilityMode
@@ -38,7 +41,7 @@ export async function parseCommandFlags(
   const options = new Map([...all].filter(([name, value]) => value !== false || mayBeNegated(definitions[name])))
   const commandArgs = args.slice(invocation.nameLength)
   if (options.get('help') !== true) {
-    if (formatter !== undefined && !formatterNames.includes(formatter as FormatterName))
+    if (formatter !== undefined && !isNagios && !formatterNames.includes(formatter as FormatterName))
       throw new UsageError(`unknown formatter '${formatter}', use one of ${formatterNames.join(', ')}`)
     if (!isCompatibilityMode) assertNodeIsNotCount(options, definitions)
     assertSingleMatch(tokens, options)

@@ -26,6 +26,7 @@ export interface CommandClass {
   /** Flags that are not available in compatibility mode. */
   extensionFlags?: FlagDefinitions
   defaultFormatter: FormatterName
+  supportsNagios?: boolean
   /** The columns that a list can print, by name. */
   columns?: object
   /** Why the management API cannot serve it, if it cannot. */

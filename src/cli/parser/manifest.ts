@@ -19,6 +19,7 @@ export interface ManifestEntry {
   exits?: Partial<Record<ExitName, string>>
   /** Whether the command exists only in rmqctl, not in RabbitMQ's CLI tools. */
   isExtension?: true
+  supportsNagios?: true
   args: Record<
     string,
     {name: string; description?: string; required?: boolean; multiple?: boolean; secret?: 'all' | 'value'}

@@ -1,10 +1,11 @@
-import {exitCodes, ToolError, UnexpectedResponse, UsageError} from '../../lib/errors.js'
+import {AlreadyReported, exitCodes, ToolError, UnexpectedResponse, UsageError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
 import type {Invocation} from './invocation.js'
 import type {CommandConfig} from './load.js'
+import {isNagiosMode} from './nagios_mode.js'
 import {redactCommandLine} from './redact_argv.js'
 import {formatUsage} from './usage.js'
 
@@ -18,10 +19,14 @@ import {formatUsage} from './usage.js'
 export async function reportError(
   {io, env}: Context,
   error: unknown,
-  invocation: Pick<Invocation, 'tool' | 'rawArgv'> | Invocation,
+  invocation: Pick<Invocation, 'tool' | 'rawArgv' | 'tokens'> | Invocation,
   isStandalone = true,
 ): Promise<number> {
   const {tool, rawArgv} = invocation
+  if (isNagiosMode(invocation.tokens) && !(error instanceof AlreadyReported)) {
+    const {printPluginResult} = await import('../../output/nagios.js')
+    return printPluginResult(io, {status: 'UNKNOWN', message: error instanceof Error ? error.message : `${error}`})
+  }
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
     if (!tool.isCompatibilityMode) {
       io.error(await (await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))

@@ -10,6 +10,9 @@ export interface Condition {
   column: string
   /** Whether the operand is a number. The broker may report numbers with a delay. */
   isNumeric: boolean
+  /** The inclusive bounds that `>=`, `<=` and `=` set. */
+  min?: number | undefined
+  max?: number | undefined
   /** Returns a clause that explains why the value violates the condition, or `undefined` if it satisfies it. */
   findViolation(value: Term): string | undefined
 }
@@ -44,6 +47,8 @@ export function parseCondition(text: string, columns: Columns<never>): Condition
   return {
     column,
     isNumeric: number !== undefined,
+    min: operator === '>=' || operator === '=' ? number : undefined,
+    max: operator === '<=' || operator === '=' ? number : undefined,
     findViolation(value) {
       if (value === null) return describeUnknownValue(column)
       return findViolation({column, operator, operand, number, value, text: formatCell(value)})

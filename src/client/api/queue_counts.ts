@@ -37,7 +37,7 @@ export const isElecting = (queue: Availability): boolean =>
 export const withOutageState = (queue: Queue): Queue =>
   queue.state === 'running' ? {...queue, state: 'minority'} : queue
 
-type CountField = 'messages' | 'messages_ready' | 'message_bytes'
+type CountField = 'messages' | 'messages_ready' | 'messages_unacknowledged' | 'message_bytes'
 
 /** Returns a count of a queue, or `'unknown'` if the field is absent or the queue is unavailable. */
 export function countOf(queue: Pick<Queue, CountField> & Availability, field: CountField = 'messages'): Count {

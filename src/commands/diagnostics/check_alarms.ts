@@ -17,6 +17,7 @@ export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
   protected override async probe() {
     const {node} = this.flags
     const alarms = await health.listAlarms(this.client)
+    this.metrics.push({label: 'alarms', value: alarms.length})
     if (alarms.length === 0) return {passed: true, message: `Node ${node} reported no alarms, local or clusterwide`}
     return {passed: false, message: formatAlarms(alarms), object: {result: 'error', ...toAlarmsObject(alarms, node)}}
   }

@@ -43,6 +43,7 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
     await this.assertServingNode('the certificates that expire')
     const {unit, within} = this.flags
     const {passed, expired} = await health.checkCertificates(this.client, within, unit)
+    this.metrics.push({label: 'expiring_certificates', value: passed ? 0 : expired.length})
     const period = within === 1 ? unit.slice(0, -1) : unit
     const message = passed ? `No certificates are expiring within ${within} ${period}.` : formatCertificates(expired)
     const object = passed ? {result: 'ok'} : {result: 'error', expired: expired.map(toCertificateMap)}

@@ -36,13 +36,14 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
       this.args.pattern,
       isAcrossAllVhosts ? undefined : vhost,
     )
+    this.metrics.push({label: 'leaderless_queues', value: passed ? 0 : queues.length})
     // "all quorum queue" is a typo in rabbitmq-diagnostics.
     const message = passed
       ? `Node ${node} reported all quorum queue as having responsive leader replicas`
       : `Node ${node} reported quorum queues with a missing (not elected) or unresponsive leader replica`
     const lines = passed ? message : queues.map((queue) => `${queue.readable_name} ${noLeaderMessage}`).join('\n')
     const object = passed ? {result: 'ok', message} : toCriticalQueuesObject(queues, message)
-    return {passed, message: this.isQuiet ? '' : lines, object}
+    return {passed, message: this.isQuiet && !this.isNagios ? '' : lines, object}
   }
 }
 

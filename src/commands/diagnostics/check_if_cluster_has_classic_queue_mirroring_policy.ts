@@ -22,6 +22,7 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckC
   protected override async probe() {
     const userPolicies = await policies.listMirroring(this.client, 'policies')
     const operatorPolicies = await policies.listMirroring(this.client, 'operator-policies')
+    this.metrics.push({label: 'mirroring_policies', value: userPolicies.length + operatorPolicies.length})
     if (userPolicies.length + operatorPolicies.length === 0) {
       return {passed: true, message: 'Cluster reported no policies that enable classic queue mirroring'}
     }

@@ -32,6 +32,7 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
     await this.assertServingNode('the synchronised mirrors')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkMirrors(this.client)
+    this.metrics.push({label: 'critical_queues', value: passed ? 0 : queues.length})
     if (passed && reason) return createSingleNodeResult(node)
     const subject = 'classic mirrored queues without online synchronised mirrors'
     if (passed) return {passed, message: `Node ${node} reported no ${subject}`}

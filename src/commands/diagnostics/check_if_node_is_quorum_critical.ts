@@ -29,6 +29,7 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
     await this.assertServingNode('the queues with a minimum quorum')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkQuorum(this.client)
+    this.metrics.push({label: 'critical_queues', value: passed ? 0 : queues.length})
     if (passed && reason) return createSingleNodeResult(node)
     const subject = this.hasStreams ? 'queues/streams' : 'quorum queues'
     if (passed) return {passed, message: `Node ${node} reported no ${subject} with minimum quorum`}

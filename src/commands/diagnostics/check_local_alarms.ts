@@ -18,7 +18,8 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = await nodeSupports(this.client, 'cliNoLocalAlarms')
+    // A monitoring system must not get an OK that nothing has checked.
+    this.isNoOp = !this.isNagios && (await nodeSupports(this.client, 'cliNoLocalAlarms'))
   }
 
   protected override banner() {
@@ -29,6 +30,7 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
   protected override async probe() {
     const {node} = this.flags
     const alarms = this.isNoOp ? [] : await this.alarms()
+    this.metrics.push({label: 'alarms', value: alarms.length})
     if (alarms.length === 0) return {passed: true, message: `Node ${node} reported no local alarms`}
     const {local = []} = toAlarmsObject(alarms, node)
     const message = `Node ${node} reported local alarms`

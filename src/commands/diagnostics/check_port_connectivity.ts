@@ -44,6 +44,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
     const host = address ?? node.slice(node.indexOf('@') + 1)
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
     const failures = await findUnreachableListeners(host, listeners, timeout * 1000, (line) => this.logAttempt(line))
+    this.metrics.push({label: 'unreachable_listeners', value: failures.length})
     if (failures.length > 0) return createUnreachableResult(node, failures)
     const method = address ? `using ${address} for target IP address` : 'using node hostname resolution'
     return createReachableResult(node, listeners, this.isTerse ? undefined : method)

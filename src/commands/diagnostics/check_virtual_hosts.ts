@@ -19,6 +19,7 @@ export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualH
     const down = await ((await this.isServingNode())
       ? health.listDownVhosts(this.client, node)
       : vhosts.listDownOn(this.client, node))
+    this.metrics.push({label: 'down_vhosts', value: down.length})
     // With the erlang formatter, rabbitmqctl prints no output when all virtual hosts are running.
     const successMessage = this.formatterName === 'erlang' ? '' : `Node ${node} reported all vhosts as running`
     if (down.length === 0) return {passed: true, message: successMessage}

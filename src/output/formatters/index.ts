@@ -25,6 +25,7 @@ export const machineReadableFormatters: ReadonlySet<string> = new Set([
   'csv',
   'yaml',
   'markdown',
+  'nagios',
 ])
 
 export const loadFormatter = (name: FormatterName): Promise<Formatter> => loaders[name]()

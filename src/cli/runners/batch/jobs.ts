@@ -13,6 +13,7 @@ import {connectionFlags, selectsObjects} from '../../parser/flags.js'
 import {type Invocation, lastValue, parseCommandLine} from '../../parser/invocation.js'
 import type {CommandConfig} from '../../parser/load.js'
 import {createCommand, loadCommand} from '../../parser/load.js'
+import {isNagiosMode} from '../../parser/nagios_mode.js'
 import {redactCommandLine, redactCommandName} from '../../parser/redact_argv.js'
 import {runNested} from '../../parser/report_error.js'
 import {getResourceAccess, type ResourceAccess, unrestrictedAccess} from './conflicts.js'
@@ -71,6 +72,7 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
   const {command, name, options} = unparsed
   if (!command) throw new ToolError(`there is no command '${redactCommandName(name, argv)}'`, 'usage')
   if (command.id === batch.invocation.name) throw new ToolError('a batch cannot contain another batch', 'usage')
+  if (isNagiosMode(unparsed.tokens)) throw new ToolError('a batch cannot contain --formatter nagios', 'usage')
   const batchWideFlag = batchWideFlags.find((flag) => options.has(flag))
   if (batchWideFlag) throw new ToolError(`--${batchWideFlag} applies to the whole batch, not to one line`, 'usage')
 

@@ -13,6 +13,7 @@ import {selectsObjects} from '../../parser/flags.js'
 import {type Invocation, lastValue} from '../../parser/invocation.js'
 import type {CommandConfig, Runnable} from '../../parser/load.js'
 import {type CommandClass, createCommand} from '../../parser/load.js'
+import {isNagiosMode} from '../../parser/nagios_mode.js'
 import {runNested} from '../../parser/report_error.js'
 import {matchProfiles} from './profiles.js'
 import {getRequestedProfiles} from './requested_profiles.js'
@@ -79,7 +80,9 @@ class ClusterRun {
 export async function runFleet(Class: CommandClass, {invocation, context}: CommandConfig): Promise<void> {
   const {io, env} = context
   const {options, name} = invocation
-  const singleClusterFlag = singleClusterFlags.find((flag) => options.has(flag))
+  const singleClusterFlag = isNagiosMode(invocation.tokens)
+    ? 'formatter nagios'
+    : singleClusterFlags.find((flag) => options.has(flag))
   if (singleClusterFlag)
     throw new UsageError(`--${singleClusterFlag} is for one cluster: leave it out, or name a single profile`)
   if (Class.singleClusterReason !== undefined)

@@ -1,0 +1,26 @@
+import {UsageError} from '../../lib/errors.js'
+import type {Invocation} from './invocation.js'
+import type {CommandClass} from './load.js'
+import type {Token} from './tokenize.js'
+
+/**
+ * Whether a command line has `--formatter nagios`, so that every error is reported as UNKNOWN. It reads the tokens, because
+ * the rest of the command line may be invalid.
+ */
+export function isNagiosMode(tokens: readonly Token[]): boolean {
+  const formatters = tokens.flatMap((token, index) => {
+    if (token.type !== 'flag' || !['--formatter', '-o'].includes(token.name)) return []
+    const next = tokens[index + 1]
+    return token.inlineValue ?? (next?.type === 'value' ? next.text : [])
+  })
+  return formatters.at(-1)?.toLowerCase() === 'nagios'
+}
+
+/** @throws UsageError unless the command line runs a health check, since exit code 0 would mean OK */
+export function assertRunsCheck({name, options, tokens}: Invocation, Class: CommandClass): void {
+  if (!Class.supportsNagios) throw new UsageError(`--formatter nagios is for health checks and doctor, not for ${name}`)
+  const conflict =
+    ['dry-run', 'print-curl'].find((flag) => options.get(flag) === true) ??
+    (tokens.some((token) => token.type === 'flag' && token.name === '--json') ? 'json' : undefined)
+  if (conflict) throw new UsageError(`--formatter nagios cannot be combined with --${conflict}`)
+}

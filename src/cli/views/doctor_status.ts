@@ -1,0 +1,40 @@
+import {pluralize} from '../../lib/text.js'
+import type {CheckResult} from '../../operations/diagnostics/connectivity/check_results.js'
+import {type Finding, isError} from '../../operations/diagnostics/finding.js'
+import {formatFindingSentence} from '../../operations/diagnostics/text.js'
+import type {PluginResult} from '../../output/nagios.js'
+
+/**
+ * Summarizes a run of `doctor` for `--formatter nagios`. The status is UNKNOWN if the cluster could not be examined.
+ *
+ * @param hidden what the user may not see
+ */
+export function toDoctorStatus(
+  checks: readonly CheckResult[],
+  findings: readonly Finding[],
+  hidden: readonly string[],
+): PluginResult {
+  const describeChecks = (verdict: CheckResult['verdict']) =>
+    checks.filter((each) => each.verdict === verdict).map(({check, detail}) => `${check}: ${detail}`)
+  const failures = describeChecks('failed')
+  if (failures.length > 0) return {status: 'UNKNOWN', message: failures.join('\n')}
+  const errors = findings.filter(isError).map(formatFindingSentence)
+  if (errors.length === 0 && hidden.includes('nodes'))
+    return {status: 'UNKNOWN', message: 'the nodes were not checked: the user needs the monitoring tag.'}
+  const warnings = [
+    ...findings.filter((each) => !isError(each)).map(formatFindingSentence),
+    ...describeChecks('warning'),
+  ]
+  const problems = [...errors, ...warnings]
+  const counts = `${pluralize(errors.length, 'error')}, ${pluralize(warnings.length, 'warning')}:`
+  const lines = problems.length > 0 ? [counts, ...problems] : ['No problems found.']
+  if (hidden.length > 0) lines.push(`Not visible to this user: ${hidden.join(', ')}.`)
+  return {
+    status: errors.length > 0 ? 'CRITICAL' : warnings.length > 0 ? 'WARNING' : 'OK',
+    message: lines.join('\n'),
+    metrics: [
+      {label: 'errors', value: errors.length},
+      {label: 'warnings', value: warnings.length},
+    ],
+  }
+}

@@ -1,0 +1,75 @@
+import {AlreadyReported, nagiosExitCodes} from '../lib/errors.js'
+import {redactSecrets} from '../lib/redact.js'
+import type {Io} from './io.js'
+
+/** Inclusive bounds. A value outside them raises an alert. */
+export interface Range {
+  min: number
+  max: number
+}
+
+/** One item of performance data. */
+export interface Metric {
+  label: string
+  value: number | 'unknown'
+  /** Seconds or bytes. A count has no unit. */
+  unit?: 's' | 'B' | undefined
+  warning?: Range | undefined
+  critical?: Range | undefined
+}
+
+export interface PluginResult {
+  status: keyof typeof nagiosExitCodes
+  /** May have several lines, and start with `Error:` or `Warning:`. */
+  message: string
+  metrics?: readonly Metric[]
+}
+
+/** In bytes. NRPE 2 passes on only 1,024 bytes, and the performance data comes last. */
+const maxMessageSize = 700
+
+/**
+ * Prints the one line of a monitoring plugin, such as `RABBITMQ OK - No problems found. | errors=0`.
+ *
+ * @returns the exit code, from 0 to 3
+ * @see https://www.monitoring-plugins.org/doc/guidelines.html#PLUGOUTPUT
+ */
+export function printPluginResult(io: Io, {status, message, metrics = []}: PluginResult): number {
+  // A secret that is truncated first would not be recognized.
+  const text = truncate(toSingleLine(io.redactor.text(redactSecrets(message))))
+  const performanceData = metrics.length > 0 ? ` | ${metrics.map(formatMetric).join(' ')}` : ''
+  io.writeRedacted(io.stdout, `RABBITMQ ${status} - ${text}${performanceData}\n`)
+  return nagiosExitCodes[status]
+}
+
+/** Ends a check with its result, adding the duration of the process. @throws AlreadyReported unless the status is OK */
+export function finishCheck(io: Io, {metrics = [], ...result}: PluginResult): void {
+  const time: Metric = {label: 'time', value: Number(process.uptime().toFixed(3)), unit: 's'}
+  const exitCode = printPluginResult(io, {...result, metrics: [...metrics, time]})
+  if (result.status !== 'OK') throw new AlreadyReported(exitCode)
+}
+
+/** A `|`, for example in the name of a queue, would start the performance data. */
+const toSingleLine = (message: string) =>
+  message
+    .replace(/^(Error|Warning):/, '')
+    .trim()
+    .replaceAll(/([.:?]?)\s*\n\s*/g, (_, punctuation) => `${punctuation || ','} `)
+    .replaceAll(/\p{Cc}/gu, ' ')
+    .replaceAll('|', '%7C')
+
+function truncate(text: string): string {
+  const {read} = new TextEncoder().encodeInto(text, new Uint8Array(maxMessageSize))
+  return read < text.length ? `${text.slice(0, read)}...` : text
+}
+
+function formatMetric({label, value, unit, warning, critical}: Metric): string {
+  const quantity = value === 'unknown' ? 'U' : `${value}${unit ?? ''}`
+  return `${label}=${quantity};${formatRange(warning)};${formatRange(critical)}`.replace(/;+$/, '')
+}
+
+/** `10` is at most 10, and `2:` at least 2. No metric is negative. */
+function formatRange(range: Range | undefined): string {
+  if (!range) return ''
+  return `${range.min > 0 ? `${range.min}:` : ''}${Number.isFinite(range.max) ? range.max : ''}`
+}
