@@ -32,6 +32,7 @@ function createEntry(id, Class) {
   const {guides, limitation, access, viaReason, isExtension, columns = {}, exits, sharedFlags, extensionFlags} = Class
   return {
     ...{id, aliases, summary, description, usage, section, examples, guides, limitation, access, viaReason},
+    effect: Class.effect,
     ...(Object.keys(exits).length > 0 && {exits}),
     ...(isExtension && {isExtension}),
     ...(Class.supportsNagios && {supportsNagios: true}),

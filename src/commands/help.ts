@@ -35,7 +35,7 @@ export default class Help extends BaseCommand<typeof Help> {
 
   protected override async work() {
     const {manifest, tool} = this.invocation
-    const {topic, name, command} = this.lookup
+    const {topic, name, command, rest} = this.lookup
     if (this.isOptionsPage)
       return this.io.print(`${(await import('../cli/help/rmqctl_pages.js')).formatGlobalFlagsPage(this.io.stdout)}\n`)
     if (command) return printHelp(this.io, {tool, command})
@@ -45,7 +45,7 @@ export default class Help extends BaseCommand<typeof Help> {
       return this.io.print(`${page({...this.invocation, topic}, this.io.stdout)}\n`)
     }
     if (!tool.isCompatibilityMode) {
-      const text = await describeUnknownCommand({manifest, tool, topic, args: [], rawArgv: []}, name, name)
+      const text = await describeUnknownCommand({manifest, tool, topic, args: rest, rawArgv: []}, name, name)
       throw ToolError.bare(text, 'usage')
     }
     const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())

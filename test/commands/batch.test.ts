@@ -172,7 +172,7 @@ describe('batch', () => {
         'line 5: a batch cannot contain another batch',
         'line 6: --url applies to the whole batch, not to one line',
         'line 7: the operator | works only in a shell: put it in single quotes',
-        'line 8: Invalid options for this command: --bogus :',
+        'line 8: unknown option --bogus',
         'line 9: Bad argument: password cannot be an empty string',
         "line 10: there is no command 'no_such'",
         "line 11: a batch cannot run commands that need the node's own tool",

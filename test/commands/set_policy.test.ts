@@ -69,7 +69,7 @@ describe('set_policy', () => {
     it(`refuses '${typed}' as a priority`, async () => {
       const {exitCode, stdout, stderr} = await run(...words, `--priority=${typed}`)
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
-      const reason = typed ? `unknown option or wrong value: --priority ${typed}` : '--priority needs a value'
+      const reason = typed ? `invalid value for --priority: ${typed}` : '--priority needs a value'
       expect(stderr).toContain(`Error: ${reason}\n`)
     })
   }

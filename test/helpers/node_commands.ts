@@ -26,7 +26,7 @@ const unsupportedInfoKeys = (line: string, names: string): InvalidCase => [
 const invalidFlag = (line: string, flag: string, value: string): InvalidCase => [
   line,
   64,
-  `unknown option or wrong value: ${[flag, value].filter(Boolean).join(' ')}`,
+  value ? `invalid value for ${flag}: ${value}` : `unknown option ${flag}`,
 ]
 
 const bothModesError = 'Cannot set both online and offline'

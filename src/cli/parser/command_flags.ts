@@ -6,8 +6,7 @@ import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, glo
 import {type Invocation, lastValue} from './invocation.js'
 import type {CommandClass} from './load.js'
 import {assertRunsCheck, isNagiosMode} from './nagios_mode.js'
-import {isFlagVisible, redactCommandLine} from './redact_argv.js'
-import {type FlagDefinitions, type Options, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.js'
+import {type FlagDefinitions, type Options, parseTokens} from './tokenize.js'
 import {isDryRunByVariable} from './variables.js'
 
 /**
@@ -34,9 +33,10 @@ export async function parseCommandFlags(
   const definitions = isCompatibilityMode
     ? getCompatibleFlagDefinitions(Class, isTable)
     : getFlagDefinitions(Class, isTable)
-  const {args, options: all, invalid} = await parseTokens(tokens, definitions)
-  if (!isCompatibilityMode) assertValuePresent(invalid, definitions)
-  if (invalid.length > 0) throw createInvalidFlagsError(invocation, invalid)
+  const parsed = await parseTokens(tokens, definitions)
+  const {args, options: all, invalid} = parsed
+  if (invalid.length > 0)
+    throw (await import('./invalid_flags.js')).createInvalidFlagsError(invocation, parsed, definitions)
   // `--no-quiet` means the same as no `--quiet`.
   const options = new Map([...all].filter(([name, value]) => value !== false || mayBeNegated(definitions[name])))
   const commandArgs = args.slice(invocation.nameLength)
@@ -52,26 +52,6 @@ export async function parseCommandFlags(
 }
 
 const mayBeNegated = (definition?: FlagDefinitions[string]) => definition?.type === 'boolean' && definition.allowNo
-
-/** @throws UsageError if the first invalid flag lacks its value */
-function assertValuePresent([first]: ParsedTokens['invalid'], definitions: FlagDefinitions): void {
-  const [flag = '', value] = first ?? []
-  const name = resolveFlagName(flag, definitions) ?? ''
-  if (value === '' && definitions[name]?.type === 'option') throw new UsageError(`${flag} needs a value`)
-}
-
-/** Names the invalid flags, but no value that may be a secret. */
-function createInvalidFlagsError(invocation: Invocation, invalid: ParsedTokens['invalid']): UsageError {
-  const {command, rawArgv, argv, nameLength, aliasArgCount} = invocation
-  const redactedArgv = [
-    ...redactCommandLine(argv, command, nameLength),
-    ...redactCommandLine(rawArgv, command, nameLength - aliasArgCount),
-  ]
-  const lines = invalid.map(([flag, value]) =>
-    isFlagVisible(flag, redactedArgv) ? `${flag} : ${value && redactSecrets(value, flag)}` : '****',
-  )
-  return new UsageError(['Invalid options for this command:', ...lines].join('\n'))
-}
 
 function assertArgCount(Class: CommandClass, commandArgs: readonly string[], options: Options): void {
   const args = Object.values(getArgDefinitions(Class, options))

@@ -9,6 +9,7 @@ export interface ManifestEntry {
   description?: string
   usage: string
   section: string
+  effect: 'read' | 'write'
   examples: string[]
   guides: string[]
   limitation?: string

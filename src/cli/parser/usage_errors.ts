@@ -12,41 +12,29 @@ import {formatUsageLine} from './usage.js'
 
 /** Usage errors outside compatibility mode. rabbitmqctl prints all its commands instead, or gives no advice. */
 
-/** The prefixes of read-only commands. A misspelt one must not lead to a suggestion that makes changes. */
-const readOnlyName = /^(describe|get|list|show|status)_(\w+)/
-
 /** For an unknown command, or one of another topic. */
 export async function describeUnknownCommand(
   {manifest, tool, topic, args, rawArgv}: Pick<Invocation, 'manifest' | 'tool' | 'topic' | 'args' | 'rawArgv'>,
   name: string,
   redactedName: string,
 ): Promise<string> {
-  const {findClosestMatch} = await import('../../lib/suggestion.js')
+  const {suggestFlag} = await import('./invalid_flags.js')
+  const {suggestCommand} = await import('./command_suggestions.js')
   const previous = rawArgv[rawArgv.indexOf(name) - 1] ?? ''
   if (/^--[\w-]+$/.test(previous) && resolveFlagName(previous, globalFlags) === undefined) {
-    const options = Object.keys(globalFlags).map((option) => `--${option}`)
-    const intendedFlag = findClosestMatch(previous, options, 0.9)
+    const intendedFlag = suggestFlag(previous, globalFlags)
     return intendedFlag
       ? `There is no option ${previous}. Did you mean ${intendedFlag}?`
       : `Write ${previous} after the command. Only the options of '${tool.name} help options' can stand before it.`
   }
-  const commands = listCommands(manifest, topic)
-  const joined = [name, ...args].join('_')
-  const [, , object] = readOnlyName.exec(name) ?? []
-  const names = [...commands.keys()].filter((each) => object === undefined || readOnlyName.test(each))
-  const suggestion =
-    // Users type `list queues` for list_queues. Single words, such as `set`, have other meanings in other topics.
-    names.find((each) => `${joined}_`.startsWith(`${each}_`) || each === `list_${name}`) ??
-    // Suggests list_policies for describe_policy.
-    (object === undefined ? undefined : findClosestMatch(`list_${object}`, names, 0.88)) ??
-    findClosestMatch(name, names)
+  const suggestion = suggestCommand({manifest, tool, topic, name, args})
   const topics = name.includes('_') ? ['', ...tool.subtopics] : []
   const otherTopic = topics.find((each) => each !== topic && listCommands(manifest, each).has(name))
   const formatCall = (where: string, command: string) => [tool.name, where, command].filter(Boolean).join(' ')
   const first =
     otherTopic !== undefined
       ? `Command '${redactedName}' not found here: it is '${formatCall(otherTopic, name)}'.`
-      : `Command '${redactedName}' not found.${suggestion ? ` Did you mean '${formatCall(topic, suggestion)}'?` : ''}`
+      : `Command '${redactedName}' not found.${suggestion ? ` Did you mean '${formatCall('', suggestion)}'?` : ''}`
   return `${first}\nRun '${formatCall('help', topic)}' to see all commands.`
 }
 
@@ -55,17 +43,10 @@ export async function describeUsageError(stream: Output, error: UsageError, invo
   const {tool, command} = invocation
   const advice = await findAdvice(error, invocation)
   return [
-    `Error: ${redactSecrets(toSingleLine(error.message))}`,
+    `Error: ${redactSecrets(error.message)}`,
     ...(advice ? [advice] : []),
     ...(command ? [formatParagraph(`Usage: ${formatUsageLine(tool, command)}`, getWrapWidth(stream), 2)] : []),
   ].join('\n')
-}
-
-/** rabbitmqctl lists invalid flags below its error, such as `--bogus : value`. */
-function toSingleLine(message: string): string {
-  const [heading, ...options] = message.split('\n')
-  if (heading !== 'Invalid options for this command:') return message
-  return `unknown option or wrong value: ${options.map((line) => line.replace(' : ', ' ').trim()).join(', ')}`
 }
 
 /** Suggests a correction for an unknown column. */

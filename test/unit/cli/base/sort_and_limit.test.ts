@@ -132,7 +132,7 @@ describe('a list', () => {
     [['--sort', 'name,type'], '--sort takes one column'],
     [['--sort'], '--sort needs a value'],
     [['--all-vhosts', '-p', 'orders'], '--vhost and --all-vhosts exclude each other'],
-    [['--limit', '-1'], 'unknown option or wrong value: --limit -1'],
+    [['--limit', '-1'], 'invalid value for --limit: -1'],
   ] as const) {
     it(`refuses ${words.join(' ')}`, async () => {
       const {exitCode, stderr} = await run('list_queues', ...words)

@@ -341,10 +341,10 @@ describe('a usage error', () => {
     ['list_queues nosuch --formatter json', unknownColumn, listQueues],
     ['list_users --formatter bogus', `unknown formatter 'bogus', use one of ${formatters}`, listUsers],
     ['list_users --formatter aligned', `unknown formatter 'aligned', use one of ${formatters}`, listUsers],
-    ['list_users --no-table-headers --formatter csv', 'unknown option or wrong value: --no-table-headers', listUsers],
-    ['list_users --pad-to-header --formatter JSON', 'unknown option or wrong value: --pad-to-header', listUsers],
-    ['list_users --online', 'unknown option or wrong value: --online', listUsers],
-    ['add_vhost v --no-table-headers', 'unknown option or wrong value: --no-table-headers', addVhost],
+    ['list_users --no-table-headers --formatter csv', 'unknown option --no-table-headers', listUsers],
+    ['list_users --pad-to-header --formatter JSON', 'unknown option --pad-to-header', listUsers],
+    ['list_users --online', 'unknown option --online', listUsers],
+    ['add_vhost v --no-table-headers', 'unknown option --no-table-headers', addVhost],
   ] as const) {
     it(`is caused by ${typed}`, async () => {
       const stderr = `Error: ${message}\nUsage: rmqctl ${usage}\n`
@@ -410,7 +410,7 @@ describe('a usage error', () => {
 
   it('prints no letter of a password that was read as several short options', async () => {
     const {stderr} = await run('add_user', 'alice', '-hunter')
-    expect(stderr).toMatch(/^Error: unknown option or wrong value: \*{4}(, \*{4})*\nUsage: /)
+    expect(stderr).toMatch(/^Error: an unknown option is not shown[^;]* with a dash\nUsage: /)
   })
 })
 

@@ -1,0 +1,14 @@
+import leven from 'leven'
+
+/**
+ * Whether the input has the first letter of a word, and differs by one edit or two swapped letters, or by two edits for a long word. So
+ * `get` is no misspelling of `set`, nor `host` of `vhost`.
+ */
+export function isMisspelling(input: string, word: string): boolean {
+  const isAnagram = [...input].sort().join('') === [...word].sort().join('')
+  return input[0] === word[0] && leven(input, word) <= (word.length >= 8 || isAnagram ? 2 : 1)
+}
+
+/** Returns the closest word of which the input is a misspelling, or `undefined`. */
+export const findMisspelled = (input: string, words: readonly string[]): string | undefined =>
+  words.filter((word) => isMisspelling(input, word)).sort((a, b) => leven(input, a) - leven(input, b))[0]

@@ -1,0 +1,96 @@
+import {describe, expect, it} from 'vitest'
+
+import {suggestCommand} from '../../../../src/cli/parser/command_suggestions.js'
+import {lookUpCommand, readManifest} from '../../../../src/cli/parser/manifest.js'
+import {identifyTool} from '../../../../src/cli/parser/tools.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
+import {sourceRegistry} from '../../../helpers/sources.js'
+
+mockNetwork()
+
+const stderrOf = async (line: string) => {
+  const {exitCode, stderr} = await run(...line.split(' '))
+  expect(exitCode).toBe(64)
+  return stderr
+}
+
+describe('an unknown command', () => {
+  it.each([
+    ['list_shovels', 'shovel_status'],
+    ['list_alarms', 'diagnostics alarms'],
+    ['list-queues', 'list_queues'],
+    ['lsit_queues', 'list_queues'],
+    ['delte_queue', 'delete_queue'],
+    ['get_policy', 'list_policies'],
+    ['declare_user', 'add_user'],
+    ['create_vhost', 'add_vhost'],
+    ['clear_queue', 'purge_queue'],
+    ['queues list', 'list_queues'],
+    ['help queues list', 'list_queues'],
+    ['queues delete --name jobs', 'delete_queue'],
+    ['list user permissions', 'list_user_permissions'],
+    ['connections close', 'close_connection'],
+    ['policies delete', 'clear_policy'],
+    ['policies delete_definition_keys', 'update_policy'],
+    ['health_check local_alarms', 'diagnostics check_local_alarms'],
+    ['streams declare', 'declare_queue --type stream'],
+  ])('%s leads to %s', async (guess, suggestion) => {
+    expect(await stderrOf(guess)).toContain(`Did you mean 'rmqctl ${suggestion}'?`)
+  })
+
+  it.each(['restart', 'rest', 'stomp', 'shutdown_status', 'messages', 'list', 'delete'])(
+    '%s leads nowhere',
+    async (guess) => {
+      expect(await stderrOf(guess)).not.toContain('Did you mean')
+    },
+  )
+
+  const tool = identifyTool('rmqctl')
+  const manifest = readManifest(sourceRegistry, tool)
+  const objects = new Set(
+    Object.values(manifest.commands).flatMap(({id, effect}) =>
+      effect === 'write' ? (/_(.*)/.exec(id)?.[1] ?? []) : [],
+    ),
+  )
+  const suggestFor = (verb: string) =>
+    [...objects].flatMap(
+      (object) => suggestCommand({manifest, tool, topic: '', name: `${verb}_${object}`, args: []}) ?? [],
+    )
+
+  it.each(['list', 'describe', 'detail', 'check', 'see', 'read'])('%s_… never leads to a change', (verb) => {
+    // The lists and checks of the node's CLI tool count as changes too.
+    for (const line of suggestFor(verb).filter((each) => !each.includes(`${verb}_`)))
+      expect(lookUpCommand(manifest, tool, line.split(' ')).command?.entry.effect, line).toBe('read')
+  })
+
+  it.each(['declare', 'create', 'define', 'get', 'set', 'start', 'restart'])(
+    '%s_… never leads to a removal',
+    (verb) => {
+      expect(
+        suggestFor(verb).filter((line) => /\b(delete|clear|close|purge|remove|reset|stop|forget)/.test(line)),
+      ).toEqual([])
+    },
+  )
+})
+
+describe('an invalid option', () => {
+  it.each([
+    ['--host mq list_queues', 'There is no option --host. Did you mean --url?'],
+    ['list_queues --host mq', 'unknown option --host (did you mean --url?)'],
+    ['list_queues --vhots orders', 'unknown option --vhots (did you mean --vhost?)'],
+    ['delete_user app --idempotently', 'unknown option --idempotently (did you mean --if-exists?)'],
+    ['add_user app s3cret --admin', 'unknown option --admin\n'],
+    ['add_user app --tags=hunter2', 'unknown option --tags\n'],
+    ['add_user app --if-not-exist', '(did you mean --if-not-exists?)'],
+    ['add_user app s3cret --timeout soon', 'invalid value for --timeout: soon'],
+  ])('is named in %s', async (line, text) => {
+    expect(await stderrOf(line)).toContain(text)
+  })
+
+  it.each(['--bunny', '-bunny', '--bunny7 extra'])('is not named if %s may be the password', async (password) => {
+    const stderr = await stderrOf(`add_user app ${password}`)
+    expect(stderr).toContain('put -- before a secret')
+    expect(stderr).not.toContain('bunny')
+  })
+})
