@@ -1,4 +1,5 @@
 import {expect, it} from 'vitest'
+import {dryRunMessage} from './base_commands.js'
 
 import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from './management.js'
 import {run} from './run.js'
@@ -82,7 +83,7 @@ export function testTracing(name: string, tracing: boolean, banner: string, resu
 
   it('prints its banner and does not check the node in a dry run', async () => {
     const outcome = await run(...argv, '--url', origin, '-n', 'rabbit@two', '--dry-run')
-    expect(outcome).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: ''})
+    expect(outcome).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: dryRunMessage})
   })
 
   for (const status of [401, 403]) {

@@ -152,8 +152,10 @@ describe('src', () => {
   })
 
   it('claims that nothing was changed only through NothingChanged', () => {
-    // Comments, and the help for exit code 2, may have the phrase.
-    expect(findSources(/^(?!\s*(\/?\*|\/\/|differs: )).*nothing was changed/im)).toEqual(['lib/errors.ts'])
+    // Comments, a dry run and the help for exit code 2 may have the phrase.
+    expect(findSources(/^(?!\s*(\/?\*|\/\/|differs: )).*(?<!Dry run: )nothing was changed/im)).toEqual([
+      'lib/errors.ts',
+    ])
   })
 
   it('has no variable at module level', () => {
