@@ -1,5 +1,5 @@
 import {compareBytes} from '../../lib/byte_order.js'
-import {ToolError} from '../../lib/errors.js'
+import {ignoreStatus, ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import * as environment from './environment.js'
 import {isCoreApplication} from './erlang_applications.js'
@@ -58,7 +58,7 @@ export const isPlugin = ({name, isExplicit}: Plugin) =>
   isExplicit || (name.startsWith('rabbitmq_') && !libraries.has(name))
 
 /** The plugins that rmqctl's operations need. */
-export type RequiredPlugin = 'rabbitmq_shovel' | 'rabbitmq_shovel_management'
+export type RequiredPlugin = 'rabbitmq_federation' | 'rabbitmq_shovel' | 'rabbitmq_shovel_management'
 
 /**
  * Whether a plugin runs on the serving node: `GET /api/extensions`, which lists the management plugins for any user.
@@ -68,15 +68,15 @@ export type RequiredPlugin = 'rabbitmq_shovel' | 'rabbitmq_shovel_management'
  */
 export async function isRunning(client: HttpClient, plugin: RequiredPlugin): Promise<boolean | undefined> {
   const extensions = await client.list<{javascript?: string}>('/extensions')
-  // rabbitmq_shovel_management depends on rabbitmq_shovel.
-  if (extensions.some(({javascript}) => javascript === 'shovel.js')) return true
+  // A management plugin depends on the plugin that it manages.
+  const script = plugin === 'rabbitmq_federation' ? 'federation.js' : 'shovel.js'
+  if (extensions.some(({javascript}) => javascript === script)) return true
   if (plugin === 'rabbitmq_shovel_management') return false
   const settings = await environment.findText(client)
   if (settings !== undefined) return settings.includes(`{${plugin},`)
   const {node} = await overview.get(client)
   if (!node) return undefined
-  const response = await nodes.get(client, node, {columns: 'running,uptime,enabled_plugins,applications.name'}, [
-    'applications',
-  ])
-  return response.applications?.some(({name}) => name === plugin)
+  const query = {columns: 'running,uptime,enabled_plugins,applications.name'}
+  const response = await nodes.get(client, node, query, ['applications']).catch(ignoreStatus(401, 403))
+  return response?.applications?.some(({name}) => name === plugin)
 }
