@@ -1,5 +1,6 @@
 import * as clients from '../../../client/api/clients.js'
 import * as exchanges from '../../../client/api/exchanges.js'
+import * as federation from '../../../client/api/federation.js'
 import {findUnpublishableHeaders} from '../../../client/api/message_losses.js'
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions.js'
@@ -49,6 +50,7 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
     )
     if (affectsQueueSettings && !isVhostDeleted && !isVhostCreated)
       losses.push(...(await addPolicyEffects(client, vhostName, vhostChanges)))
+    await addFederationRisks(client, vhostName, vhostChanges)
     const topologyChanges = vhostChanges.filter(
       ({kind, action}) => action !== 'create' && (kind === exchange || kind === queue),
     )
@@ -65,6 +67,23 @@ function addLosses(change: Change, usage: QueueUsage | undefined): void {
   const {messages, consumers, outage, isStale} = effectiveUsage
   Object.assign(change, {messages, consumers, hasStaleCounts: isStale}, outage && {outage})
   if (!keepsMessages(change) && mayLoseData(effectiveUsage)) change.needs.push('allow-data-loss')
+}
+
+/** Any update of the policy of a federated exchange restarts its links (seen on 4.2.5). */
+async function addFederationRisks(client: HttpClient, vhostName: string, changes: readonly Change[]): Promise<void> {
+  const federates = ({live}: Change) =>
+    Object.keys(live?.definition ?? {}).some((key) => key.startsWith('federation-upstream'))
+  const updates = changes.filter((change) => change.kind === policy && change.action === 'update' && federates(change))
+  if (updates.length === 0) return
+  const [liveExchanges, upstreams] = await Promise.all([
+    exchanges.list(client, vhostName, ['name', 'policy']),
+    federation.listUpstreamsWithCleanup(client).catch(ignoreStatus(401, 403)),
+  ])
+  if (upstreams?.every((upstream) => upstream.vhost !== vhostName)) return
+  for (const change of updates.filter(({item}) => liveExchanges.some((each) => each.policy === item.name))) {
+    change.risks = ['its exchange federation links restart, which may delete the messages that wait for them']
+    change.needs.push('allow-data-loss')
+  }
 }
 
 /** Rejects changes that involve a queue whose node is down, on RabbitMQ versions that hide such a queue. */

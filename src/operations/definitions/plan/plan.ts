@@ -46,7 +46,7 @@ export interface Change {
    * as.
    */
   blockedUsers?: string[]
-  /** What may be lost while the object is replaced, as clauses. */
+  /** What may be lost while the object is replaced or updated, as clauses. */
   risks?: string[]
   /** How a replaced or migrated queue will behave differently, beyond what `differences` shows. */
   behaviour?: BehaviourChange[]
