@@ -17,9 +17,14 @@ export const declarationFlags = {
  * Parses `name=value` pairs. A value is JSON if it parses, otherwise a string: `x-max-length=10` is a number,
  * `note="10"` a string.
  *
+ * @param expectsString whether the value for a name stays a string even if it looks like a number
  * @throws UsageError (64) for a pair without `=`
  */
-export async function parsePairs(flagName: string, assignments: readonly string[] = []): Promise<Record<string, Json>> {
+export async function parsePairs(
+  flagName: string,
+  assignments: readonly string[] = [],
+  expectsString: (name: string) => boolean = () => false,
+): Promise<Record<string, Json>> {
   const pairs: [string, Json][] = []
   for (const assignment of assignments) {
     const separatorIndex = assignment.indexOf('=')
@@ -27,7 +32,8 @@ export async function parsePairs(flagName: string, assignments: readonly string[
       throw new UsageError(`--${flagName} takes name=value, and not ${JSON.stringify(assignment)}`)
     const text = assignment.slice(separatorIndex + 1)
     const value = await parseUserJson(text).catch(() => text)
-    pairs.push([assignment.slice(0, separatorIndex), value as Json])
+    const name = assignment.slice(0, separatorIndex)
+    pairs.push([name, typeof value !== 'string' && expectsString(name) ? text : (value as Json)])
   }
   return Object.fromEntries(pairs)
 }

@@ -69,7 +69,7 @@ export async function assertVhostUnused(client: HttpClient, name: string): Promi
   const usedQueue = [...(await fetchQueueUsage(client, name)).values()].find(mayLoseData)
   if (!usedQueue) return
   const reason = describeLoss(usedQueue, 'its queues are in use since the plan was made')
-  throw new ToolError(`${reason}. Run apply again.`, 'differs')
+  throw new ToolError(`${reason}. Run the command again.`, 'differs')
 }
 
 const describeLoss = ({outage}: Pick<QueueUsage, 'outage'>, defaultReason: string): string =>
@@ -89,7 +89,7 @@ export async function revalidateQueueLosses(client: HttpClient, changes: readonl
 
 function failChange(change: Change, reason: string): void {
   change.result = 'failed'
-  change.error = `${reason}. Run apply again.`
+  change.error = `${reason}. Run the command again.`
 }
 
 /**

@@ -1,0 +1,51 @@
+import * as Args from '@oclif/core/args'
+import * as Flags from '@oclif/core/flags'
+import type {InferredArgs, InferredFlags} from '@oclif/core/interfaces'
+
+import {UsageError} from '../../lib/errors.js'
+import {omitUndefined} from '../../lib/json.js'
+import {expectsString} from '../../operations/definitions/load/schema.js'
+import type {PolicyUpdate} from '../../operations/definitions/plan/policy_update.js'
+import {integer, repeatable} from '../parser/flags.js'
+import {parsePairs} from './pairs.js'
+import {policyArgs} from './policies.js'
+
+export const policyUpdateArgs = {
+  name: policyArgs.name,
+  'key=value': Args.string({multiple: true, description: 'Key to add or change, such as max-length=1000'}),
+}
+
+export const policyUpdateFlags = {
+  unset: repeatable({helpValue: '<key>', summary: 'Key to remove; may be repeated'}),
+  pattern: Flags.string({helpValue: '<regexp>', summary: 'New pattern for the names that the policy applies to'}),
+  priority: integer({helpValue: '<priority>', summary: 'New priority, a whole number'}),
+  'apply-to': Flags.string({
+    helpValue: '<apply-to>',
+    summary: 'New kind of object: queues, exchanges or all; from 3.12 on also classic_queues, quorum_queues or streams',
+  }),
+  'allow-data-loss': Flags.boolean({summary: 'Allow a change that loses messages'}),
+  'dry-run': Flags.boolean({summary: 'Print the plan and change nothing'}),
+}
+
+type UpdateArgs = InferredArgs<typeof policyUpdateArgs>
+type UpdateFlags = InferredFlags<typeof policyUpdateFlags> & {vhost: string}
+
+const toFields = (flags: UpdateFlags) =>
+  omitUndefined({pattern: flags.pattern, priority: flags.priority, 'apply-to': flags['apply-to']})
+
+/** @throws UsageError (64) if the command line changes nothing, has a malformed pair, or names a key twice */
+export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flags: UpdateFlags): void {
+  if (pairs.some((pair) => !/^[^={]+=/.test(pair)))
+    throw new UsageError('write each key as key=value, such as max-length=1000')
+  const keys = [...pairs.map((pair) => pair.slice(0, pair.indexOf('='))), ...(flags.unset ?? [])]
+  if (keys.length === 0 && Object.keys(toFields(flags)).length === 0)
+    throw new UsageError('name a change: key=value, --unset, --pattern, --priority or --apply-to')
+  const repeatedKey = keys.find((key, index) => keys.indexOf(key) !== index)
+  if (repeatedKey !== undefined) throw new UsageError(`the key ${repeatedKey} is named twice`)
+}
+
+/** A value is JSON if it parses, except for keys that take a string, as in `dead-letter-routing-key=404`. */
+export async function parsePolicyUpdate(args: UpdateArgs, flags: UpdateFlags): Promise<PolicyUpdate> {
+  const set = await parsePairs('key', args['key=value'], (key) => expectsString(['policies', 0, 'definition', key]))
+  return {vhost: flags.vhost, name: args.name, fields: toFields(flags), set, unset: flags.unset ?? []}
+}

@@ -1,0 +1,57 @@
+import {ApiCommand} from '../cli/base/api.js'
+import {PlanRunner, planExits} from '../cli/base/plan_runner.js'
+import {
+  parsePolicyUpdate,
+  policyUpdateArgs,
+  policyUpdateFlags,
+  validatePolicyUpdate,
+} from '../cli/flags/policy_update.js'
+import {vhost} from '../cli/parser/flags.js'
+import {operatorPolicy} from '../operations/definitions/kinds/index.js'
+import {planPolicyUpdate} from '../operations/definitions/plan/policy_update.js'
+
+export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperatorPolicy> {
+  static override isExtension = true
+  static override summary = 'Change some keys of an operator policy and keep the others'
+  static override description =
+    'Change some keys of an operator policy. Its other keys, pattern, priority and apply-to stay unless you name them. As with apply, a change that would make a queue lose messages needs --allow-data-loss'
+  static override usage = 'update_operator_policy <name> [<key=value> ...] [--unset <key> ...]'
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> --vhost orders ceiling max-length=5000 --unset message-ttl',
+    '<%= config.bin %> <%= command.id %> --vhost orders ceiling --priority 10 --dry-run',
+  ]
+  static override section = 'Policies'
+  static override guides = ['parameters']
+  static override access = 'the administrator tag'
+  static override verifyWith = 'list_operator_policies'
+  static override args = policyUpdateArgs
+  static override flags = {...vhost, ...policyUpdateFlags}
+  static override exits = planExits
+  static override effect = 'write' as const
+
+  private readonly planRunner: PlanRunner = new PlanRunner(this, {
+    compare: async () => planPolicyUpdate(this.client, operatorPolicy, await parsePolicyUpdate(this.args, this.flags)),
+    getFlags: () => this.flags,
+  })
+
+  protected override get requirements() {
+    return {purpose: 'update operator policies', features: ['operatorPolicies'], tag: 'administrator'} as const
+  }
+
+  protected override validate() {
+    validatePolicyUpdate(this.args, this.flags)
+  }
+
+  protected override banner() {
+    return `Updating operator policy '${this.args.name}' in vhost '${this.flags.vhost}' ...`
+  }
+
+  protected override async preview() {
+    await this.planRunner.preview()
+    await super.preview()
+  }
+
+  protected override work() {
+    return this.planRunner.apply()
+  }
+}

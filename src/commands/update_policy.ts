@@ -1,0 +1,53 @@
+import {ApiCommand} from '../cli/base/api.js'
+import {PlanRunner, planExits} from '../cli/base/plan_runner.js'
+import {
+  parsePolicyUpdate,
+  policyUpdateArgs,
+  policyUpdateFlags,
+  validatePolicyUpdate,
+} from '../cli/flags/policy_update.js'
+import {vhost} from '../cli/parser/flags.js'
+import {policy} from '../operations/definitions/kinds/index.js'
+import {planPolicyUpdate} from '../operations/definitions/plan/policy_update.js'
+
+export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
+  static override isExtension = true
+  static override summary = 'Change some keys of a policy and keep the others'
+  static override description =
+    'Change some keys of a policy. Its other keys, pattern, priority and apply-to stay unless you name them. As with apply, a change that would make a queue lose messages needs --allow-data-loss'
+  static override usage = 'update_policy <name> [<key=value> ...] [--unset <key> ...]'
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> --vhost orders limit max-length=5000 --unset message-ttl',
+    '<%= config.bin %> <%= command.id %> --vhost orders limit --priority 10 --dry-run',
+  ]
+  static override section = 'Policies'
+  static override guides = ['parameters']
+  static override access = 'the policymaker tag and access to the virtual host'
+  static override verifyWith = 'list_policies'
+  static override args = policyUpdateArgs
+  static override flags = {...vhost, ...policyUpdateFlags}
+  static override exits = planExits
+  static override effect = 'write' as const
+
+  private readonly planRunner: PlanRunner = new PlanRunner(this, {
+    compare: async () => planPolicyUpdate(this.client, policy, await parsePolicyUpdate(this.args, this.flags)),
+    getFlags: () => this.flags,
+  })
+
+  protected override validate() {
+    validatePolicyUpdate(this.args, this.flags)
+  }
+
+  protected override banner() {
+    return `Updating policy '${this.args.name}' in vhost '${this.flags.vhost}' ...`
+  }
+
+  protected override async preview() {
+    await this.planRunner.preview()
+    await super.preview()
+  }
+
+  protected override work() {
+    return this.planRunner.apply()
+  }
+}

@@ -1,0 +1,105 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
+import {run} from '../helpers/run.js'
+
+const definition = {'max-length': 100, 'message-ttl': 60_000}
+const policy = {vhost: '/', name: 'limit', pattern: '^orders', 'apply-to': 'queues', priority: 7, definition}
+
+let broker: FakeBroker
+beforeEach(() => {
+  broker = new FakeBroker()
+  broker.policies.set('limit', policy)
+})
+
+const update = (...args: string[]) => run('update_policy', 'limit', ...args)
+
+/** Runs an action just before the broker handles the nth matching request. */
+function beforeRequest(request: RegExp, nth: number, action: () => void) {
+  let count = 0
+  broker.on(request, () => void (++count === nth && action()))
+}
+
+describe('update_policy', () => {
+  it('keeps what is not named, and writes nothing the second time', async () => {
+    const args = ['overflow=reject-publish', '--unset', 'message-ttl', '--unset', 'expires']
+    expect(await update(...args)).toMatchObject({exitCode: 0, stderr: "Note: policy 'limit' has no key expires.\n"})
+    expect(await update(...args)).toMatchObject({exitCode: 0, stdout: expect.stringContaining('nothing to change')})
+    expect(broker.policies.get('limit')).toEqual({
+      ...policy,
+      definition: {'max-length': 100, overflow: 'reject-publish'},
+    })
+    expect(broker.writes).toEqual(['PUT /policies/limit'])
+  })
+
+  it('changes the pattern, the priority and apply-to', async () => {
+    await update('--pattern', '', '--priority', '0', '--apply-to', 'all')
+    expect(broker.policies.get('limit')).toEqual({...policy, pattern: '', priority: 0, 'apply-to': 'all'})
+  })
+
+  it.each([
+    ['expires', '5', 5],
+    ['dead-letter-routing-key', '404', '404'],
+    ['dead-letter-routing-key', 'a=${env:HOME}', 'a=${env:HOME}'],
+    ['dead-letter-exchange', '', ''],
+    ['of-a-plugin', '["a",true]', ['a', true]],
+  ])('reads %s=%s as %j', async (key, text, value) => {
+    await update(`${key}=${text}`)
+    expect(broker.policies.get('limit')?.definition).toEqual({...definition, [key]: value})
+  })
+
+  it('leaves the temporary policy of an interrupted apply alone', async () => {
+    broker.policies.set('rmqctl-stand-in-1', {...policy, name: 'rmqctl-stand-in-1'})
+    await update('max-length=200')
+    expect(broker.writes).toEqual(['PUT /policies/limit'])
+  })
+
+  it.each([
+    ['limit', 64, 'name a change'],
+    ['limit {"max-length":1}', 64, 'write each key as key=value'],
+    ['limit expires=1 --unset expires', 64, 'the key expires is named twice'],
+    ['limit max-length=many', 65, 'max-length must be a whole number.'],
+    ['limit max-length=null', 65, '--unset max-length'],
+    ['limit --apply-to queue', 65, 'apply-to must be one of'],
+    ['limit --pattern (', 65, 'pattern '],
+    ['limit --unset max-length --unset message-ttl', 65, 'delete it with clear_policy'],
+    ['limits expires=1', 65, "there is no policy 'limits' in vhost '/': did you mean 'limit'?"],
+  ])('refuses %s with %i', async (line, exitCode, message) => {
+    const outcome = await run('update_policy', ...line.split(' '))
+    expect(outcome).toMatchObject({exitCode, stderr: expect.stringContaining(message)})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('needs --allow-data-loss to drop messages, and says so in a dry run', async () => {
+    broker.addQueue('orders', createMessages(10))
+    const stdout = expect.stringMatching(/! queue +orders .*add --allow-data-loss/s)
+    expect(await update('max-length=3', '--dry-run')).toMatchObject({exitCode: 0, stdout})
+    expect(await update('max-length=3')).toMatchObject({exitCode: 2, stdout})
+    expect(broker.writes).toEqual([])
+    expect(await update('max-length=3', '--allow-data-loss')).toMatchObject({exitCode: 0})
+  })
+
+  it.each([
+    ['default', 2],
+    ['never', 0],
+  ])('for a federated exchange with the cleanup mode %s, exits with %i', async (mode, exitCode) => {
+    broker.policies.set('limit', {...policy, 'apply-to': 'exchanges', definition: {'federation-upstream': 'eu'}})
+    broker.addExchange('orders', 'topic', {policy: 'limit'})
+    const value = {uri: 'amqp://', 'resource-cleanup-mode': mode}
+    broker.on(/^GET \/parameters/, () => [200, [{vhost: '/', component: 'federation-upstream', name: 'eu', value}]])
+    expect(await update('--priority', '8')).toMatchObject({exitCode})
+  })
+
+  it('counts the messages again before it writes', async () => {
+    const {messages} = broker.addQueue('orders')
+    // The command looks for interrupted runs after it has planned.
+    beforeRequest(/^GET \/global-parameters/, 1, () => messages.push(...createMessages(10)))
+    expect(await update('max-length=3')).toMatchObject({exitCode: 2, stdout: expect.stringContaining('by now')})
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([2, 3, 4, 5])('does not revert a change that someone makes before read %i', async (nth) => {
+    beforeRequest(/^GET \/policies/, nth, () => broker.policies.set('limit', {...policy, priority: 8}))
+    expect(await update('max-length=200')).toMatchObject({exitCode: 2})
+    expect(broker.writes).toEqual([])
+  })
+})
