@@ -21,10 +21,10 @@ export interface Column<R> {
 
 /**
  * How a terminal displays a value: `size` (bytes) as `62 MB`, `rate` with one decimal, `time` (milliseconds) as a date,
- * and `exact` unchanged, as for a port or an error. By default, numbers have thousands separators and long text is
- * truncated.
+ * `duration` (seconds) as `3 days`, and `exact` unchanged, as for a port or an error. By default, numbers have
+ * thousands separators and long text is truncated.
  */
-export type DisplayFormat = 'size' | 'rate' | 'time' | 'exact'
+export type DisplayFormat = 'size' | 'rate' | 'time' | 'duration' | 'exact'
 
 export type Columns<R> = Record<string, Column<R>>
 

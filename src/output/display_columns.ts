@@ -1,5 +1,12 @@
 import {isInteger, isNumber, type Row, type Term} from '../lib/erlang/term.js'
-import {formatCount, formatDateTime, formatNumber, formatPerSecond, formatSize} from '../lib/numbers.js'
+import {
+  formatApproximateDuration,
+  formatCount,
+  formatDateTime,
+  formatNumber,
+  formatPerSecond,
+  formatSize,
+} from '../lib/numbers.js'
 import {formatCell} from './cell.js'
 import type {DisplayFormat} from './columns.js'
 import type {FormatOptions} from './formatters/formatter.js'
@@ -41,5 +48,6 @@ function formatForDisplay(term: Term, displayFormat: DisplayFormat | undefined):
   if (displayFormat === 'size') return formatSize(term)
   if (displayFormat === 'rate') return formatPerSecond(term)
   if (displayFormat === 'time') return formatDateTime(new Date(Number(term)))
+  if (displayFormat === 'duration') return formatApproximateDuration(Number(term) * 1000)
   return isInteger(term) ? formatCount(term) : formatNumber(term)
 }

@@ -1,12 +1,12 @@
 import amqp from 'amqplib'
-import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {waitForBroker} from '../helpers/live/clients.js'
 import {compareOn, type ParityCase, sortJsonKeys} from '../helpers/live/compare.js'
 import {getSharedCluster} from '../helpers/live/shared_cluster.js'
-import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {asRmqctl, createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const isOld = !isVersionAtLeast('4.0')
@@ -16,8 +16,14 @@ const variations = [[], ['-s'], ['--formatter', 'json']]
 describe('a cluster of three nodes', () => {
   let whole: () => Promise<void>
   let one: Broker
+  let two: Broker
   let three: Broker
   const run = (...args: string[]) => runRmqctl(one, args, {link: createToolLink(tool)})
+
+  const listNode = async ({node}: Broker) => {
+    const {stdout} = await runRmqctl(one, ['list_nodes', '--where', `name=${node}`, '--formatter', 'json'], asRmqctl)
+    return JSON.parse(stdout)[0]
+  }
 
   const inAll = async (words: string[], more: Partial<ParityCase> = {}) => {
     for (const options of variations)
@@ -26,7 +32,7 @@ describe('a cluster of three nodes', () => {
 
   beforeAll(async () => {
     const cluster = await getSharedCluster()
-    ;[one, , three] = cluster.nodes
+    ;[one, two, three] = cluster.nodes
     whole = cluster.waitForAllNodes
     if (isOld) {
       const definition = {'ha-mode': 'nodes', 'ha-params': [one.node, three.node]}
@@ -106,6 +112,7 @@ describe('a cluster of three nodes', () => {
     await inAll(['check_alarms'])
     await inAll(['check_local_alarms'])
     await compareOn(one, {tool, args: ['-n', three.node, 'check_local_alarms']})
+    await expect.poll(() => listNode(three)).toMatchObject({alarms: ['disk']})
     await three.rabbitmqctl('set_disk_free_limit', '1MB')
     await waitForBroker('recover', async () => !(await alarmed(one)()))
   })
@@ -123,6 +130,20 @@ describe('a cluster of three nodes', () => {
     for (const words of [['listeners'], ['check_port_listener', '5672'], ['check_virtual_hosts'], ['log_location']]) {
       expect(await run('-n', three.node, ...words)).toMatchObject({exitCode: 69, stdout: ''})
     }
+  })
+
+  it('lists a node in service, one under maintenance and one that is down', async () => {
+    await three.rabbitmqctl('stop_app')
+    onTestFinished(async () => void (await two.tool('rabbitmq-upgrade', ['revive'])))
+    expect(await two.tool('rabbitmq-upgrade', ['drain'])).toMatchObject({exitCode: 0})
+    const running = {state: 'running', version: one.release, alarms: [], uptime: expect.any(Number)}
+    await expect
+      .poll(() => Promise.all([one, two, three].map(listNode)))
+      .toMatchObject([
+        {...running, maintenance: false},
+        {...running, maintenance: isVersionAtLeast('3.12.1') ? true : 'unknown'},
+        {state: 'down', version: 'unknown', maintenance: 'unknown', alarms: 'unknown', uptime: ''},
+      ])
   })
 
   it('fails for a node under maintenance', async () => {

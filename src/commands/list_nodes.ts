@@ -1,0 +1,37 @@
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {timeout} from '../cli/parser/flags.js'
+import * as nodeSummaries from '../client/api/node_summaries.js'
+import {type Columns, displayAs, fields, fromAtoms, fromJson} from '../output/columns.js'
+
+type Node = nodeSummaries.NodeSummary
+
+export default class ListNodes extends ListCommand<typeof ListNodes, Node> {
+  static override isExtension = true
+  static override summary = 'List the nodes of the cluster with their version, state and alarms'
+  static override description =
+    'List the nodes of the cluster with their version, state, maintenance mode, resource alarms and uptime in seconds. What a node does not report is printed as unknown, or empty for the uptime'
+  static override usage = 'list_nodes [--no-table-headers] [<column> ...]'
+  static override examples = [
+    '<%= config.bin %> <%= command.id %>',
+    '<%= config.bin %> <%= command.id %> --where state=down name',
+  ]
+  static override section = 'Cluster'
+  static override guides = ['clustering']
+  static override access = 'the monitoring tag'
+  static override args = columnArgs
+  static override flags = timeout
+  // An empty cell would look like a node without alarms.
+  static override columns = {
+    ...fields<Node>((value) => fromJson(value ?? 'unknown'))('name', 'version', 'state', 'maintenance'),
+    ...fields<Node>((value) => fromAtoms(value ?? 'unknown'))('alarms'),
+    ...displayAs('duration', fields<Node>()('uptime')),
+  } satisfies Columns<Node>
+
+  protected override banner() {
+    return 'Listing nodes ...'
+  }
+
+  protected override items() {
+    return nodeSummaries.list(this.client)
+  }
+}
