@@ -5,10 +5,11 @@ import {afterAll, describe, expect, it} from 'vitest'
 import type {Certainty, Messages} from '../../src/client/api/binding_match.js'
 import {findDeadLetterRoute} from '../../src/client/api/dead_letters.js'
 import {Retention} from '../../src/client/api/retention.js'
-import {Routing} from '../../src/client/api/routing.js'
+import {type Route, Routing} from '../../src/client/api/routing.js'
 import {HttpClient} from '../../src/client/http/client.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {createSettings} from '../helpers/settings.js'
 
 const vhost = 'routing'
@@ -105,6 +106,21 @@ function generalize(key: string): Messages[] {
   return [{routingKey: key}, ...patterns.map((each) => ({keyPattern: each.join('.')})), {}]
 }
 
+const listLeaves = (routes: readonly Route[]): string[] =>
+  routes.flatMap((route) => (route.kind === 'queue' ? [route.name] : listLeaves(route.routes ?? [])))
+
+/** Checks that describe_exchange names exactly the queues that a message has reached. */
+async function expectDescribed({exchange, routingKey, headers}: Scenario['messages'][number], actual: string[]) {
+  const headerArgs = Object.entries(headers).map(([name, value]) => `--header=${name}=${JSON.stringify(value)}`)
+  const args = ['-p', vhost, exchange, '--routing-key', routingKey, ...headerArgs, '--formatter', 'json']
+  const {routed, queues, routes} = JSON.parse(
+    (await runRmqctl(broker, ['describe_exchange', ...args], asRmqctl)).stdout,
+  )
+  expect(routed).toBe(actual.length > 0 ? 'certainly' : 'never')
+  expect(queues).toEqual(actual.toSorted().map((name) => ({name, routed: 'certainly'})))
+  expect(new Set(listLeaves(routes))).toEqual(new Set(actual))
+}
+
 const client = HttpClient.connect(createSettings(broker.url, {password: broker.password}))
 afterAll(async () => {
   await client.close()
@@ -128,9 +144,14 @@ describe('the routing model', () => {
         const predicted = queueNames.filter((name) => routing.findReachableQueues(exchange, known).has(name))
         expect(predicted, `message ${id}`).toEqual(actual)
         expect(routing.reachesQueue(exchange, known, exists)).toBe(actual.length > 0 ? 'certainly' : 'never')
+        expect(new Set(listLeaves(routing.trace(exchange, known)).filter(exists))).toEqual(new Set(actual))
+        if (id === 0) await expectDescribed({exchange, ...known}, actual)
         for (const messages of generalize(known.routingKey)) {
           const arrival = routing.reachesQueue(exchange, messages, exists)
           expect(arrival, `message ${id} as ${JSON.stringify(messages)}`).not.toBe(contradictionOf(actual))
+          expect(actual).toEqual(
+            expect.arrayContaining([...routing.findCertainQueues(exchange, messages)].filter(exists)),
+          )
           if (exchange !== '')
             expect([...routing.findReachableQueues(exchange, messages)]).toEqual(expect.arrayContaining(actual))
           seen.add(`messages ${arrival}`)

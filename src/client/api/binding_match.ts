@@ -20,6 +20,17 @@ const broadcastTypes = ['fanout', 'x-recent-history']
 /** Exchange types that route each message to exactly one of their bindings. */
 export const singleTargetTypes = ['x-consistent-hash', 'x-modulus-hash', 'x-random']
 
+/** Whether `matchBinding` knows the rules of an exchange type. */
+export const isModelledType = (type: string): boolean =>
+  ['direct', 'topic', 'headers', ...broadcastTypes].includes(type)
+
+/** Returns the messages that a binding key lets through an exchange of this type. */
+export function toBoundMessages(type: string | undefined, key: string): Messages {
+  if (type !== 'direct' && type !== 'topic') return {}
+  const hasWildcard = type === 'topic' && toWords(key).some((word) => word === '*' || word === '#')
+  return hasWildcard ? {keyPattern: key} : {routingKey: key}
+}
+
 /**
  * Returns whether a binding of an exchange of this type matches messages. For an unknown type it possibly does.
  *

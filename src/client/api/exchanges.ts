@@ -60,6 +60,21 @@ export async function find(client: HttpClient, vhost: string, name: string): Pro
 }
 
 /**
+ * Like `find`, for an exchange that must exist. Otherwise it suggests a similar name: `GET /api/exchanges/{vhost}`.
+ *
+ * @throws ToolError (65) if the exchange does not exist
+ */
+export async function get(client: HttpClient, vhost: string, name: string): Promise<Exchange> {
+  const exchange = await find(client, vhost, name)
+  if (exchange) return exchange
+  const {findClosestMatch} = await import('../../lib/suggestion.js')
+  const names = (await list(client, vhost, ['name'])).map((each) => each.name)
+  const similarName = findClosestMatch(name, names)
+  const advice = similarName ? `: did you mean '${similarName}'?` : '.'
+  throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'${advice}`, 'dataError')
+}
+
+/**
  * Returns the name of an exchange's alternate exchange, from its arguments or else its policy:
  * `GET /api/policies/{vhost}/{name}`. Returns `undefined` if it has none.
  *

@@ -1,10 +1,10 @@
+import {compareBytes} from '../../lib/byte_order.js'
 import {groupBy} from '../../lib/collections.js'
 import type {HttpClient} from '../http/client.js'
-import {type Certainty, type Messages, matchBinding, singleTargetTypes} from './binding_match.js'
+import {type Certainty, type Messages, matchBinding, singleTargetTypes, toBoundMessages} from './binding_match.js'
 import * as bindings from './bindings.js'
 import * as exchanges from './exchanges.js'
 import {listInVhost, type NamedPolicy} from './policies.js'
-import {toWords} from './topics.js'
 import {listWithUnknownBindings} from './unavailable_queues.js'
 
 type Binding = Omit<bindings.Binding, 'properties_key'>
@@ -23,10 +23,28 @@ export interface Topology {
   queuesWithUnknownBindings?: readonly string[]
 }
 
+/** A step from an exchange to a queue or another exchange, with the steps that follow. */
+export interface Route {
+  kind: 'queue' | 'exchange'
+  name: string
+  via: 'binding' | 'alternate-exchange'
+  /** Absent for an alternate exchange, and for a queue whose bindings are unknown. */
+  binding?: Pick<Binding, 'routing_key' | 'arguments'> | undefined
+  /** The policy that sets the alternate exchange. */
+  policy?: string | undefined
+  /** Whether all of the messages that reach the source take this step. */
+  isCertain: boolean
+  /** The type of the destination exchange. */
+  type?: string
+  routes?: Route[]
+  /** Why an exchange has no `routes`: it is an ancestor, appears earlier in the tree, or does not exist. */
+  end?: 'cycle' | 'repeated' | 'missing'
+}
+
 /** Where one exchange may pass some messages. */
 interface Hop {
   /** The destinations of the bindings that possibly or certainly match. */
-  targets: {name: string; isQueue: boolean; isCertain: boolean}[]
+  targets: {name: string; isQueue: boolean; isCertain: boolean; binding?: Route['binding']}[]
   /** Whether each message matches at least one binding. */
   isAlwaysMatched: boolean
   /** The alternate exchange, if messages may get there. */
@@ -86,6 +104,40 @@ export class Routing {
     return new Set(targets.filter(({isQueue}) => isQueue).map(({name}) => name))
   }
 
+  /** Returns the names of the queues that all of the messages reach along the same path. */
+  findCertainQueues(exchange: string, messages: Messages = {}): Set<string> {
+    const hops = this.#follow(exchange, messages)
+    const reached = {exchange: new Set([exchange]), queue: new Set<string>()}
+    for (const source of reached.exchange)
+      for (const {kind, name, isCertain} of this.#listSteps(source, hops.get(source)))
+        if (isCertain) reached[kind].add(name)
+    return reached.queue
+  }
+
+  /** Returns the routes that messages may take, as a tree. Like the broker, it follows each exchange only once. */
+  trace(exchange: string, messages: Messages = {}): Route[] {
+    const hops = this.#follow(exchange, messages)
+    const visited = new Set([exchange])
+    const expand = (source: string, ancestors: readonly string[]): Route[] =>
+      this.#listSteps(source, hops.get(source)).map((step) => {
+        if (step.kind === 'queue') return step
+        const {name} = step
+        const type = this.#exchanges.get(name)?.type
+        if (type === undefined) return {...step, end: 'missing'}
+        if (visited.has(name)) return {...step, type, end: ancestors.includes(name) ? 'cycle' : 'repeated'}
+        visited.add(name)
+        return {...step, type, routes: expand(name, [...ancestors, name])}
+      })
+    return expand(exchange, [exchange])
+  }
+
+  /** Whether messages published to an exchange may reach a queue if it were bound to `source` with a key. */
+  mayMatchNewBinding(exchange: string, messages: Messages, source: string, key: string): boolean {
+    const type = this.#exchanges.get(source)?.type
+    if (type === undefined || !this.#follow(exchange, messages).has(source)) return false
+    return matchBinding(type, {routing_key: key, arguments: {}}, messages) !== 'never'
+  }
+
   /**
    * Returns whether messages published to an exchange reach a queue. `certainly` does not mean that all reach the same.
    *
@@ -121,12 +173,27 @@ export class Routing {
    */
   listBoundMessages(queue: string): Messages[] {
     if (this.queuesWithUnknownBindings.includes(queue)) return [{}]
-    return (this.#byQueue.get(queue) ?? []).map(({source, routing_key: key}) => {
-      const type = this.#exchanges.get(source)?.type
-      if (type !== 'direct' && type !== 'topic') return {}
-      const hasWildcard = type === 'topic' && toWords(key).some((word) => word === '*' || word === '#')
-      return hasWildcard ? {keyPattern: key} : {routingKey: key}
-    })
+    return (this.#byQueue.get(queue) ?? []).map(({source, routing_key: key}) =>
+      toBoundMessages(this.#exchanges.get(source)?.type, key),
+    )
+  }
+
+  /** Lists the bindings of a hop by destination, and then its alternate exchange. */
+  #listSteps(source: string, hop: Hop | undefined): Route[] {
+    if (!hop) return []
+    const steps = hop.targets
+      .map(({isQueue, ...target}): Route => ({...target, kind: isQueue ? 'queue' : 'exchange', via: 'binding'}))
+      .sort((a, b) => compareBytes(a.name, b.name))
+    if (hop.alternate === undefined) return steps
+    const {arguments: args, policy} = this.#exchanges.get(source) as Exchange
+    const alternate: Route = {
+      kind: 'exchange',
+      name: hop.alternate,
+      via: 'alternate-exchange',
+      policy: 'alternate-exchange' in args ? undefined : String(policy),
+      isCertain: steps.length === 0,
+    }
+    return [...steps, alternate]
   }
 
   /** Returns the hop of each exchange that the messages may pass. */
@@ -153,7 +220,7 @@ export class Routing {
         : this.#bySource.get(name)
     const matches = (candidates ?? []).flatMap((binding) => {
       const match = matchBinding(type, binding, messages)
-      const target = {name: binding.destination, isQueue: binding.destination_type === 'queue'}
+      const target = {name: binding.destination, isQueue: binding.destination_type === 'queue', binding}
       return match === 'never' ? [] : [{...target, isCertain: match === 'certainly'}]
     })
     const isAlwaysMatched = matches.some(({isCertain}) => isCertain || singleTargetTypes.includes(type))
@@ -175,7 +242,10 @@ export class Routing {
 }
 
 const toDefaultHop = ({routingKey}: Messages): Hop => ({
-  targets: routingKey === undefined ? [] : [{name: routingKey, isQueue: true, isCertain: true}],
+  targets:
+    routingKey === undefined
+      ? []
+      : [{name: routingKey, isQueue: true, isCertain: true, binding: {routing_key: routingKey, arguments: {}}}],
   isAlwaysMatched: routingKey !== undefined,
   alternate: undefined,
   hasUnknownPolicy: false,
