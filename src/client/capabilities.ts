@@ -197,6 +197,11 @@ export const features = {
     endpoint: /^\/api\/stream\/[^/]+\/[^/]+\/tracking/,
     source: 'rabbit_stream_tracking_mgmt.erl',
   },
+  federationQueueType: {
+    description: 'a choice of queue type for federation links',
+    since: '3.13.1',
+    source: 'rabbit_federation_parameters.erl',
+  },
   quorumStatus: {
     description: 'the Raft state of quorum queues in its API',
     since: '3.13.7',

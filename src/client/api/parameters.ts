@@ -1,7 +1,7 @@
 import {HttpError, ignoreError, translateStatus} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
+import {ignoreNotFound, ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import * as policies from './policies.js'
 import {listItemFeatures} from './required_features.js'
 import {assertSupported} from './versions.js'
@@ -34,6 +34,22 @@ export async function listInVhost(client: HttpClient, vhost: string): Promise<Pa
   const parameters = (await list(client)).filter((parameter) => parameter.vhost === vhost)
   if (parameters.length === 0) await assertVhostExists(client, vhost)
   return parameters
+}
+
+/**
+ * Fetches a runtime parameter: `GET /api/parameters/{component}/{vhost}/{name}`.
+ *
+ * @returns `undefined` if the parameter does not exist
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function find(
+  client: HttpClient,
+  {vhost, component, name}: Omit<Parameter, 'value'>,
+): Promise<Parameter | undefined> {
+  const parameter = await ignoreNotFound(client.get<Parameter>(path`/parameters/${component}/${vhost}/${name}`))
+  if (!parameter) await assertVhostExists(client, vhost)
+  return parameter
 }
 
 /**

@@ -88,6 +88,7 @@ export function listItemFeatures(category: string, item: JsonObject): FeatureNam
 function listParameterFeatures(component: string, value: JsonObject): FeatureName[] {
   const feature = featuresByComponent[component]
   if (feature) return [feature, ...listPolicyFeatures(value['apply-to'], toObject(value.definition))]
+  if (component === 'federation-upstream' && 'queue-type' in value) return ['federationQueueType']
   if (component !== 'shovel') return []
   if ('src-consumer-args' in value) return ['shovelConsumerArguments']
   return Object.keys(value).some((key) => /^(src|dest)-(protocol|delete-after|prefetch-count)$/.test(key))

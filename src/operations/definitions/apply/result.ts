@@ -1,10 +1,10 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {redactSecrets} from '../../../lib/redact.js'
 import type {Redactor} from '../../../output/redactor.js'
 import {user} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
+import {redactReason} from '../load/secrets.js'
 import {verifyBehaviour} from '../plan/behaviour.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {Change} from '../plan/plan.js'
@@ -36,10 +36,7 @@ export async function verifyChanges(client: HttpClient, comparison: Comparison, 
 const withNewPassword = (client: HttpClient, {name, password}: JsonObject) =>
   password === undefined ? client : client.withCredentials({username: String(name), password: String(password)})
 
-/**
- * Redacts secrets from the errors of changes. The broker quotes values that it rejects, sometimes in a notation in
- * which they cannot be replaced; such a reason is withheld entirely.
- */
+/** Redacts secrets from the errors of changes, as `redactReason` does. */
 export function redactErrors(redactor: Redactor, changes: readonly Change[], secrets: ReadonlySet<string>): void {
   const redactableSecrets = [...secrets].filter(({length}) => length > 3)
   for (const change of changes) {
@@ -48,8 +45,6 @@ export function redactErrors(redactor: Redactor, changes: readonly Change[], sec
       (text, secret) => text.replaceAll(secret, '****'),
       redactor.text(change.error),
     )
-    change.error = redactor.isQuotedIn(redactedError)
-      ? 'the broker refuses it. Its reason is not shown, because it quotes a secret.'
-      : redactSecrets(redactedError)
+    change.error = redactReason(redactor, redactedError)
   }
 }

@@ -56,6 +56,15 @@ export function registerSecrets(
   }
 }
 
+/**
+ * Finishes the redaction of a reason that `redactor.text` has processed. The broker quotes values that it rejects,
+ * sometimes in a notation in which they cannot be replaced; such a reason is withheld entirely.
+ */
+export const redactReason = (redactor: Redactor, reason: string): string =>
+  redactor.isQuotedIn(reason)
+    ? 'the broker refuses it. Its reason is not shown, because it quotes a secret.'
+    : redactSecrets(reason)
+
 /** Finds passwords, hashes and similar secrets in a document, including those inside URIs. */
 export function findSecrets(document: JsonObject): {path: DocumentPath; text: string}[] {
   const secrets: {path: DocumentPath; text: string}[] = []

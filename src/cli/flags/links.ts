@@ -1,0 +1,123 @@
+import * as Flags from '@oclif/core/flags'
+import type {InferredFlags} from '@oclif/core/interfaces'
+
+import {toLocalUri} from '../../client/api/shovels.js'
+import {UsageError} from '../../lib/errors.js'
+import {type Json, type JsonObject, omitUndefined} from '../../lib/json.js'
+import {linkChoices} from '../../operations/links/choices.js'
+import {resolveUris} from '../../operations/links/uris.js'
+import {repeatable} from '../parser/flags.js'
+
+const uriFlag = (summary: string) =>
+  repeatable({helpValue: '<uri>', summary: `${summary}; may be repeated, and may use \${env:NAME} or \${file:PATH}`})
+const textFlag = (placeholder: string, summary: string) => Flags.string({helpValue: `<${placeholder}>`, summary})
+
+const prefetchFlag = Flags.integer({
+  min: 1,
+  max: 65_535,
+  helpValue: '<count>',
+  summary: 'Maximum number of unacknowledged messages (default: 1000)',
+})
+
+const sharedSettings = {
+  'ack-mode': Flags.string({
+    default: 'on-confirm',
+    helpValue: '<mode>',
+    summary: 'When to acknowledge: on-confirm (default), or on-publish or no-ack, which lose messages on a failure',
+  }),
+  'reconnect-delay': Flags.integer({min: 0, helpValue: '<seconds>', summary: 'Time to wait before reconnecting'}),
+}
+
+/** For the commands that declare a shovel or an upstream. */
+export const declareLinkFlags = {
+  replace: Flags.boolean({summary: 'If it exists with other settings, overwrite all of them'}),
+  'allow-data-loss': Flags.boolean({summary: 'Declare it even if messages may be lost'}),
+  'dry-run': Flags.boolean({summary: 'Run the checks and change nothing'}),
+}
+
+export const declareLinkExits = {differs: 'Messages may be lost, so it needs --allow-data-loss'}
+
+/** Each flag is named after the key that it sets. */
+export const shovelSettings = {
+  'src-uri': uriFlag('AMQP URI of the source (default: this virtual host)'),
+  'src-queue': textFlag('queue', 'Queue to consume from'),
+  'src-exchange': textFlag('exchange', 'Exchange to consume from, through a temporary queue'),
+  'src-exchange-key': textFlag('key', 'Binding key for --src-exchange (default: empty)'),
+  'src-address': textFlag('address', 'AMQP 1.0 address to consume from'),
+  'src-prefetch-count': prefetchFlag,
+  'dest-uri': uriFlag('AMQP URI of the destination (default: this virtual host)'),
+  'dest-queue': textFlag('queue', 'Queue to publish to'),
+  'dest-exchange': textFlag('exchange', 'Exchange to publish to'),
+  'dest-exchange-key': textFlag('key', 'Routing key for --dest-exchange (default: that of each message)'),
+  'dest-address': textFlag('address', 'AMQP 1.0 address to publish to'),
+  'dest-add-forward-headers': Flags.boolean({summary: 'Add a header that says where each message comes from'}),
+  ...sharedSettings,
+}
+
+/** Each flag is named after the key that it sets. */
+export const upstreamSettings = {
+  uri: uriFlag('AMQP URI of the upstream (required)'),
+  exchange: textFlag('exchange', 'Upstream exchange (default: the name of the federated exchange)'),
+  queue: textFlag('queue', 'Upstream queue (default: the name of the federated queue)'),
+  'prefetch-count': prefetchFlag,
+  'trust-user-id': Flags.boolean({summary: 'Keep the user-id property of messages'}),
+  'max-hops': Flags.integer({
+    min: 1,
+    helpValue: '<count>',
+    summary: 'For exchanges: maximum number of links that a message may cross (default: 1)',
+  }),
+  expires: Flags.integer({
+    min: 1,
+    helpValue: '<ms>',
+    summary: "For exchanges: delete the link's queue on the upstream after this time without a connection",
+  }),
+  'message-ttl': Flags.integer({min: 0, helpValue: '<ms>', summary: "For exchanges: message TTL in the link's queue"}),
+  'queue-type': textFlag('type', "For exchanges: type of the link's queue, classic or quorum"),
+  'resource-cleanup-mode': textFlag('mode', "For exchanges: when to delete the link's queue, default or never"),
+  ...sharedSettings,
+}
+
+/** @throws UsageError (64) if a flag with a fixed set of values has another */
+export function validateChoices(flags: Record<string, unknown>): void {
+  for (const [name, choices] of Object.entries(linkChoices))
+    if (flags[name] !== undefined && !choices.includes(String(flags[name])))
+      throw new UsageError(`--${name} must be one of ${choices.join(', ')}`)
+}
+
+type ShovelFlags = InferredFlags<typeof shovelSettings> & {vhost: string}
+
+const sides = ['src', 'dest'] as const
+
+/** @throws UsageError (64) unless the flags name one source and one destination */
+export function validateShovel(flags: ShovelFlags): void {
+  validateChoices(flags)
+  for (const side of sides) {
+    const [queue, exchange, address] = [`${side}-queue`, `${side}-exchange`, `${side}-address`] as const
+    const [flag, ...others] = [queue, exchange, address].filter((name) => flags[name] !== undefined)
+    if (!flag || others.length > 0)
+      throw new UsageError(`give exactly one of --${queue}, --${exchange} and --${address}`)
+    if (flags[exchange] === '' || flags[exchange] === 'amq.default')
+      throw new UsageError(`use --${queue} instead of the default exchange`)
+    if (flags[flag] === '') throw new UsageError(`--${flag} must not be empty`)
+    if (flags[`${exchange}-key`] !== undefined && flag !== exchange)
+      throw new UsageError(`--${exchange}-key needs --${exchange}`)
+    if (flag === address && !flags[`${side}-uri`]) throw new UsageError(`--${address} needs --${side}-uri`)
+  }
+}
+
+/** Builds the value of a runtime parameter from the flags that are set. @throws ToolError (65) for an invalid URI */
+export function toLinkValue(env: NodeJS.ProcessEnv, settings: object, flags: Record<string, unknown>): JsonObject {
+  const keys = Object.keys(settings).filter((key) => flags[key] !== undefined && flags[key] !== false)
+  const read = (key: string) => (key.endsWith('uri') ? resolveUris(env, key, flags[key] as string[]) : flags[key])
+  return Object.fromEntries(keys.map((key) => [key, read(key) as Json]))
+}
+
+/** Like `toLinkValue`, with the URIs and protocols that the flags of a shovel imply. */
+export const toShovelValue = (env: NodeJS.ProcessEnv, flags: ShovelFlags): JsonObject =>
+  omitUndefined({
+    'src-uri': toLocalUri(flags.vhost),
+    'src-protocol': flags['src-address'] && 'amqp10',
+    'dest-uri': toLocalUri(flags.vhost),
+    'dest-protocol': flags['dest-address'] && 'amqp10',
+    ...toLinkValue(env, shovelSettings, flags),
+  })

@@ -1,0 +1,45 @@
+import * as Args from '@oclif/core/args'
+import {ActionCommand} from '../cli/base/action.js'
+import {declareLinkExits, declareLinkFlags, shovelSettings, toShovelValue, validateShovel} from '../cli/flags/links.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import {declareLink} from '../operations/links/declare.js'
+import {shovel, withSupportedKeys} from '../operations/links/shovel.js'
+
+export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
+  static override isExtension = true
+  static override summary = 'Create a dynamic shovel'
+  static override description =
+    'Create a dynamic shovel. If there is already one with the same settings, nothing is changed. A source or destination whose URI has no host is checked first: it must exist, and messages must neither loop nor be unroutable. The shovel connects in the background: see shovel_status'
+  static override usage =
+    'declare_shovel <name> [--src-uri <uri>] --src-queue <queue> [--dest-uri <uri>] --dest-queue <queue>'
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> --vhost orders archive --src-queue paid --dest-queue archive',
+    `<%= config.bin %> <%= command.id %> export --src-queue outbox --dest-uri '\${env:EU_URI}' --dest-queue inbox`,
+  ]
+  static override section = 'Shovel plugin'
+  static override guides = ['shovel']
+  static override access = 'the policymaker tag and access to the virtual host'
+  static override verifyWith = 'shovel_status'
+  static override args = {name: Args.string({required: true, description: 'Name of the shovel'})}
+  static override flags = {...vhost, ...shovelSettings, ...declareLinkFlags, ...timeout}
+  static override exits = declareLinkExits
+
+  protected override validate() {
+    validateShovel(this.flags)
+  }
+
+  protected override banner() {
+    return `Declaring shovel '${this.args.name}' in vhost '${this.flags.vhost}' ...`
+  }
+
+  protected override async preview() {
+    await this.work()
+    await super.preview()
+  }
+
+  protected override async perform() {
+    const {client, flags} = this
+    const value = await withSupportedKeys(client, toShovelValue(this.context.env, flags))
+    return declareLink(client, shovel, {vhost: flags.vhost, name: this.args.name, value}, flags)
+  }
+}

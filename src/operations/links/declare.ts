@@ -1,0 +1,110 @@
+import {unescape as percentDecode} from 'node:querystring'
+import * as parameters from '../../client/api/parameters.js'
+import type {RequiredPlugin} from '../../client/api/plugins.js'
+import {listItemFeatures} from '../../client/api/required_features.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {NothingChanged, ToolError} from '../../lib/errors.js'
+import {type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
+import {redactSecrets} from '../../lib/redact.js'
+import {Redactor} from '../../output/redactor.js'
+import {compare, type Difference, toMap} from '../definitions/kinds/values.js'
+import {findSecrets, redactReason} from '../definitions/load/secrets.js'
+import {preflight} from '../preflight.js'
+
+/** A dynamic shovel or a federation upstream. */
+export interface Link {
+  vhost: string
+  name: string
+  /** The value of its runtime parameter. */
+  value: JsonObject
+}
+
+/** What differs between shovels and federation upstreams. */
+export interface LinkKind {
+  noun: string
+  component: string
+  plugin: RequiredPlugin
+  /** The values that the broker uses for absent keys. */
+  defaults: JsonObject
+  /** The current name of each key that RabbitMQ has renamed. */
+  renamedKeys?: Readonly<Record<string, string>>
+  /**
+   * Returns how declaring the link may lose messages, as a clause, or `undefined`.
+   *
+   * @param liveValue the value that it replaces
+   * @throws ToolError if the link cannot work
+   */
+  check(client: HttpClient, link: Link, liveValue: JsonObject | undefined): Promise<string | undefined>
+}
+
+export interface DeclareOptions {
+  replace: boolean
+  'allow-data-loss': boolean
+  'dry-run': boolean
+}
+
+/**
+ * Creates a shovel or an upstream: `PUT /api/parameters/{component}/{vhost}/{name}`. An equivalent one is not written
+ * again, because that would restart it.
+ *
+ * @returns a sentence that says what was done, or would be done in a dry run
+ * @throws ToolError (65) if it exists with other settings, (69) if the plugin is disabled or the broker rejects it
+ * @throws NothingChanged (2) if it may lose messages
+ */
+export async function declareLink(
+  client: HttpClient,
+  kind: LinkKind,
+  link: Link,
+  options: DeclareOptions,
+): Promise<string> {
+  const {noun, component, plugin} = kind
+  const features = listItemFeatures('parameters', {component, value: link.value})
+  await preflight(client, {purpose: `declare this ${noun}`, features, tag: 'policymaker', plugins: [plugin]})
+  const live = await parameters.find(client, {...link, component})
+  const liveValue = live && toMap(live.value)
+  if (liveValue) {
+    const differences = compare({value: normalize(kind, link.value)}, {value: normalize(kind, liveValue)})
+    if (differences.length === 0) return `The ${noun} was already there`
+    if (!options.replace)
+      throw new ToolError(
+        `${noun} '${link.name}' already exists with other settings: ${differences.map(describeDifference).join(', ')}. To overwrite it, add --replace.`,
+        'dataError',
+      )
+  }
+  const risk = await kind.check(client, link, liveValue)
+  if (risk && !options['allow-data-loss'])
+    throw new NothingChanged(`${risk}. To declare the ${noun} anyway, add --allow-data-loss.`)
+  const outcome = live ? 'replaced' : 'created'
+  if (options['dry-run']) return `The ${noun} would be ${outcome}`
+  await parameters.set(client, {...link, component}).catch((error) => {
+    throw error instanceof ToolError ? explainRejection(kind, link, error) : error
+  })
+  return `The ${noun} was ${outcome}`
+}
+
+function normalize({defaults, renamedKeys = {}}: LinkKind, value: JsonObject): JsonObject {
+  const entries = Object.entries(value).map(([key, setting]) => [
+    renamedKeys[key] ?? key,
+    key.endsWith('uri') ? [setting].flat() : setting,
+  ])
+  return {...defaults, ...Object.fromEntries(entries)}
+}
+
+function describeDifference({path, from, to}: Difference): string {
+  const key = path.slice('value.'.length)
+  const format = (value: Json | undefined) => (value === undefined ? 'none' : redactSecrets(toCanonicalJson(value)))
+  return key.endsWith('uri') ? `${key} differs` : `${key} is ${format(from)} and not ${format(to)}`
+}
+
+function explainRejection({component, plugin}: LinkKind, link: Link, error: ToolError): ToolError {
+  // The preflight does not see the plugins of the broker with every user tag.
+  if (error.message.includes(`component ${component} not found`))
+    return new ToolError(`a plugin is missing: run rabbitmq-plugins enable ${plugin} on every node.`, 'unavailable')
+  const redactor = new Redactor()
+  for (const {text} of findSecrets({parameters: [{...link}]})) {
+    redactor.add(text)
+    redactor.add(percentDecode(text))
+  }
+  const message = redactReason(redactor, redactor.text(error.message))
+  return message === error.message ? error : new ToolError(message, error.exit, {layout: error.layout})
+}

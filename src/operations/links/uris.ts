@@ -1,0 +1,40 @@
+import {unescape as percentDecode} from 'node:querystring'
+import {ToolError} from '../../lib/errors.js'
+import {interpolate} from '../definitions/load/interpolation.js'
+
+/**
+ * `URL` cannot be used, because it rejects a user without a host.
+ *
+ * @see https://www.rabbitmq.com/docs/uri-spec
+ */
+const uriPattern =
+  /^amqps?:\/\/(?:[^\s/?#@:]*(?::[^\s/?#@:]*)?@)?(?<address>(?:\[[\da-f:.]+\]|[\w.%-]*)(?::\d+)?)(?:\/(?<vhost>[^\s/?#]*))?(?:\?[^\s#]*)?$/i
+
+/**
+ * Splits an AMQP URI. `address` is the host and port. It is empty for a direct connection within the cluster.
+ *
+ * @returns `undefined` if the URI is malformed
+ */
+export function parseUri(uri: string): {address: string; vhost: string} | undefined {
+  const {address, vhost = '/'} = uriPattern.exec(uri)?.groups ?? {}
+  return address === undefined ? undefined : {address, vhost: percentDecode(vhost)}
+}
+
+/**
+ * Resolves `${env:NAME}` and `${file:PATH}` in the values of a flag, as in definitions files. A file or a variable may
+ * have one URI per line.
+ *
+ * @returns a single URI as a string, and several as a list
+ * @throws ToolError (65) for an unresolved reference or a malformed URI, which is not quoted
+ */
+export function resolveUris(env: NodeJS.ProcessEnv, flag: string, values: readonly string[]): string | string[] {
+  const {value, unresolved} = interpolate(env, values, '.', () => true)
+  if (unresolved[0]) throw new ToolError(`--${flag}: ${unresolved[0].message}.`, 'dataError')
+  const uris = (value as string[]).flatMap((text) => text.trim().split(/\s*\n\s*/))
+  if (uris.some((uri) => !parseUri(uri) || /%(?![\da-f]{2})/i.test(uri)))
+    throw new ToolError(
+      `--${flag} must be an AMQP URI such as amqps://host:5671/vhost, with special characters in the user, password and virtual host percent-encoded.`,
+      'dataError',
+    )
+  return uris.length === 1 ? (uris[0] as string) : uris
+}
