@@ -52,6 +52,30 @@ describe('__complete', () => {
   const complete = (env: NodeJS.ProcessEnv, ...words: string[]) =>
     runAs('rmqctl', {XDG_CACHE_HOME: home, RMQCTL_TAB_MS: '20000', ...env}, '__complete', ...words)
 
+  it.each([
+    ['update_policy limit max-l', /^max-length=\nmax-length-bytes=$/m],
+    ['update_policy limit expires=1 overflow=d', /^overflow=drop-head$/m],
+    ['update_operator_policy limit --unset de', /^delivery-limit$/m],
+    ['declare_shovel mover --ack-mode on-c', /^on-confirm$/m],
+  ])('completes the setting in %s', async (line, expected) => {
+    expect((await complete({}, ...line.split(' '))).stdout).toMatch(expected)
+  })
+
+  it.each([
+    ['update_policy', 'policies'],
+    ['update_operator_policy', 'operator-policies'],
+    ['declare_federation_upstream', 'parameters/federation-upstream'],
+    ['declare_shovel mover --src-queue', 'queues'],
+    ['describe_exchange', 'exchanges'],
+  ])('completes %s from %s', async (line, path) => {
+    const items = [{name: 'europe'}]
+    management()
+      .get(`/api/${path}/%2F`)
+      .query(true)
+      .reply(200, /queues|exchanges/.test(path) ? {items} : items)
+    expect((await complete({}, ...line.split(' '), 'eu')).stdout).toMatch(/^europe$/m)
+  })
+
   const queues = (names: string[], query: Record<string, string> = {}) =>
     management()
       .get('/api/queues/orders')

@@ -2,7 +2,9 @@ import type {NameKind} from '../../client/api/names.js'
 import {settingKeys} from '../../config/layers.js'
 import {readProfiles} from '../../config/profiles.js'
 import {findExplicitConfig} from '../../config/sources.js'
+import {operatorPolicyKeys, policySettings} from '../../operations/definitions/kinds/known_settings.js'
 import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
+import {linkChoices} from '../../operations/links/choices.js'
 import type {Context} from '../../output/context.js'
 import {formatterNames} from '../../output/formatters/index.js'
 import type {CommandClass} from '../parser/load.js'
@@ -60,6 +62,8 @@ const nameKindByCommand: Record<string, NameKind> = {
   clear_operator_policy: 'operator-policies',
   clear_policy: 'policies',
   close_connection: 'connections',
+  declare_federation_upstream: 'upstreams',
+  declare_shovel: 'shovels',
   delete_shovel: 'shovels',
   'diagnostics:list_policies_that_match': 'queues',
   restart_shovel: 'shovels',
@@ -67,6 +71,8 @@ const nameKindByCommand: Record<string, NameKind> = {
   set_operator_policy: 'operator-policies',
   set_policy: 'policies',
   'streams:set_stream_retention_policy': 'streams',
+  update_operator_policy: 'operator-policies',
+  update_policy: 'policies',
 }
 
 /** Exceptions to `kindByName`, by command and argument. */
@@ -79,6 +85,7 @@ const queueTypes = ['classic', 'quorum', 'stream']
 
 /** Fixed values, by argument or flag name, optionally preceded by the command. */
 const staticValues: Record<string, readonly string[]> = {
+  ...linkChoices,
   'apply-to': ['all', 'classic_queues', 'exchanges', 'queues', 'quorum_queues', 'streams'],
   component_name: ['federation-upstream', 'federation-upstream-set', 'shovel'],
   'default-queue-type': queueTypes,
@@ -94,6 +101,11 @@ const staticValues: Record<string, readonly string[]> = {
   'set_user_tags tag': ['administrator', 'impersonator', 'management', 'monitoring', 'policymaker'],
 }
 
+const policyKeysByCommand: Record<string, readonly string[]> = {
+  update_operator_policy: operatorPolicyKeys,
+  update_policy: Object.keys(policySettings),
+}
+
 const toCompletions = (names: readonly string[]): Completions => ({candidates: names.map((value) => ({value}))})
 
 /** Finds the completions for the value of an argument or a flag. */
@@ -102,6 +114,9 @@ export async function completeValue(query: ValueQuery): Promise<Completions> {
   if (name === 'formatter' && Class?.supportsNagios) return toCompletions([...formatterNames, 'nagios'])
   const values = staticValues[`${id} ${name}`] ?? staticValues[name]
   if (values) return toCompletions(values)
+  const policyKeys = policyKeysByCommand[id]
+  if (policyKeys && name === 'unset') return toCompletions(policyKeys)
+  if (policyKeys && name === 'key=value') return completePolicyPair(policyKeys, query.prefix)
   const columns = Object.keys(Class?.columns ?? {})
   if (name === 'column' || placeholder === 'column') return toCompletions(columns)
   if (placeholder === 'condition' || placeholder === 'column=number')
@@ -115,6 +130,14 @@ export async function completeValue(query: ValueQuery): Promise<Completions> {
       : (kindOverrides[`${id} ${name}`] ?? kindByName[name] ?? kindByName[placeholder])
   if (!kind || (isArgument && creatingCommands.has(id))) return {candidates: []}
   return toCompletions(await fetchNames(kind, query))
+}
+
+/** Completes a key, or its value if the key has a fixed set of them. */
+function completePolicyPair(keys: readonly string[], prefix: string): Completions {
+  const key = keys.find((each) => prefix.startsWith(`${each}=`))
+  if (key === undefined) return {...toCompletions(keys.map((each) => `${each}=`)), isPartial: true}
+  const schema = policySettings[key as keyof typeof policySettings]
+  return toCompletions('enum' in schema ? schema.enum.map((value) => `${key}=${value}`) : [])
 }
 
 async function listProfiles({flags, context}: CompletionScope): Promise<string[]> {

@@ -14,6 +14,7 @@ export type NameKind =
   | 'queues'
   | 'shovels'
   | 'streams'
+  | 'upstreams'
   | 'users'
   | 'vhosts'
 
@@ -27,8 +28,8 @@ const namePageSize = 500
 
 /**
  * Lists the names of the objects that start with a prefix: `GET /api/{kind}[/{vhost}]`, with streams from
- * `GET /api/queues/{vhost}` and shovels from `GET /api/parameters/shovel/{vhost}`. Connections, exchanges, queues and
- * streams are limited to one page.
+ * `GET /api/queues/{vhost}` and shovels and upstreams from `GET /api/parameters/{component}/{vhost}`. Connections,
+ * exchanges, queues and streams are limited to one page.
  */
 export async function listNames(client: HttpClient, kind: NameKind, vhost: string, prefix: string): Promise<string[]> {
   const objects = await fetchObjects(client, kind, vhost, prefix)
@@ -51,6 +52,8 @@ function fetchObjects(client: HttpClient, kind: NameKind, vhost: string, prefix:
       return list(path`/${kind}/${vhost}`)
     case 'shovels':
       return list(path`/parameters/shovel/${vhost}`)
+    case 'upstreams':
+      return list(path`/parameters/federation-upstream/${vhost}`)
     default:
       return list(`/${kind}`)
   }

@@ -54,6 +54,20 @@ export const policySettings = {
   'ha-promote-on-failure': oneOf('always', 'when-synced'),
 }
 
+/** The keys that an operator policy accepts: the `operator_policy_validator` entries of RabbitMQ 4.2. */
+export const operatorPolicyKeys: readonly (keyof typeof policySettings)[] = [
+  'delivery-limit',
+  'expires',
+  'max-in-memory-bytes',
+  'max-in-memory-length',
+  'max-length',
+  'max-length-bytes',
+  'message-ttl',
+  'overflow',
+  'queue-version',
+  'target-group-size',
+]
+
 export const queueArguments = {
   ...Object.fromEntries(Object.entries(sharedSettings).map(([name, schema]) => [`x-${name}`, schema])),
   'x-queue-leader-locator': oneOf(...leaderLocators, 'min-masters'),
