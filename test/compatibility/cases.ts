@@ -189,6 +189,16 @@ const parameters: Record<string, Case | Case[]> = {
       leaves: ['/policies/{vhost}/new', {pattern: '^x'}],
     },
   ],
+  update_policy: [
+    {args: 'limit --priority 3', leaves: ['/policies/{vhost}/limit', {priority: 3}]},
+    {args: 'limit max-length=1 --pattern ^source$', exitCode: 2, shows: /--allow-data-loss/},
+  ],
+  update_operator_policy: {
+    args: 'old expires=9000',
+    since: '3.7',
+    setUp: [['PUT', '/operator-policies/{vhost}/old', policy]],
+    leaves: ['/operator-policies/{vhost}/old', {definition: {'max-length': 5, expires: 9000}}],
+  },
   clear_policy: {args: 'limit', leaves: ['/policies/{vhost}/limit', null]},
   list_policies: {shows: /^shop\tlimit\t/m},
   set_operator_policy: {
@@ -217,6 +227,26 @@ const parameters: Record<string, Case | Case[]> = {
   },
   list_global_parameters: {shows: /^region\t"north"$/m},
   set_cluster_name: {args: '{vhost}', leaves: ['/cluster-name', {name: expect.stringMatching(/^case/)}]},
+  declare_shovel: [
+    {
+      args: 'carry --src-queue target --dest-queue source --src-prefetch-count 5 --dest-add-forward-headers',
+      leaves: [createShovel[1], {value: {'ack-mode': 'on-confirm'}}],
+    },
+    {args: 'carry --src-queue target --dest-exchange amq.fanout', setUp: [createShovel], shows: /already there/},
+    {args: 'carry --src-queue source --dest-exchange amq.fanout', exitCode: 2, shows: /unroutable/},
+    {
+      args: 'carry --src-queue source --dest-uri amqp:///shop --dest-queue stranded',
+      when: hasDownNode,
+      needs: ['all nodes'],
+    },
+  ],
+  declare_federation_upstream: [
+    {
+      args: 'up --uri amqp:// --max-hops 2',
+      leaves: ['/parameters/federation-upstream/{vhost}/up', {value: {'max-hops': 2}}],
+    },
+    {args: 'up --uri amqp:// --queue-type quorum', since: '3.13.1'},
+  ],
   delete_shovel: {args: 'carry', setUp: [createShovel], leaves: [createShovel[1], null]},
   restart_shovel: {
     args: 'carry',
@@ -275,6 +305,10 @@ const topology: Record<string, Case | Case[]> = {
   top: [{shows: /orders.*10/}, {when: hasDownNode, shows: /stranded/}],
   declare_exchange: {args: 'new --type fanout', leaves: ['/exchanges/{vhost}/new', {type: 'fanout'}]},
   delete_exchange: {args: 'events', leaves: ['/exchanges/{vhost}/events', null]},
+  describe_exchange: [
+    {args: 'amq.topic', shows: /-> queue orders/},
+    {args: 'amq.default --routing-key stranded', when: hasDownNode, shows: /Queue stranded is \w+ on node/},
+  ],
   list_exchanges: {shows: /^amq\.topic\ttopic$/m},
   declare_binding: {
     args: 'events target --routing-key k',
@@ -432,6 +466,16 @@ const diagnostics: Record<string, Case | Case[]> = {
   list_feature_flags: {
     shows: ({state}) => (state.version === '3.6.15' ? /flags \.\.\.\n+$/ : /^quorum_queue\tenabled$/m),
   },
+  list_nodes: [
+    {
+      shows: ({broker, state}) =>
+        new RegExp(
+          `^${broker.node}\t${broker.release}\trunning\tfalse\t\\[\\]\t${state.statisticsSetting ? '' : '\\d+'}$`,
+          'm',
+        ),
+    },
+    {when: hasDownNode, shows: /\tunknown\tdown\tunknown\tunknown\t$/m},
+  ],
   enable_feature_flag: {args: 'quorum_queue', since: '3.8', needs: ['all nodes']},
   list_deprecated_features: {since: '3.13'},
   check_if_any_deprecated_features_are_used: {since: '3.13'},

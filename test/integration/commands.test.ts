@@ -265,7 +265,27 @@ const createUpstream = () => create(upstream, {value: {uri: 'amqp://'}})
 const globalParameter = `/global-parameters/${prefix}`
 const definition = JSON.stringify(policy.definition)
 
+const updatesPolicy =
+  (kind: 'policies' | 'operator-policies'): Test =>
+  async (run) => {
+    await createQueue('updated')
+    await fillQueue(broker, vhost, 'updated', 3)
+    const fields = {pattern: '^updated$', priority: 7, 'apply-to': 'queues'}
+    const path = await create(`/${kind}/${v}/updated`, {...fields, definition: {'max-length': 5, expires: 600_000}})
+    const update = (...args: string[]) => run(...inVhost, 'updated', ...args)
+    await expect(update('max-length=1')).rejects.toThrow('it needs --allow-data-loss')
+    await update('max-length=9007199254740993')
+    await update('message-ttl=600000', '--unset', 'expires')
+    await update('message-ttl=600000', '--unset', 'expires')
+    expect(await get(path)).toMatchObject(fields)
+    const listed = await succeed(`list_${kind.replace('-', '_')}`, ...inVhost)
+    expect(listed).toContain('{"max-length":9007199254740993,"message-ttl":600000}')
+    expect(await drainQueue(broker, vhost, 'updated')).toEqual(['0', '1', '2'])
+  }
+
 const parameters: Record<string, Test> = {
+  update_policy: updatesPolicy('policies'),
+  update_operator_policy: updatesPolicy('operator-policies'),
   set_policy: creates(`/policies/${v}/p`, policy, ...inVhost, 'p', policy.pattern, definition),
   async list_policies(run) {
     await create(`/policies/${v}/p`, policy)
@@ -347,6 +367,7 @@ async function createBinding() {
 }
 
 const topology: Record<string, Test> = {
+  describe_exchange: prints('Routed to 1 queue: quorum.', ...inVhost, 'amq.default', '--routing-key', 'quorum'),
   declare_queue: creates(`/queues/${v}/new`, {type: 'quorum'}, ...inVhost, 'new', '--type', 'quorum'),
   list_queues: (run) => expectRow(run, inVhost, {name: 'classic', messages: 3}),
   describe_queue: eventuallyPrints(/3 ready|ready\s+3/i, ...inVhost, 'classic'),
@@ -541,6 +562,20 @@ async function ensureLink() {
 }
 
 const links: Record<string, Test> = {
+  async declare_shovel(run) {
+    for (const name of ['from', 'to']) await createQueue(name)
+    deleteAfterTest(`/parameters/shovel/${v}/declared`)
+    await run(...inVhost, 'declared', '--src-queue', 'from', '--dest-queue', 'to')
+    await expect.poll(() => listRunning(`/shovels/${v}`)).toMatchObject([{name: 'declared'}])
+  },
+  declare_federation_upstream: creates(
+    `/parameters/federation-upstream/${v}/${prefix}-declared`,
+    {value: {uri: 'amqp://', 'ack-mode': 'on-confirm'}},
+    ...inVhost,
+    `${prefix}-declared`,
+    '--uri',
+    'amqp://',
+  ),
   async shovel_status(run) {
     await startShovel()
     await expectRow(run, inVhost, {name: 'mover', state: 'running'})
@@ -595,6 +630,15 @@ const definitions: Record<string, Test> = {
 }
 
 const cluster: Record<string, Test> = {
+  list_nodes: (run) =>
+    expectRow(run, [], {
+      name: node,
+      version: broker.release,
+      state: 'running',
+      maintenance: false,
+      alarms: [],
+      uptime: expect.any(Number),
+    }),
   ping: prints('Ping succeeded'),
   status: eventuallyPrints(`RabbitMQ version: ${broker.release}`),
   cluster_status: eventuallyPrints(`Running Nodes\n\n${node}\n`),
