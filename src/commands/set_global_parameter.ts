@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {parseJsonArgument} from '../cli/flags/json_argument.js'
+import {jsonArg, parseJsonArgument} from '../cli/flags/json_argument.js'
 import * as parameters from '../client/api/parameters.js'
 
 export default class SetGlobalParameter extends ActionCommand<typeof SetGlobalParameter> {
@@ -12,7 +12,7 @@ export default class SetGlobalParameter extends ActionCommand<typeof SetGlobalPa
   static override verifyWith = 'list_global_parameters'
   static override args = {
     name: Args.string({required: true, description: 'Name of the parameter'}),
-    value: Args.string({required: true, description: 'Value as JSON'}),
+    value: jsonArg('Value as JSON'),
   }
 
   protected override banner() {

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {parseJsonArgument} from '../cli/flags/json_argument.js'
+import {jsonArg, parseJsonArgument} from '../cli/flags/json_argument.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as parameters from '../client/api/parameters.js'
 
@@ -16,7 +16,7 @@ export default class SetParameter extends ActionCommand<typeof SetParameter> {
   static override args = {
     component_name: Args.string({required: true, description: 'Component, for example federation-upstream or shovel'}),
     name: Args.string({required: true, description: 'Name of the parameter'}),
-    value: Args.string({required: true, description: 'Value as JSON'}),
+    value: jsonArg('Value as JSON'),
   }
   static override flags = vhost
 

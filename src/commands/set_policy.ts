@@ -7,6 +7,7 @@ export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   static override summary = 'Create or replace a policy'
   static override examples = [
     `<%= config.bin %> <%= command.id %> --vhost orders --apply-to queues limit '^billing' '{"max-length":1000}'`,
+    `<%= config.bin %> <%= command.id %> --vhost orders limit '^billing' "@limit.json"`,
   ]
   static override section = 'Policies'
   static override guides = ['parameters']

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {parseObjectArgument} from '../cli/flags/json_argument.js'
+import {jsonArg, parseObjectArgument} from '../cli/flags/json_argument.js'
 import * as limits from '../client/api/limits.js'
 
 export default class SetUserLimits extends ActionCommand<typeof SetUserLimits> {
@@ -13,7 +13,7 @@ export default class SetUserLimits extends ActionCommand<typeof SetUserLimits> {
   static override verifyWith = 'list_user_limits'
   static override args = {
     username: Args.string({required: true, description: 'User to limit'}),
-    definition: Args.string({required: true, description: 'Limits as a JSON object: max-connections, max-channels'}),
+    definition: jsonArg('Limits as a JSON object: max-connections, max-channels'),
   }
 
   protected override banner() {

@@ -1,6 +1,5 @@
-import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {parseObjectArgument} from '../cli/flags/json_argument.js'
+import {jsonArg, parseObjectArgument} from '../cli/flags/json_argument.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as limits from '../client/api/limits.js'
 
@@ -15,7 +14,7 @@ export default class SetVhostLimits extends ActionCommand<typeof SetVhostLimits>
   static override access = 'the policymaker tag and access to the virtual host'
   static override verifyWith = 'list_vhost_limits'
   static override args = {
-    definition: Args.string({required: true, description: 'Limits as a JSON object: max-connections, max-queues'}),
+    definition: jsonArg('Limits as a JSON object: max-connections, max-queues'),
   }
   static override flags = vhost
 

@@ -44,7 +44,7 @@ export function testInvalidJson(argv: string[]) {
     it(`${argv.join(' ')} says where ${text.slice(0, 20)} is wrong, without asking the broker`, async () => {
       const {exitCode, stdout, stderr} = await run(...argv, text)
       expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
-      expect(stderr).toMatch(/^Error: .*\n.*: '\{"max-length":1000\}'\n$/)
+      expect(stderr).toMatch(/^Error: .*\n.*pass "@FILE" instead\.\n$/)
       expect(stderr).toContain(`the value is not valid JSON: ${reason}.\n`)
     })
   }

@@ -14,6 +14,7 @@ import {foldText} from '../../output/terminal.js'
 import {builtRegistry} from '../parser/built_registry.js'
 import {globalFlags, ignoredFlags, tableFlags} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
+import {isJsonFile} from '../parser/json_source.js'
 import {type CommandClass, type CommandConfig, createCommand, type Effect} from '../parser/load.js'
 import {parseValues} from '../parser/values.js'
 import type {ViaCall} from '../via/call.js'
@@ -174,6 +175,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     this.args = args as typeof this.args
     this.flags = flags as typeof this.flags
     this.commandLineFlags = this.flags
+    for (const source of Object.values(args).filter(isJsonFile))
+      source.text = await (await import('../flags/json_file.js')).readJsonFile(this.io, source.path)
   }
 
   /** The steps of every command: route, validate, prepare, banner, preflight, work. */
@@ -269,7 +272,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     const {planViaCall} = await import('../via/call.js')
     const secretIndex = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
     const {context, invocation, commandLineFlags: flags, recording} = this
-    const call = await planViaCall(context, {invocation, flags, secretIndex, reason})
+    const argValues = Object.values(this.args)
+    const call = await planViaCall(context, {invocation, argValues, flags, secretIndex, reason})
     if (recording) recording.call = call
     return call
   }

@@ -1,3 +1,4 @@
+import {readdir} from 'node:fs/promises'
 import type {NameKind} from '../../client/api/names.js'
 import {settingKeys} from '../../config/layers.js'
 import {readProfiles} from '../../config/profiles.js'
@@ -112,6 +113,7 @@ const toCompletions = (names: readonly string[]): Completions => ({candidates: n
 export async function completeValue(query: ValueQuery): Promise<Completions> {
   const {id, Class, name, placeholder, isArgument} = query
   if (name === 'formatter' && Class?.supportsNagios) return toCompletions([...formatterNames, 'nagios'])
+  if (isArgument && 'isJson' in (Class?.args[name] ?? {})) return completeJsonFile(query.prefix)
   const values = staticValues[`${id} ${name}`] ?? staticValues[name]
   if (values) return toCompletions(values)
   const policyKeys = policyKeysByCommand[id]
@@ -143,4 +145,15 @@ function completePolicyPair(keys: readonly string[], prefix: string): Completion
 async function listProfiles({flags, context}: CompletionScope): Promise<string[]> {
   const profiles = await readProfiles(findExplicitConfig(flags, context.env), context)
   return [...new Set([...profiles.tables.keys(), ...((await profiles.loadRabbitmqadminConfig())?.names ?? [])])]
+}
+
+/** Completes `@FILE`, which shells do not recognize as a path. */
+async function completeJsonFile(prefix: string): Promise<Completions> {
+  if (!prefix.startsWith('@')) return {candidates: []}
+  const directory = prefix.slice(1).replace(/[^/\\]*$/, '')
+  const entries = await readdir(directory || '.', {withFileTypes: true}).catch(() => [])
+  const values = entries
+    .map((entry) => `@${directory}${entry.name}${entry.isDirectory() ? '/' : ''}`)
+    .filter((value) => value.startsWith(prefix))
+  return {...toCompletions(values), isPartial: values.some((value) => value.endsWith('/'))}
 }

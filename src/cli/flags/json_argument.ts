@@ -1,3 +1,4 @@
+import * as Args from '@oclif/core/args'
 import {nodeSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {prettyPrintAfter} from '../../lib/erlang/print.js'
@@ -5,6 +6,15 @@ import {atom, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {isTooDeep, type Json, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Io} from '../../output/io.js'
+import {JsonSource} from '../parser/json_source.js'
+
+const createArg = Args.custom<JsonSource>({parse: async (text) => new JsonSource(text)})
+
+/** Defines a required argument that is JSON, `@FILE` or `@-`. */
+export const jsonArg = (description: string) =>
+  Object.assign(createArg({required: true, description: `${description}; @FILE reads a file, @- standard input`}), {
+    isJson: true,
+  })
 
 const createJsonError = (message: string) => ToolError.block(message, 'unavailable')
 const createDecodingError = () => createJsonError('JSON decoding error. Reason: badarg')
@@ -15,7 +25,7 @@ const createDecodingError = () => createJsonError('JSON decoding error. Reason: 
  *
  * @throws ToolError (69)
  */
-export async function parseJsonArgument(io: Io, text: string): Promise<Json> {
+export async function parseJsonArgument(io: Io, {text}: JsonSource): Promise<Json> {
   return (await parseUserJson(text).catch(async () => {
     throw io.options.isCompatibilityMode ? createDecodingError() : await createDetailedError(text)
   })) as Json
@@ -30,12 +40,12 @@ export async function parseJsonArgument(io: Io, text: string): Promise<Json> {
 export async function parseObjectArgument(
   client: HttpClient,
   io: Io,
-  text: string,
+  source: JsonSource,
   subject: string,
 ): Promise<JsonObject> {
-  const value = await parseJsonArgument(io, text).catch(async (error) => {
+  const value = await parseJsonArgument(io, source).catch(async (error) => {
     if (!io.options.isCompatibilityMode) throw error
-    throw (await nodeSupports(client, 'cliQuotesInvalidJson')) ? createQuotingError(text) : createDecodingError()
+    throw (await nodeSupports(client, 'cliQuotesInvalidJson')) ? createQuotingError(source.text) : createDecodingError()
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
   throw createJsonError(`${subject} must be a JSON object`)
@@ -43,14 +53,17 @@ export async function parseObjectArgument(
 
 /** An error that gives the position of the syntax error and advice on quoting. */
 async function createDetailedError(text: string): Promise<ToolError> {
-  const advice = `Names and texts need double quotes, and the shell needs single quotes around all: '{"max-length":1000}'`
+  const hasLostQuotes = !text.includes('"') && /^\s*[[{]/.test(text)
+  const advice = hasLostQuotes
+    ? 'It has no double quotes, which the shell may have removed. Put the JSON in a file, and pass "@FILE" instead.'
+    : 'To avoid the quoting rules of the shell, put the JSON in a file, and pass "@FILE" instead.'
   return new ToolError(`the value is not valid JSON: ${await describeSyntaxError(text)}.\n${advice}`, 'unavailable')
 }
 
 /**
  * Quotes at most a few characters, since the value may be secret. `JSON.parse` would quote more, and omit the position.
  */
-async function describeSyntaxError(text: string): Promise<string> {
+export async function describeSyntaxError(text: string): Promise<string> {
   if (isTooDeep(text)) return 'it is nested too deeply'
   const {parse} = await import('lossless-json')
   try {

@@ -8,12 +8,13 @@ import {type JsonObject, stringify} from '../../lib/json.js'
 import {type Columns, fields} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {integer} from '../parser/flags.js'
-import {parseObjectArgument} from './json_argument.js'
+import type {JsonSource} from '../parser/json_source.js'
+import {jsonArg, parseObjectArgument} from './json_argument.js'
 
 export const policyArgs = {
   name: Args.string({required: true, description: 'Name of the policy'}),
   pattern: Args.string({required: true, description: 'Regular expression for the names that the policy applies to'}),
-  definition: Args.string({required: true, description: 'Settings as a JSON object'}),
+  definition: jsonArg('Settings as a JSON object'),
 }
 
 export const policyFlags = {
@@ -34,7 +35,7 @@ export const policyFlags = {
 export async function parsePolicy(
   client: HttpClient,
   io: Io,
-  {pattern, definition}: {pattern: string; definition: string},
+  {pattern, definition}: {pattern: string; definition: JsonSource},
   {priority, 'apply-to': applyTo}: {priority: number | bigint; 'apply-to': string},
 ): Promise<Policy> {
   const settings = await parseObjectArgument(client, io, definition, 'The definition of a policy')

@@ -5,6 +5,7 @@ import {ConfigError, ToolError} from '../../lib/errors.js'
 import {redactArgv} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Invocation} from '../parser/invocation.js'
+import {isJsonFile} from '../parser/json_source.js'
 import {getToolName} from '../parser/tools.js'
 import {buildToolCommandLine, type ToolCommandLine} from './args.js'
 
@@ -18,6 +19,8 @@ export interface ViaCall extends ToolCommandLine {
 
 interface ViaCallOptions {
   invocation: Invocation
+  /** The parsed arguments, in their order. */
+  argValues: readonly unknown[]
   flags: ConnectionFlags & {formatter?: string | undefined}
   /** The index of the secret argument, or -1. */
   secretIndex: number
@@ -41,7 +44,7 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   const formatter = flags.formatter?.toLowerCase()
   if (formatter === 'yaml' || formatter === 'markdown')
     throw new ToolError(`${tool} has no formatter '${formatter}'.`, 'usage')
-  const {argv, redactedArgv, stdin} = buildToolCommandLine(invocation, secretIndex, via)
+  const {argv, redactedArgv, stdin} = buildToolCommandLine(inlineJsonFiles(options), secretIndex, via)
   const call = {
     argv: fillTemplate(via.template, via.placeholders, argv),
     redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),
@@ -49,4 +52,14 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
     rationale: reason === undefined ? 'as --via-always asks' : `since ${reason}`,
   }
   return stdin === undefined ? call : {...call, stdin}
+}
+
+/** The node's tool does not know `@FILE`, so it gets the JSON. It also gets --quiet, since its banner would print that. */
+function inlineJsonFiles({invocation, argValues}: ViaCallOptions): Invocation {
+  if (!argValues.some(isJsonFile)) return invocation
+  const args = invocation.args.map((text, index) => {
+    const value = argValues[index]
+    return isJsonFile(value) ? value.text : text
+  })
+  return {...invocation, args, options: new Map([...invocation.options, ['quiet', true]])}
 }

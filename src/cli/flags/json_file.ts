@@ -1,0 +1,45 @@
+import {ToolError, UsageError} from '../../lib/errors.js'
+import {parseUserJson} from '../../lib/json.js'
+import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
+import {readTextFile} from '../../output/input.js'
+import {readStdinText} from '../../output/input_streams.js'
+import type {Io} from '../../output/io.js'
+import {describeSyntaxError} from './json_argument.js'
+
+/** By the `Io` of the process and the path. A path may be a pipe, and a batch must send what it has checked. */
+const textCache = new WeakMap<Io, Map<string, Promise<string>>>()
+
+/**
+ * Reads the JSON of `@FILE` or `@-`, once for all profiles and all lines of a batch, and registers its secrets with the
+ * redactor.
+ *
+ * @param path a file, or `-` for standard input
+ * @returns valid JSON on one line
+ * @throws ToolError (65) if the input is unreadable, empty or not JSON; UsageError for an empty path
+ */
+export async function readJsonFile(io: Io, path: string): Promise<string> {
+  if (path === '') throw new UsageError('@ needs the name of a file, or - for standard input')
+  const texts = textCache.get(io.root) ?? new Map<string, Promise<string>>()
+  const pendingText = texts.get(path) ?? readValidJson(io.root, path)
+  textCache.set(io.root, texts.set(path, pendingText))
+  const text = await pendingText
+  redactSecrets(text, '', (name, secret) => {
+    io.redactor.add(name === userinfoSecretName ? secret.replace(/^[^:]*:?/, '') : secret)
+    return ''
+  })
+  return text
+}
+
+async function readValidJson(io: Io, path: string): Promise<string> {
+  const createError = (problem: string) =>
+    new ToolError(`${path === '-' ? 'Standard input' : `The file ${path}`} ${problem}.`, 'dataError')
+  const text = await (path === '-' ? readStdinText(io) : readTextFile(path)).catch(({code}: NodeJS.ErrnoException) => {
+    throw createError(code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`)
+  })
+  if (text.trim() === '') throw createError('is empty')
+  await parseUserJson(text).catch(async () => {
+    throw createError(`is not valid JSON: ${await describeSyntaxError(text)}`)
+  })
+  // --via passes it as an argument, in which cmd allows no newline.
+  return text.trim().replaceAll(/[\r\n]\s*/g, ' ')
+}

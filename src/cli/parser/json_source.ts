@@ -1,0 +1,21 @@
+/** The value of an argument that `jsonArg` defines: JSON, `@FILE`, or `@-` for standard input. No JSON begins with `@`. */
+export class JsonSource {
+  /** The JSON. For a file, `BaseCommand.init` sets it. */
+  text: string
+  /** The file, `-` for standard input, or `undefined` if the argument itself is the JSON. */
+  readonly path: string | undefined
+
+  constructor(private readonly argument: string) {
+    this.text = argument
+    this.path = argument.startsWith('@') ? argument.slice(1) : undefined
+  }
+
+  /** The argument as it was typed, so that a banner cannot print the secrets of a file. */
+  toString(): string {
+    return this.argument
+  }
+}
+
+/** Whether the value of an argument is `@FILE` or `@-`. */
+export const isJsonFile = (value: unknown): value is JsonSource & {path: string} =>
+  value instanceof JsonSource && value.path !== undefined
