@@ -7,7 +7,9 @@ import {QueueNotFound} from '../client/api/broker_errors.js'
 import * as messages from '../client/api/messages.js'
 import * as queues from '../client/api/queues.js'
 import {ToolError, UsageError} from '../lib/errors.js'
+import {pluralize} from '../lib/text.js'
 import {backUpMessages} from '../operations/messages/backup/backup.js'
+import {BackupFile} from '../operations/messages/backup/backup_file.js'
 import {assertDeadLettersArrive, requeuesAtTail} from '../operations/messages/move/capacity.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
@@ -17,10 +19,10 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override summary = 'Show messages of a queue'
   static override description =
     'Show messages of a queue and put them back, unless --remove or --reject is given. Messages are removed only after they were printed, some at a time. In a quorum queue this can change their order, and on RabbitMQ 4.0 to 4.2 each look counts as a delivery: a warning says when a message has few left before the broker drops it'
-  static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw]'
+  static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
-    '<%= config.bin %> <%= command.id %> --remove --count 1000 --formatter json_stream invoices > backup.jsonl',
+    '<%= config.bin %> <%= command.id %> --remove --count 1000 --output-file backup.jsonl invoices',
   ]
   static override section = 'Messages'
   static override guides = ['consumers']
@@ -38,6 +40,10 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       summary:
         'Also remove messages that cannot be published again as they were (with JSON), take them from a quorum queue without a delivery limit, or reject them while their dead-letter queue is down',
     }),
+    'output-file': Flags.string({
+      helpValue: '<file>',
+      summary: 'Write the messages to a new file for publish_message --from, instead of printing them',
+    }),
     raw: Flags.boolean({summary: 'Print the payloads alone, byte for byte'}),
     truncate: Flags.integer({min: 0, helpValue: '<bytes>', summary: 'Show only the first bytes of each payload'}),
     ...timeout,
@@ -46,6 +52,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override effect = 'write' as const
 
   private printedCount = 0
+  private file: BackupFile | undefined
 
   protected override validate() {
     const {remove, reject, truncate} = this.flags
@@ -53,13 +60,33 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     if ((remove || reject) && truncate !== undefined)
       throw new UsageError('--truncate would lose the rest of messages that are removed')
     if ((remove || reject) && !this.recording) assertUnbuffered(this.io)
+    const path = this.flags['output-file']
+    if (path === '' || path === '-') throw new UsageError('--output-file needs the name of a file')
+    const conflict = ['raw', 'truncate', 'formatter'].find((name) => this.invocation.options.has(name))
+    if (path && conflict) throw new UsageError(`--output-file writes whole messages as JSON: leave out --${conflict}`)
+    if (path) BackupFile.assertCreatable(path)
   }
 
   protected override progress() {
+    if (this.file) return `${this.file.count} of ${this.flags.count} messages written`
     return this.printedCount > 0 ? `${this.printedCount} of ${this.flags.count} messages printed` : ''
   }
 
   protected override async work() {
+    const path = this.flags['output-file']
+    if (path === undefined || this.recording) return this.getMessages()
+    this.file = new BackupFile(path)
+    try {
+      await this.getMessages()
+    } catch (error) {
+      this.file.abort()
+      throw error
+    }
+    this.file.close()
+    if (!this.isQuiet) this.io.log(`Wrote ${pluralize(this.file.count, 'message')} to ${path}.`)
+  }
+
+  private async getMessages(): Promise<void> {
     const {vhost, count, remove, reject, truncate} = this.flags
     const name = this.args.queue
     await queues.assertNodeRunning(this.client, vhost, name)
@@ -87,6 +114,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   protected override reportInterruption() {}
 
   private async printMessages(received: readonly messages.ReceivedMessage[]): Promise<void> {
+    if (this.file) return this.file.append(received)
     const separator = this.printedCount === 0 ? '' : '\n'
     if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), concatPayloads(received)]))
     else if (this.isText && received.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
@@ -105,12 +133,13 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   /** Removes messages, each of them after it was printed. */
   private async drain(queue: queues.Queue, ackMode: 'remove' | 'reject'): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
-    const format = raw || this.isText ? 'text' : this.formatterName
+    const format = this.file ? 'json_stream' : raw || this.isText ? 'text' : this.formatterName
     await backUpMessages(this.client, this.context, {
       ...{vhost, name: this.args.queue, count, ackMode},
       isChunked: ['text', 'table', 'json_stream'].includes(format),
       isBackup: ackMode === 'remove' && format.startsWith('json') && !isLossy,
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
+      file: this.file,
       print: (received) => this.printMessages(received),
     })
     if (this.printedCount === 0 && (this.isObjectFormat || this.isText)) await this.printMessages([])

@@ -1,6 +1,8 @@
+import {existsSync, readFileSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
+import {writeTemporaryFile} from '../helpers/stub_broker.js'
 
 const backup = ['get_messages', 'orders', '--remove', '--formatter', 'json_stream']
 const payloadsIn = (lines: string) =>
@@ -65,5 +67,37 @@ describe('get_messages', () => {
   it('exits with 77 if the broker refuses access', async () => {
     broker.on(/^POST /, () => accessRefused)
     expect(await run('-q', 'get_messages', 'orders')).toMatchObject({exitCode: 77, stdout: ''})
+  })
+})
+
+describe('get_messages --output-file', () => {
+  let file: string
+  beforeEach(() => {
+    file = `${writeTemporaryFile('backup', '')}.jsonl`
+  })
+
+  it('copies messages without --remove', async () => {
+    const outcome = await run('-q', 'get_messages', 'orders', '--count=2', '--output-file', file)
+    expect(outcome).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(payloadsIn(readFileSync(file, 'utf8'))).toEqual(['m1', 'm2'])
+    expect(broker.getPayloads('orders')).toHaveLength(3)
+  })
+
+  it.each([
+    [['orders', '--dry-run'], 0],
+    [['orders', '--print-curl'], 0],
+    [['orders', '--raw'], 64],
+    [['orders', '--formatter=csv'], 64],
+    [['orders', '--profile=*'], 64],
+    [['missing'], 65],
+  ])('leaves no file and removes nothing with %j', async (args, exitCode) => {
+    expect(await run('get_messages', ...args, '--remove', '--output-file', file)).toMatchObject({exitCode})
+    expect(existsSync(file)).toBe(false)
+    expect(broker.getPayloads('orders')).toHaveLength(3)
+  })
+
+  it('finds an existing file and a missing directory in a dry run', async () => {
+    for (const path of [writeTemporaryFile('old', ''), `${file}/new`])
+      expect(await run('get_messages', 'orders', '--dry-run', '--output-file', path)).toMatchObject({exitCode: 74})
   })
 })

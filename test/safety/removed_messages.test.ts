@@ -1,10 +1,11 @@
-import {closeSync, existsSync, openSync, readFileSync} from 'node:fs'
+import {spawnSync} from 'node:child_process'
+import {closeSync, existsSync, openSync, readFileSync, statSync} from 'node:fs'
 import {dirname} from 'node:path'
-
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {program} from '../helpers/paths.js'
 import {runProcess} from '../helpers/process.js'
 import {writeTemporaryFile} from '../helpers/stub_broker.js'
 
@@ -62,4 +63,38 @@ it('with one profile, each message is in the file or in the queue', async () => 
   const file = writeTemporaryFile('backup.jsonl', '')
   expect(await runInto(file, ['--profile', 'eu', ...remove])).toMatchObject({exitCode: 0})
   expect([idsIn(file), await drainQueue(broker, vhost, 'q')]).toEqual([ids.slice(0, 100), ids.slice(100)])
+})
+
+describe('--output-file', () => {
+  const connection = () => ['--url', broker.url, '--vhost', vhost]
+  const backUp = (file: string) => [
+    ...connection(),
+    'get_messages',
+    'q',
+    '--remove',
+    '--count=150',
+    '--output-file',
+    file,
+  ]
+  const restore = (file: string) => runProcess([...connection(), 'publish_message', '--from', file])
+  const createPath = () => `${writeTemporaryFile('backup', '')}.jsonl`
+
+  it('writes a private file that restores each message, and never overwrites it', async () => {
+    const file = createPath()
+    expect(await runProcess(backUp(file))).toMatchObject({exitCode: 0, stdout: `Wrote 150 messages to ${file}.\n`})
+    expect(await runProcess(backUp(file))).toMatchObject({exitCode: 74})
+    expect(statSync(file).mode & 0o777).toBe(0o600)
+    expect(await restore(file)).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, vhost, 'q')).toEqual([...ids.slice(150), ...ids.slice(0, 150)])
+  })
+
+  it('leaves each message in the file or in the queue if a write fails midway', async () => {
+    const file = createPath()
+    const limited = ['-c', 'ulimit -f 16; exec "$@"', 'sh', process.execPath, program, ...backUp(file)]
+    const {status, stderr} = spawnSync('sh', limited, {encoding: 'utf8'})
+    const {length} = idsIn(file)
+    expect({status, stderr}).toEqual({status: 74, stderr: expect.stringContaining(`${length} messages were taken`)})
+    expect(await restore(file)).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, vhost, 'q')).toEqual([...ids.slice(length), ...ids.slice(0, length)])
+  })
 })

@@ -28,6 +28,7 @@ const singleClusterFlags = [
   'watch',
   'print-curl',
   'undo-file',
+  'output-file',
 ] as const
 
 /**

@@ -6,10 +6,13 @@ import {pluralize} from '../../../lib/text.js'
 import type {Context} from '../../../output/context.js'
 import {flushDurably} from '../../../output/delivery.js'
 import type {Io} from '../../../output/io.js'
+import {type BackupFile, BackupFileError} from './backup_file.js'
 import {Drain, type DrainOptions} from './drain.js'
 
-export interface BackupOptions extends Omit<DrainOptions, 'save' | 'findBlocker'> {
+export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile' | 'findBlocker'> {
   print: (messages: ReceivedMessage[]) => Promise<void>
+  /** Receives the messages in place of `print`. */
+  file?: BackupFile | undefined
   /** Whether to stop at the first message that could not be restored from the output. */
   isBackup: boolean
   /**
@@ -27,13 +30,14 @@ export interface BackupOptions extends Omit<DrainOptions, 'save' | 'findBlocker'
 export async function backUpMessages(
   client: HttpClient,
   context: Context,
-  {print, isBackup, isOrderUnsafe, ...options}: BackupOptions,
+  {print, file, isBackup, isOrderUnsafe, ...options}: BackupOptions,
 ): Promise<void> {
   const {io, shutdown} = context
   const {name} = options
   const drain = new Drain(client, {
     ...options,
-    save: (batch) => print(batch).then(() => flushDurably(context)),
+    save: (batch) => (file ? file.append(batch) : print(batch).then(() => flushDurably(context))),
+    savesToFile: file !== undefined,
     findBlocker: async (message) => {
       if (isOrderUnsafe && message.message_count > 0)
         return `the quorum queue '${name}' has no delivery limit, so it requeues messages at its tail, and others would be removed before they are printed. Move them to a classic queue with move_messages, set a delivery-limit, or add --allow-data-loss.`
@@ -43,9 +47,13 @@ export async function backUpMessages(
         : undefined
     },
   })
-  const removeShutdownHook = shutdown.addHook(() => reportInterruption(io, drain, name))
+  const report = () => reportInterruption(io, drain, name, file ? `The file ${file.path}` : 'The reader of the pipe')
+  const removeShutdownHook = shutdown.addHook(report)
   try {
     await drain.run()
+  } catch (error) {
+    if (error instanceof BackupFileError) await report()
+    throw error
   } finally {
     removeShutdownHook()
   }
@@ -56,7 +64,7 @@ export async function backUpMessages(
 }
 
 /** Reports what was removed before a signal or an output failure ended the process. */
-async function reportInterruption(io: Io, drain: Drain, name: string): Promise<void> {
+async function reportInterruption(io: Io, drain: Drain, name: string, destination: string): Promise<void> {
   await drain.stop()
   const recovered = await drain.recoveryBuffer.writeToFile()
   const {removed} = drain
@@ -72,5 +80,5 @@ async function reportInterruption(io: Io, drain: Drain, name: string): Promise<v
     file === undefined
       ? `No disk takes them, so here they are:\n${lines}`
       : `They are also in ${file}, which publish_message --from restores.`
-  io.error(`The reader of the pipe may have missed the last ${count} of them. ${recoveryText}`)
+  io.error(`${destination} may have missed the last ${count} of them. ${recoveryText}`)
 }

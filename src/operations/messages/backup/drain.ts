@@ -18,6 +18,8 @@ export interface DrainOptions {
   isChunked: boolean
   /** Writes messages, and resolves once the write is complete. */
   save: (messages: Received[]) => Promise<void>
+  /** Whether `save` writes to a file of its own instead of stdout, which may be a pipe. */
+  savesToFile: boolean
   /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
   findBlocker: (message: Received) => Promise<string | undefined>
 }
@@ -121,7 +123,8 @@ export class Drain {
     this.recoveryBuffer.add(removedMessages)
     const unsaved = removedMessages.filter((message) => !decrement(this.#pendingRemoval, fingerprintMessage(message)))
     if (unsaved.length > 0) await this.options.save(unsaved)
-    this.recoveryBuffer.trim()
+    if (this.options.savesToFile) this.recoveryBuffer.clear()
+    else this.recoveryBuffer.trim()
     return removedMessages.length
   }
 

@@ -23,6 +23,10 @@ export class RecoveryBuffer {
     for (const message of messages) this.#messages.push(message)
   }
 
+  clear(): void {
+    this.#messages = []
+  }
+
   /** Discards the messages that have reached their destination. For a pipe, keeps those that may still be buffered. */
   trim(): void {
     let remainingChars = isStdoutPiped() ? maxBufferedChars : 0

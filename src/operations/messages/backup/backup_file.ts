@@ -1,0 +1,89 @@
+import {closeSync, fsyncSync, ftruncateSync, lstatSync, openSync, rmSync, writeFileSync} from 'node:fs'
+import {dirname} from 'node:path'
+
+import type {ReceivedMessage} from '../../../client/api/messages.js'
+import {ToolError} from '../../../lib/errors.js'
+import {stringify} from '../../../lib/json.js'
+
+/** A backup file cannot be created or written (exit code 74). */
+export class BackupFileError extends ToolError {
+  override name = 'BackupFileError'
+
+  constructor(path: string, cause: unknown) {
+    const {code} = cause as NodeJS.ErrnoException
+    const problem = code === 'EEXIST' ? 'already exists, and is never overwritten' : `cannot be written (${code})`
+    super(`The file ${path} ${problem}.`, 'output')
+  }
+}
+
+/**
+ * A new file that only its owner can read, with one JSON object in UTF-8 for each message, for `publish_message --from`.
+ * Writes are synchronous, so that a shutdown hook cannot end the process within a line.
+ */
+export class BackupFile {
+  /** The number of messages on disk. */
+  count = 0
+  #sizeBytes = 0
+  readonly #descriptor: number
+
+  /** Checks, without creating the file, that its directory exists and its name is free. @throws BackupFileError */
+  static assertCreatable(path: string): void {
+    try {
+      lstatSync(dirname(path))
+      if (!lstatSync(path, {throwIfNoEntry: false})) return
+    } catch (error) {
+      throw new BackupFileError(path, error)
+    }
+    throw new BackupFileError(path, {code: 'EEXIST'})
+  }
+
+  /** Creates the file. @throws BackupFileError, also if it exists */
+  constructor(readonly path: string) {
+    try {
+      this.#descriptor = openSync(path, 'wx', 0o600)
+    } catch (error) {
+      throw new BackupFileError(path, error)
+    }
+    syncDirectory(dirname(path))
+  }
+
+  /** Resolves once the messages are on disk. @throws BackupFileError; the file then ends with the previous message */
+  async append(messages: readonly ReceivedMessage[]): Promise<void> {
+    const lines = await Promise.all(messages.map(stringify))
+    const bytes = Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))
+    try {
+      writeFileSync(this.#descriptor, bytes)
+      fsyncSync(this.#descriptor)
+    } catch (error) {
+      ignoreError(() => ftruncateSync(this.#descriptor, this.#sizeBytes))
+      throw new BackupFileError(this.path, error)
+    }
+    this.#sizeBytes += bytes.length
+    this.count += messages.length
+  }
+
+  close(): void {
+    closeSync(this.#descriptor)
+  }
+
+  /** Closes the file after a failure, and deletes it if it has no message, so that the command can be repeated. */
+  abort(): void {
+    ignoreError(() => this.close())
+    if (this.count === 0) ignoreError(() => rmSync(this.path))
+  }
+}
+
+/** Makes the name of a new file survive a power failure. Windows and some network file systems do not support that. */
+function syncDirectory(directory: string): void {
+  ignoreError(() => {
+    const descriptor = openSync(directory, 'r')
+    ignoreError(() => fsyncSync(descriptor))
+    closeSync(descriptor)
+  })
+}
+
+function ignoreError(action: () => void): void {
+  try {
+    action()
+  } catch {}
+}
