@@ -169,13 +169,13 @@ async function checkCombination(layer: SettingsLayer, context: Context): Promise
 
 async function checkSecretCommand(layer: SettingsLayer, {env}: Context, key: SecretCommandKey): Promise<void> {
   const [program = ''] = splitCommand(layer.values[key] ?? [], layer.source(key))
-  return checkExecutable(env, program, resolveProgram(program, layer.file ?? ''), layer.source(key))
+  checkExecutable(env, program, resolveProgram(program, layer.file ?? ''), layer.source(key))
 }
 
 async function checkVia(layer: SettingsLayer, {env}: Context): Promise<void> {
   const via = findSetting([layer], 'via')
   const [program = ''] = via ? parseTemplate(via) : []
-  return checkExecutable(env, program, program, layer.source('via'))
+  checkExecutable(env, program, program, layer.source('via'))
 }
 
 /** Checks whether other users can modify a config file or read the secrets in it. */

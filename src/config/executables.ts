@@ -1,6 +1,14 @@
-import {access, constants, stat} from 'node:fs/promises'
-import {delimiter, join} from 'node:path'
+/** All other programs are found and started here. Import it only on paths that need one, since it slows down startup. */
+
+import type {ChildProcess, SpawnOptions} from 'node:child_process'
+import {accessSync, constants, lstatSync, statSync} from 'node:fs'
+import {delimiter, extname, resolve} from 'node:path'
+import spawn from 'cross-spawn'
 import {ConfigError} from '../lib/errors.js'
+import {isWindows} from '../lib/platform.js'
+
+/** Whether a program is given by its path, instead of a name to look up in PATH. */
+export const isProgramPath = (program: string): boolean => (isWindows() ? /[/\\]/ : /\//).test(program)
 
 /**
  * Checks that a program can be run. A name without a slash is looked up in PATH.
@@ -9,21 +17,52 @@ import {ConfigError} from '../lib/errors.js'
  * @param source the setting that names it
  * @throws ConfigError (78)
  */
-export async function checkExecutable(
-  env: NodeJS.ProcessEnv,
-  program: string,
-  path: string,
-  source: string,
-): Promise<void> {
-  const directories = path.includes('/') ? [''] : (env.PATH ?? '').split(delimiter)
-  for (const directory of directories) if (await isExecutable(directory ? join(directory, path) : path)) return
-  throw new ConfigError(`${program} of ${source} is not a program that this machine can run.`)
+export function checkExecutable(env: NodeJS.ProcessEnv, program: string, path: string, source: string): void {
+  if (!findExecutable(env, path))
+    throw new ConfigError(`${program} of ${source} is not a program that this machine can run.`)
 }
 
-async function isExecutable(path: string): Promise<boolean> {
+/**
+ * Starts a program without interpreting its arguments. On Windows it may be a `.cmd` or `.bat` file, which Node.js refuses.
+ *
+ * @throws Error with a `code` such as ENOENT; the child process may emit such an error instead
+ */
+export function spawnProgram(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
+  if (!isWindows()) return spawn(program, args, options)
+  const createError = (code: string) => Object.assign(new Error(code), {code})
+  // Windows and cross-spawn would prefer a program in the working directory, which may be an untrusted checkout.
+  const path = findExecutable(options.env ?? process.env, program)
+  if (!path) throw createError('ENOENT')
+  if (!/\.(com|exe)$/i.test(path) && args.some((arg) => /[\r\n]/.test(arg)))
+    throw createError('cmd allows no newline in an argument')
+  return spawn(path, args, options)
+}
+
+function findExecutable(env: NodeJS.ProcessEnv, program: string): string | undefined {
+  const searchPath = (readVariable(env, 'PATH') ?? '').split(delimiter)
+  const directories = isWindows() ? searchPath.filter(Boolean).map((entry) => entry.replaceAll('"', '')) : searchPath
+  const names = isWindows() ? addExtensions(env, program) : [program]
+  return (isProgramPath(program) ? [''] : directories)
+    .flatMap((directory) => names.map((name) => resolve(directory, name)))
+    .find(isExecutable)
+}
+
+/** The file names that a program can have on Windows. */
+function addExtensions(env: NodeJS.ProcessEnv, program: string): string[] {
+  const extensions = (readVariable(env, 'PATHEXT') ?? '.com;.exe;.bat;.cmd').toLowerCase().split(';').filter(Boolean)
+  return extensions.includes(extname(program).toLowerCase()) ? [program] : extensions.map((each) => program + each)
+}
+
+/** Windows ignores the case of a name such as `Path`, but a copy of `process.env` does not. */
+const readVariable = (env: NodeJS.ProcessEnv, name: string) =>
+  isWindows() ? Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1] : env[name]
+
+function isExecutable(path: string): boolean {
   try {
-    await access(path, constants.X_OK)
-    return (await stat(path)).isFile()
+    // Programs from the Microsoft Store are links that `stat` cannot follow.
+    if (isWindows()) return !lstatSync(path).isDirectory()
+    accessSync(path, constants.X_OK)
+    return statSync(path).isFile()
   } catch {
     return false
   }

@@ -7,6 +7,7 @@ import {pluralize} from '../lib/text.js'
 import type {Context} from '../output/context.js'
 import {decodeText} from '../output/input.js'
 import type {Io} from '../output/io.js'
+import {isProgramPath, spawnProgram} from './executables.js'
 import type {SettingsLayer} from './layers.js'
 
 /** In seconds. Long enough for a user to touch a security key. */
@@ -32,14 +33,18 @@ export async function prepareSecretCommand(
   const [program = '', ...args] = splitCommand(values[key] ?? [], source)
   await assertTrusted(file, `${source} is not run`)
   const path = resolveProgram(program, file)
-  return () => runSecretCommand(io, path, args, source, Math.min(timeout, maxTimeout))
+  return () =>
+    runSecretCommand(io, path, args, source, Math.min(timeout, maxTimeout)).catch((error) => {
+      const {code} = error as NodeJS.ErrnoException
+      throw code === undefined ? error : new ConfigError(`The command of ${source} cannot be run (${code}).`)
+    })
 }
 
 /**
  * Resolves a path relative to the config file. A name without a slash is returned unchanged, to be looked up in PATH.
  */
 export const resolveProgram = (program: string, file: string) =>
-  program.includes('/') ? resolve(dirname(file), program) : program
+  isProgramPath(program) ? resolve(dirname(file), program) : program
 
 /** @throws ConfigError (78) if the command is empty or uses shell syntax */
 export function splitCommand(command: string | readonly string[], source: string): readonly string[] {
@@ -58,8 +63,7 @@ async function runSecretCommand(
   source: string,
   timeout: number,
 ): Promise<string> {
-  const {spawn} = await import('node:child_process')
-  const child = spawn(program, args, {stdio: ['ignore', 'pipe', io.root.stderr.isTTY ? 'inherit' : 'ignore']})
+  const child = spawnProgram(program, args, {stdio: ['ignore', 'pipe', io.root.stderr.isTTY ? 'inherit' : 'ignore']})
   const kill = () => {
     child.kill('SIGKILL')
     // A child process of the command may still hold the pipe open.
@@ -80,9 +84,6 @@ async function runSecretCommand(
     if (isTimedOut)
       throw new TimedOut('idle', `The command of ${source} did not end within ${pluralize(timeout, 'second')}.`)
     if (code !== 0) throw new ConfigError(`The command of ${source} failed (${signal ?? `exit code ${code}`}).`)
-  } catch (error) {
-    const {code} = error as NodeJS.ErrnoException
-    throw code === undefined ? error : new ConfigError(`The command of ${source} cannot be run (${code}).`)
   } finally {
     clearTimeout(timer)
   }

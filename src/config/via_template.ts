@@ -1,5 +1,6 @@
 import {basename} from 'node:path'
 import {ConfigError} from '../lib/errors.js'
+import {toProgramName} from '../lib/platform.js'
 import {shellJoin} from '../lib/shell_quote.js'
 import {shellSplit} from '../lib/shell_split.js'
 import type {SourcedValue} from './layers.js'
@@ -28,7 +29,7 @@ export function parseTemplate({value, source, layer}: SourcedValue<string>): Via
   const tokens = splitTemplate(value, ['node', 'host', 'command'], (problem) =>
     layer.createError(`${source} ${problem}`),
   )
-  const remoteShell = tokens.find((token) => remoteShells.has(basename(token, '.exe')))
+  const remoteShell = tokens.find((token) => remoteShells.has(toProgramName(token)))
   if (remoteShell !== undefined && !findPlaceholders(tokens).includes('command'))
     throw new ConfigError(
       `${source} runs ${basename(remoteShell)}, which passes the command to a shell: add {command}, which quotes it, for example 'ssh {host} {command}'.`,

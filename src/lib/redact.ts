@@ -1,3 +1,4 @@
+import {isWindows, toProgramName} from './platform.js'
 import {shellQuote} from './shell_quote.js'
 
 /** Whether an argument looks like a flag. `-`, `- x` and negative numbers do not. */
@@ -176,7 +177,7 @@ export function redactArgv(argv: readonly string[]): string[] {
       passwordFlag = undefined
       return `${flag}****`
     }
-    passwordFlag = passwordFlags.get(arg.split('/').at(-1) ?? '') ?? passwordFlag
+    passwordFlag = passwordFlags.get(toProgramName(arg)) ?? passwordFlag
     const redacted = redactSecrets(arg)
     return redacted === arg && /\s/.test(arg) ? redactCommandLine(arg) : redacted
   })
@@ -186,7 +187,12 @@ function redactCommandLine(line: string): string {
   const tokens = line.match(shellTokenPattern) ?? []
   if (tokens.length < 2) return redactSecrets(line)
   const argv = tokens.map((arg) =>
-    arg.replace(quotingPattern, (_, single, double, escaped) => single ?? double?.replace(/\\(.)/gs, '$1') ?? escaped),
+    isWindows()
+      ? arg.replace(/'([^']*)'|"([^"]*)"/g, '$1$2')
+      : arg.replace(
+          quotingPattern,
+          (_, single, double, escaped) => single ?? double?.replace(/\\(.)/gs, '$1') ?? escaped,
+        ),
   )
   const redacted = redactArgv(argv)
   let index = 0

@@ -46,7 +46,7 @@ export async function resolveNodeCommands(
   )
   const toCommand = async (template: ViaTemplate, source: string, args: string[] = []): Promise<NodeCommand> => {
     const [program = ''] = template
-    await checkExecutable(env, program, program, source)
+    checkExecutable(env, program, program, source)
     const argv = fillTemplate(template, placeholders, args)
     return {
       argv,

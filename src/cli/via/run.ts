@@ -1,10 +1,12 @@
-import {spawn} from 'node:child_process'
+import type {ChildProcess} from 'node:child_process'
 import {once} from 'node:events'
 import {constants} from 'node:os'
 import {isatty} from 'node:tty'
+import {spawnProgram} from '../../config/executables.js'
 import {clock} from '../../lib/clock.js'
 import {AlreadyReported, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
+import {isWindows} from '../../lib/platform.js'
 
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
@@ -27,19 +29,22 @@ export async function runProgram(
   // Avoids `process.stdin`: accessing it makes a pipe non-blocking for the child process too, and most programs cannot
   // read such a pipe.
   const isTerminal = isatty(0)
+  let child: ChildProcess | undefined
   const forward = (signal: NodeJS.Signals) => {
     // At a terminal, the kernel sends Ctrl-C to both processes, so it must not be forwarded.
-    if (!isTerminal || !terminalSignals.includes(signal)) child.kill(signal)
+    // A Windows console does that with all its signals.
+    const hasReceivedIt = isWindows() || (isTerminal && terminalSignals.includes(signal))
+    if (!hasReceivedIt) child?.kill(signal)
   }
   // A signal may arrive before spawn returns.
   for (const signal of handledSignals) process.on(signal, forward)
-  const child = spawn(program, args, {
-    stdio: [stdin === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
-    env: withoutOwnVariables(env),
-  })
-  // A program may close its stdin without reading it, which is not an error.
-  child.stdin?.on('error', () => {}).end(stdin)
   try {
+    child = spawnProgram(program, args, {
+      stdio: [stdin === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
+      env: withoutOwnVariables(env),
+    })
+    // A program may close its stdin without reading it, which is not an error.
+    child.stdin?.on('error', () => {}).end(stdin)
     const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null]
     const exitCode = code ?? 128 + constants.signals[signal ?? 'SIGKILL']
     if (exitCode !== 0) throw new AlreadyReported(exitCode)
@@ -66,15 +71,19 @@ export async function runStep(
   source: string,
   timeoutMs: number,
 ): Promise<string | undefined> {
-  // At a terminal it may ask for a password. In a script, ssh would consume the rest of the script.
-  const child = spawn(program, args, {stdio: [isatty(0) ? 'inherit' : 'ignore', 2, 2], env: withoutOwnVariables(env)})
-  let hasTimedOut = false
-  let cancelTimer = clock.setTimer(() => {
-    hasTimedOut = true
-    child.kill('SIGTERM')
-    cancelTimer = clock.setTimer(() => child.kill('SIGKILL'), killGraceMs)
-  }, timeoutMs)
+  let cancelTimer = () => {}
   try {
+    // At a terminal it may ask for a password. In a script, ssh would consume the rest of the script.
+    const child = spawnProgram(program, args, {
+      stdio: [isatty(0) ? 'inherit' : 'ignore', 2, 2],
+      env: withoutOwnVariables(env),
+    })
+    let hasTimedOut = false
+    cancelTimer = clock.setTimer(() => {
+      hasTimedOut = true
+      child.kill('SIGTERM')
+      cancelTimer = clock.setTimer(() => child.kill('SIGKILL'), killGraceMs)
+    }, timeoutMs)
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
     if (hasTimedOut) return `did not finish within ${formatDuration(timeoutMs)}, and was terminated`
     if (code === null) return `was terminated by ${signal}`

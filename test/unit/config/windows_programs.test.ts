@@ -1,0 +1,49 @@
+import {readdirSync, readFileSync} from 'node:fs'
+import {dirname, join} from 'node:path'
+import {expect, it} from 'vitest'
+
+import {checkExecutable, spawnProgram} from '../../../src/config/executables.js'
+import {redactSecrets} from '../../../src/lib/redact.js'
+import {shellSplit} from '../../../src/lib/shell_split.js'
+import {root} from '../../helpers/paths.js'
+import {simulateWindows} from '../../helpers/platform.js'
+import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+
+simulateWindows()
+
+it('keeps the backslashes of a command line', () => {
+  expect(shellSplit(String.raw`C:\bin\ssh.exe "\\host\it's a\" 'D:\b' {host}`)).toEqual([
+    'C:\\bin\\ssh.exe',
+    "\\\\host\\it's a\\",
+    'D:\\b',
+    '{host}',
+  ])
+})
+
+it('redacts the password of a program that is given by its path', () => {
+  expect(redactSecrets('C:\\bin\\PLINK.exe -pw s3cret mq', 'via')).toBe('C:\\bin\\PLINK.exe -pw **** mq')
+})
+
+it('finds a program in Path with an extension of PATHEXT', () => {
+  const Path = dirname(writeTemporaryFile('vault.cmd', ''))
+  const check = (name: string, PATHEXT: string) => () => checkExecutable({Path, PATHEXT}, name, name, '--via')
+  expect(check('vault', '.EXE;.CMD')).not.toThrow()
+  expect(check('vault.cmd', '.EXE;.CMD')).not.toThrow()
+  expect(check('vault', '.EXE')).toThrow('is not a program')
+})
+
+it('does not search the working directory', () => {
+  expect(() => spawnProgram('package', [], {env: {Path: '', PATHEXT: '.json'}})).toThrow('ENOENT')
+})
+
+it('refuses a newline in an argument of a .cmd file', () => {
+  expect(() => spawnProgram(writeTemporaryFile('a.cmd', ''), ['a\nb'], {})).toThrow('no newline')
+})
+
+it('starts no program without spawnProgram', () => {
+  const files = readdirSync(join(root, 'src'), {recursive: true, encoding: 'utf8'}).filter((file) =>
+    file.endsWith('.ts'),
+  )
+  const importPattern = /^(?!import type).*'node:child_process'/m
+  expect(files.filter((file) => importPattern.test(readFileSync(join(root, 'src', file), 'utf8')))).toEqual([])
+})
