@@ -1,5 +1,5 @@
 import {clock} from '../lib/clock.js'
-import {isStdoutPiped, terminationSignals} from './signals.js'
+import {isStdoutPiped, raiseSignal, terminationSignals} from './signals.js'
 import {escapeLineForTerminal} from './terminal.js'
 
 /** How long an activity runs before it is shown. */
@@ -89,6 +89,6 @@ export class ProgressLine {
   /** Clears the line before the signal terminates the process, or before other listeners write output. */
   readonly #onSignal = (signal: NodeJS.Signals): void => {
     this.#clear()
-    if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
+    if (process.listenerCount(signal) === 0) raiseSignal(signal)
   }
 }

@@ -3,6 +3,7 @@ import {Writable} from 'node:stream'
 
 import type {Context} from './context.js'
 import {readTextLines} from './input_streams.js'
+import {raiseSignal} from './signals.js'
 
 /**
  * Reads a password from stdin: the first line of a pipe, trimmed as by rabbitmqctl, or a line typed at a terminal
@@ -58,7 +59,7 @@ export function promptForSecret({io, shutdown}: Context, prompt: string): Promis
   const removeHook = shutdown.addHook(() => reader.close())
   io.notify(prompt)
   return new Promise((resolve) => {
-    reader.once('SIGINT', () => process.kill(process.pid, 'SIGINT'))
+    reader.once('SIGINT', () => raiseSignal('SIGINT'))
     reader.once('line', (line) => {
       resolve(line.trim())
       reader.close()

@@ -1,6 +1,7 @@
 import {fstatSync, writeFileSync} from 'node:fs'
-
+import {constants} from 'node:os'
 import {exitCodes} from '../lib/errors.js'
+import {isWindows} from '../lib/platform.js'
 
 export const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 const deferrableSignals = ['SIGINT', 'SIGTERM'] as const
@@ -65,7 +66,7 @@ export class Shutdown {
 
   /** Terminates the process with the deferred signal, if any, so that the shell sees the cause. */
   reraise(): void {
-    if (this.signal.aborted) process.kill(process.pid, this.signal.reason)
+    if (this.signal.aborted) raiseSignal(this.signal.reason)
   }
 
   /** Exits the process if stdout is closed by its reader or the disk is full. Call it once. */
@@ -88,7 +89,7 @@ export class Shutdown {
   readonly #onSignal = (name: NodeJS.Signals): void => {
     // A second signal terminates the process immediately.
     this.#stopListening()
-    this.#runHooks(() => process.kill(process.pid, name))
+    this.#runHooks(() => raiseSignal(name))
   }
 
   #stopListening(): void {
@@ -118,5 +119,16 @@ export class Shutdown {
 /** Whether stdout is a pipe or a socket, whose reader may exit before it has read all output. */
 export function isStdoutPiped(): boolean {
   const stats = fstatSync(1)
+  // On Windows, `isFIFO` and `isSocket` are always false.
+  if (isWindows()) return !stats.isFile() && !stats.isCharacterDevice()
   return stats.isFIFO() || stats.isSocket()
+}
+
+/**
+ * Sends a signal to this process. On Windows, `process.kill` would throw, or exit with 1 and skip the shutdown hooks. There it
+ * calls the listeners, or without any exits with the code that a POSIX shell reports.
+ */
+export function raiseSignal(name: NodeJS.Signals): void {
+  if (!isWindows()) process.kill(process.pid, name)
+  else if (!process.emit(name, name)) process.exit(128 + constants.signals[name])
 }

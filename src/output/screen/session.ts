@@ -1,6 +1,8 @@
 import {emitKeypressEvents} from 'node:readline'
 import type {ReadStream, WriteStream} from 'node:tty'
+import {isWindows} from '../../lib/platform.js'
 import type {Context} from '../context.js'
+import {raiseSignal} from '../signals.js'
 import {Frame, getScreenSize, type ScreenSize} from './frame.js'
 import type {ScreenLine} from './lines.js'
 
@@ -93,8 +95,8 @@ export class ScreenSession {
   readonly #onKeypress = (text: string | undefined, {name = '', ctrl, sequence}: Key): void => {
     if (ctrl && name === 'c') {
       this.close()
-      process.kill(process.pid, 'SIGINT')
-    } else if (ctrl && name === 'z') {
+      raiseSignal('SIGINT')
+    } else if (ctrl && name === 'z' && !isWindows()) {
       this.#restore()
       // Signals the whole process group, so that a calling script is suspended too.
       process.kill(0, 'SIGTSTP')

@@ -1,0 +1,19 @@
+import {afterEach, expect, it, vi} from 'vitest'
+
+import {raiseSignal, Shutdown} from '../../../src/output/signals.js'
+import {simulateWindows} from '../../helpers/platform.js'
+
+simulateWindows()
+afterEach(() => void vi.restoreAllMocks())
+
+it.each([
+  ['SIGINT', 130],
+  ['SIGHUP', 129],
+] as const)('%s runs the shutdown hooks, and exits with %i', (signal, exitCode) => {
+  const events: unknown[] = []
+  vi.spyOn(process, 'kill').mockReturnValue(true)
+  vi.spyOn(process, 'exit').mockImplementation((code) => events.push(code) as never)
+  new Shutdown().addHook(() => void events.push('hook'))
+  raiseSignal(signal)
+  expect(events).toEqual(['hook', exitCode])
+})
