@@ -1,4 +1,5 @@
 import {builtRegistry} from './cli/parser/built_registry.js'
+import {checkCmdQuotes} from './cli/parser/cmd_quotes.js'
 import {parseCommandFlags} from './cli/parser/command_flags.js'
 import {findCommand} from './cli/parser/find_command.js'
 import {type Invocation, lastValue, parseCommandLine} from './cli/parser/invocation.js'
@@ -11,6 +12,7 @@ import {identifyTool} from './cli/parser/tools.js'
 import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
 import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
 import {exitCodes, ToolError} from './lib/errors.js'
+import {isWindows} from './lib/platform.js'
 import {type Context, createContext} from './output/context.js'
 import {Shutdown} from './output/signals.js'
 
@@ -59,6 +61,11 @@ export async function main(
   const context = createContext({isCompatibilityMode: tool.isCompatibilityMode, isQuiet, shutdown})
   // The process list would otherwise show the arguments, passwords included.
   process.title = tool.name
+  try {
+    if (isWindows()) checkCmdQuotes(context.io, argv)
+  } catch (error) {
+    return reportError(context, error, {tool, rawArgv, tokens})
+  }
   if (tool.name === 'rabbitmqadmin')
     return (await import('./cli/rabbitmqadmin/index.js')).runRabbitmqadmin(context, argv)
   let invocation: Invocation | undefined

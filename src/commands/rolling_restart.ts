@@ -3,6 +3,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {parseExecFlag, resolveNodeCommands} from '../cli/via/node_commands.js'
 import {AlreadyReported, NothingChanged, TimedOut, ToolError, UsageError} from '../lib/errors.js'
+import {shellQuote} from '../lib/shell_quote.js'
 import {formatList} from '../lib/text.js'
 import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {isKnownVersion, knownSeries} from '../operations/diagnostics/upgrade/versions.js'
@@ -78,7 +79,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     const {exec, 'upgrade-to': targetVersion, timeout = defaultTimeoutSeconds} = this.flags
     if (exec === undefined)
       throw new UsageError(
-        "--exec is required, for example --exec 'ssh {host} sudo systemctl restart rabbitmq-server'.",
+        `--exec is required, for example --exec ${shellQuote('ssh {host} sudo systemctl restart rabbitmq-server')}.`,
       )
     if (this.invocation.options.has('node'))
       throw new UsageError('rolling_restart restarts all nodes: leave out --node, and choose the cluster with --url.')

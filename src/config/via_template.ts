@@ -1,7 +1,7 @@
 import {basename} from 'node:path'
 import {ConfigError} from '../lib/errors.js'
 import {toProgramName} from '../lib/platform.js'
-import {shellJoin} from '../lib/shell_quote.js'
+import {posixJoin} from '../lib/shell_quote.js'
 import {shellSplit} from '../lib/shell_split.js'
 import type {SourcedValue} from './layers.js'
 
@@ -82,7 +82,7 @@ export const hasNodePlaceholder = (template: ViaTemplate): boolean =>
  * appended.
  */
 export function fillTemplate(template: ViaTemplate, placeholders: NodePlaceholders, argv: readonly string[]): string[] {
-  const values = new Map(Object.entries({...placeholders, command: shellJoin(argv)}))
+  const values = new Map(Object.entries({...placeholders, command: posixJoin(argv)}))
   const tokens = template.map((token) =>
     token.replace(placeholderPattern, (text, name: string) => values.get(name) ?? text),
   )

@@ -1,5 +1,5 @@
 import {isWindows, toProgramName} from './platform.js'
-import {shellQuote} from './shell_quote.js'
+import {posixQuote} from './shell_quote.js'
 
 /** Whether an argument looks like a flag. `-`, `- x` and negative numbers do not. */
 export const isFlag = (arg: string): boolean =>
@@ -199,6 +199,6 @@ function redactCommandLine(line: string): string {
   return line.replace(shellTokenPattern, (arg) => {
     const redactedArg = redacted[index] ?? ''
     if (redactedArg === argv[index++]) return arg
-    return /\s/.test(redactedArg) ? shellQuote(redactedArg) : redactedArg
+    return /\s/.test(redactedArg) ? posixQuote(redactedArg) : redactedArg
   })
 }

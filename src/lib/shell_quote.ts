@@ -1,8 +1,32 @@
+import {isWindows} from './platform.js'
+
 /** Encloses an argument in single quotes for a POSIX shell. */
-export const shellQuote = (arg: string) => `'${arg.replaceAll("'", `'\\''`)}'`
+export const posixQuote = (arg: string) => `'${arg.replaceAll("'", `'\\''`)}'`
+
+/** Joins arguments for a POSIX shell, quoting only where necessary. A leading `=` is quoted because zsh expands it. */
+export const posixJoin = (argv: readonly string[]) =>
+  argv.map((arg) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(arg) ? arg : posixQuote(arg))).join(' ')
+
+/** Quotes an argument of a command line that the user may paste into a shell of this platform. */
+export const shellQuote = (arg: string) => (isWindows() ? windowsQuote(arg) : posixQuote(arg))
+
+/** Joins arguments with `shellQuote`, quoting only where necessary. */
+export const shellJoin = (argv: readonly string[]) =>
+  isWindows()
+    ? argv.map((arg) => (/^[\w+:./-][\w@+=:./-]*$/.test(arg) ? arg : windowsQuote(arg))).join(' ')
+    : posixJoin(argv)
+
+/** What cmd or PowerShell interprets within double quotes. PowerShell takes typographic quotes for plain ones. */
+const expansionPattern = /\$(?![|)]|$)|[%`\r\n\u201c-\u201e]|\\("|$)/
 
 /**
- * Joins arguments into a command line, quoting only where necessary. A leading `=` is quoted because zsh expands it.
+ * The shell may be cmd or PowerShell, and a name from the broker must not run a command in either. Double quotes suit both.
+ * Single quotes suit PowerShell; cmd passes them on, and rmqctl then refuses them. If neither is safe, this returns a placeholder.
  */
-export const shellJoin = (argv: readonly string[]) =>
-  argv.map((arg) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(arg) ? arg : shellQuote(arg))).join(' ')
+function windowsQuote(arg: string): string {
+  if (!expansionPattern.test(arg)) return `"${arg.replaceAll('"', '""')}"`
+  return /[&|<>"\r\n\u2018-\u201b]|%.*:.*%/.test(arg) ? '"<cannot be quoted>"' : `'${arg.replaceAll("'", "''")}'`
+}
+
+/** Converts the single quotes of a fixed example, such as `--match '.*'`, with `shellQuote`. */
+export const adaptQuotes = (example: string) => example.replaceAll(/'([^']*)'/g, (_, arg) => shellQuote(arg))

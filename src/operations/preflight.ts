@@ -110,7 +110,7 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
     ({vhost, access, name}) => !matchesPermission(grants.find((grant) => grant.vhost === vhost)?.[access] ?? '', name),
   )
   if (!denied) return undefined
-  const command = `set_permissions -p ${shellQuote(denied.vhost)} ${shellQuote(caller.name)} '.*' '.*' '.*'`
+  const command = `set_permissions -p ${[denied.vhost, caller.name, '.*', '.*', '.*'].map(shellQuote).join(' ')}`
   return `to ${purpose}, even an administrator needs permissions in the virtual host: run ${command}`
 }
 

@@ -1,5 +1,6 @@
 /** Helpers that all help pages share. */
 
+import {adaptQuotes} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
 import type {Output} from '../../output/io.js'
 import type {Invocation} from '../parser/invocation.js'
@@ -41,7 +42,7 @@ export const describeFlag = ({name, summary = ''}: ManifestFlag, {args, columns}
 export function formatExamples(tool: Tool, {entry, topic, name}: Command): string[] {
   const commandName = topic === tool.topic ? name : `${topic} ${name}`
   return entry.examples.map((example) =>
-    example.replace('<%= config.bin %>', tool.name).replace('<%= command.id %>', commandName),
+    adaptQuotes(example).replace('<%= config.bin %>', tool.name).replace('<%= command.id %>', commandName),
   )
 }
 

@@ -1,4 +1,5 @@
 import {UsageError} from '../../lib/errors.js'
+import {shellQuote} from '../../lib/shell_quote.js'
 import {lastValue} from './invocation.js'
 import type {Token} from './tokenize.js'
 import {type FlagDefinitions, type Options, resolveFlagName, tokenize} from './tokenize.js'
@@ -31,7 +32,7 @@ export function expandFlagAliases(tokens: readonly Token[], definitions: FlagDef
 /** @throws UsageError for a second --match, which would replace the first instead of narrowing it as --where does */
 export function assertSingleMatch(tokens: readonly Token[], options: Options): void {
   if (options.has('match') && tokens.filter((token) => token.type === 'flag' && token.name === '--match').length > 1)
-    throw new UsageError("--match can be given once: for another pattern, add --where 'name~PATTERN'")
+    throw new UsageError(`--match can be given once: for another pattern, add --where ${shellQuote('name~PATTERN')}`)
 }
 
 /** @throws UsageError for `-n 5`, which is a count in other tools but a node here */

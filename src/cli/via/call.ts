@@ -3,6 +3,7 @@ import {resolveViaSettings} from '../../config/via.js'
 import {fillTemplate} from '../../config/via_template.js'
 import {ConfigError, ToolError} from '../../lib/errors.js'
 import {redactArgv} from '../../lib/redact.js'
+import {shellQuote} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
 import type {Invocation} from '../parser/invocation.js'
 import {isJsonFile} from '../parser/json_source.js'
@@ -37,7 +38,7 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   if (!via) {
     if (reason === undefined) throw new ConfigError('--via-always needs --via, RMQCTL_VIA or via of a profile.')
     throw new ToolError(
-      `${name} needs the node's own ${tool}, since ${reason}: to reach it set --via, RMQCTL_VIA or via of a profile, for example --via 'ssh {host} {command}'.`,
+      `${name} needs the node's own ${tool}, since ${reason}: to reach it set --via, RMQCTL_VIA or via of a profile, for example --via ${shellQuote('ssh {host} {command}')}.`,
       'unavailable',
     )
   }

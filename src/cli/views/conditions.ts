@@ -1,6 +1,7 @@
 import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
+import {shellQuote} from '../../lib/shell_quote.js'
 import {formatCell} from '../../output/cell.js'
 import {type Columns, parseColumnNames} from '../../output/columns.js'
 import {getUnitBytes} from './units.js'
@@ -184,7 +185,7 @@ export function parseMatchFlag(pattern = '.*'): (name: string) => boolean {
   const isMatch = compilePattern(pattern)
   // Such as "^$PREFIX" or "a|$B" in a script where the variable is unset.
   if (pattern !== '.*' && isMatch(''))
-    throw new UsageError(`--match '${pattern}' matches every name: if you mean all, write --match '.*'`)
+    throw new UsageError(`--match '${pattern}' matches every name: if you mean all, write --match ${shellQuote('.*')}`)
   return isMatch
 }
 
@@ -194,5 +195,7 @@ function parseNameCondition(pattern: string, columns: Columns<never>, column: st
     return createPatternCondition(column, pattern)
   }
   const [firstColumn = ''] = Object.keys(columns)
-  throw new UsageError(`--match needs a list with names: use --where, such as --where '${firstColumn}~${pattern}'`)
+  throw new UsageError(
+    `--match needs a list with names: use --where, such as --where ${shellQuote(`${firstColumn}~${pattern}`)}`,
+  )
 }

@@ -63,7 +63,7 @@ export function parseTags(tags: string[] | string): string[] {
 export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
   if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
   const {name} = await whoami(client)
-  const command = ['set_permissions', '-p', shellQuote(vhost), shellQuote(name), "'.*' '.*' '.*'"].join(' ')
+  const command = ['set_permissions', '-p', ...[vhost, name, '.*', '.*', '.*'].map(shellQuote)].join(' ')
   return new ToolError(
     `${error.message} Even an administrator needs permissions in the virtual host for this: run ${command}`,
     'noPermission',

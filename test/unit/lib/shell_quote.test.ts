@@ -1,17 +1,17 @@
 import {execFileSync} from 'node:child_process'
 import {describe, expect, it} from 'vitest'
 
-import {shellJoin} from '../../../src/lib/shell_quote.js'
+import {posixJoin} from '../../../src/lib/shell_quote.js'
 
 describe('words for a shell', () => {
   it('get quotes only if a shell would change them', () => {
     const words = ['rabbit@mq1', '--node=x', '/', 'a b', '*', '~', '{a}', '$x', "'", '=ls', '']
-    expect(shellJoin(words)).toBe(`rabbit@mq1 --node=x / 'a b' '*' '~' '{a}' '$x' ''\\''' '=ls' ''`)
+    expect(posixJoin(words)).toBe(`rabbit@mq1 --node=x / 'a b' '*' '~' '{a}' '$x' ''\\''' '=ls' ''`)
   })
 
   it.skipIf(process.platform === 'win32')('are read back unchanged', () => {
     const words = ['a=b', '=c', '', ' ', '\n', "it's", '"', '\\', '`ls`', '$(ls)', '#x', '!', 'ä/b "c"']
-    const read = execFileSync('sh', ['-c', `printf '%s\\0' ${shellJoin(words)}`], {encoding: 'utf8'})
+    const read = execFileSync('sh', ['-c', `printf '%s\\0' ${posixJoin(words)}`], {encoding: 'utf8'})
     expect(read.split('\0').slice(0, -1)).toEqual(words)
   })
 })

@@ -1,13 +1,13 @@
 import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
 import {exitCodes, ToolError, toExitName} from '../../../lib/errors.js'
-import {shellJoin} from '../../../lib/shell_quote.js'
+import {posixJoin} from '../../../lib/shell_quote.js'
 import type {Io} from '../../../output/io.js'
 import type {BatchJob} from './jobs.js'
 
 /** The result of a command as a row. A command that did not run has no exit code. */
 export const toRow = ({line, redactedArgv: labels, exitCode, capture}: BatchJob): Row => [
   ['line', line],
-  ['command', shellJoin(labels)],
+  ['command', posixJoin(labels)],
   ['exit_code', exitCode ?? atom('nil')],
   ['stdout', binaryTerm(capture.bytes)],
   ['stderr', capture.stderr],
@@ -41,7 +41,7 @@ export class BatchPrinter {
       if (!this.isBrief || !isChange || exitCode !== exitCodes.success) this.#out.push(capture.bytes)
       if (capture.stderr) this.#writeError(capture.stderr)
       if (exitCode !== exitCodes.success)
-        this.#writeError(`Line ${line} failed with code ${exitCode}: ${shellJoin(job.redactedArgv)}\n`)
+        this.#writeError(`Line ${line} failed with code ${exitCode}: ${posixJoin(job.redactedArgv)}\n`)
     }
     this.#writeOut()
   }

@@ -3,7 +3,7 @@ import type {Credentials} from '../../../client/http/options.js'
 import type {RecordedRequest, Recorder} from '../../../client/http/recorder.js'
 import {ToolError} from '../../../lib/errors.js'
 import {redactSecrets} from '../../../lib/redact.js'
-import {shellJoin, shellQuote} from '../../../lib/shell_quote.js'
+import {posixJoin, posixQuote} from '../../../lib/shell_quote.js'
 import type {Redactor} from '../../../output/redactor.js'
 import {escapeControlCharacters, escapeLineForTerminal} from '../../../output/terminal.js'
 import type {CommandClass, CommandConfig} from '../../parser/load.js'
@@ -59,7 +59,7 @@ function formatCurlCommand(request: RecordedRequest, secrets: SecretVariables): 
 /** The flags for the proxy and for TLS. */
 function formatTransportFlags({endpoint: {target}}: RecordedRequest, secrets: SecretVariables): string[] {
   const {proxy, files} = target
-  const args = [proxy ? `-x ${shellJoin([proxy.url.origin])}` : "--noproxy '*'"]
+  const args = [proxy ? `-x ${posixJoin([proxy.url.origin])}` : "--noproxy '*'"]
   if (proxy?.authorization)
     args.push(`--proxy-user ${secrets.quoteVariable('PROXY_USER', 'user:password for the proxy')}`)
   for (const name of ['cacert', 'cert', 'key'] as const)
@@ -104,7 +104,7 @@ class SecretVariables {
     )
     const parts = escapeControlCharacters(this.redactor.text(redacted, toPlaceholder)).split(delimiter)
     // Every second part is a variable.
-    const quote = isArgument ? shellQuote : (text: string) => text.replace(/[\\$`]/g, '\\$&')
+    const quote = isArgument ? posixQuote : (text: string) => text.replace(/[\\$`]/g, '\\$&')
     return parts.map((part, index) => (index % 2 === 0 ? quote(part) : isArgument ? `"${part}"` : part)).join('')
   }
 
@@ -119,11 +119,11 @@ class SecretVariables {
 
 /** Quotes an argument, and escapes control characters. */
 const quoteArgument = (arg: string) =>
-  escapeLineForTerminal(arg) === arg ? shellQuote(arg) : quoteBytes(Buffer.from(arg))
+  escapeLineForTerminal(arg) === arg ? posixQuote(arg) : quoteBytes(Buffer.from(arg))
 
 /** Quotes a header, whose characters up to U+00FF are its bytes. */
 const quoteHeader = (header: string) =>
-  /^[\x20-\x7e]*$/.test(header) ? shellQuote(header) : quoteBytes(Buffer.from(header, 'latin1'))
+  /^[\x20-\x7e]*$/.test(header) ? posixQuote(header) : quoteBytes(Buffer.from(header, 'latin1'))
 
 /** Writes bytes as bash and zsh read them: `$'\\x1b'`. */
 const quoteBytes = (bytes: Buffer) =>

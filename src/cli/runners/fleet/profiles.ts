@@ -1,6 +1,7 @@
 import {readProfiles} from '../../../config/profiles.js'
 import {findExplicitConfig} from '../../../config/sources.js'
 import {ConfigError} from '../../../lib/errors.js'
+import {wildcardsToRegExp} from '../../../lib/wildcards.js'
 import type {Context} from '../../../output/context.js'
 
 /**
@@ -19,19 +20,14 @@ export async function matchProfiles(
   const exclusions = requested.filter((each) => each.startsWith('!'))
   const inclusions = requested.filter((each) => !each.startsWith('!'))
   const isMatch = (patterns: string[], name: string) =>
-    patterns.some((each) => toRegExp(stripNegation(each)).test(name))
+    patterns.some((each) => wildcardsToRegExp(stripNegation(each)).test(name))
   const included = known.filter((name) => inclusions.length === 0 || isMatch(inclusions, name))
   const matches = included.filter((name) => !isMatch(exclusions, name))
   // With a misspelt `!name`, a change would reach the cluster that was meant to be excluded.
-  const missing = requested.map(stripNegation).find((each) => !known.some((name) => toRegExp(each).test(name)))
+  const missing = requested.map(stripNegation).find((each) => !known.some((name) => wildcardsToRegExp(each).test(name)))
   if (matches.length > 0 && missing === undefined) return matches
   const names = known.length > 0 ? `there are ${known.join(', ')}` : 'there are none'
   throw new ConfigError(`No profile matches '${missing ?? requested.join("', '")}': ${names}.`)
 }
 
 const stripNegation = (pattern: string) => pattern.replace(/^!/, '')
-
-function toRegExp(pattern: string): RegExp {
-  const escaped = pattern.replaceAll(/[\\^$.+()[\]{}|]/g, '\\$&')
-  return new RegExp(`^${escaped.replaceAll('*', '.*').replaceAll('?', '.')}$`, 'su')
-}

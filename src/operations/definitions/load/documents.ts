@@ -1,8 +1,10 @@
 import {readdir, stat} from 'node:fs/promises'
-import {join, sep} from 'node:path'
+import {basename, dirname, join, sep} from 'node:path'
 import {ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import * as json from '../../../lib/json.js'
+import {isWindows} from '../../../lib/platform.js'
+import {wildcardsToRegExp} from '../../../lib/wildcards.js'
 import {NotText, readTextFile} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
 import type {Io} from '../../../output/io.js'
@@ -33,9 +35,19 @@ const fileError = (file: string, message: string, position?: string) =>
  */
 export async function readDocuments(io: Io, paths: readonly string[]): Promise<DefinitionsDocument[]> {
   const documents: DefinitionsDocument[] = []
-  for (const path of paths)
+  for (const path of (await Promise.all(paths.map(expandWildcards))).flat())
     for (const file of await listFiles(path)) documents.push(...(await readFileDocuments(io, file)))
   return documents
+}
+
+/** Expands `*` and `?` in the last part of a path on Windows, whose shells leave that to the program. */
+async function expandWildcards(path: string): Promise<string[]> {
+  if (!isWindows() || !/[*?]/.test(basename(path))) return [path]
+  const pattern = wildcardsToRegExp(basename(path).toLowerCase())
+  const names = await readdir(dirname(path)).catch(() => [])
+  const matches = names.filter((name) => !name.startsWith('.') && pattern.test(name.toLowerCase())).sort()
+  if (matches.length === 0) throw fileError(path, 'no file matches.')
+  return matches.map((name) => join(dirname(path), name))
 }
 
 async function listFiles(path: string): Promise<string[]> {

@@ -1,0 +1,17 @@
+import {ToolError} from '../../lib/errors.js'
+import type {Io} from '../../output/io.js'
+
+/**
+ * Finds single quotes that cmd has left in the arguments before `--`. Removing them would not help: within them, cmd has
+ * already dropped `^` and `"`, and split at spaces. RabbitMQ's CLI tools accept them, so compatibility mode only warns.
+ *
+ * @throws ToolError (64) that does not quote the argument, which may be a secret
+ */
+export function checkCmdQuotes(io: Io, argv: readonly string[]): void {
+  const args = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
+  const index = args.findIndex((arg) => /^([\w.-]+=)*'/.test(arg))
+  if (index === -1 || !/'.*'( |$)/s.test(args.slice(index).join(' '))) return
+  const problem = `argument ${index + 1} is in single quotes, which cmd does not remove: use double quotes`
+  if (!io.options.isCompatibilityMode) throw new ToolError(`${problem}. After --, single quotes are kept.`, 'usage')
+  io.error(`Warning: ${problem}.`)
+}
