@@ -27,6 +27,7 @@ export function collectLicenses(root, chunks) {
   )
   const findPackage = (path) => /^(?:[^:]*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path.replaceAll('\\', '/')) ?? []
   const directories = [...new Set(inputs.flatMap(findPackage))].sort()
+  if (directories.length === 0) throw new Error('No package was found in the bundle.')
   return directories.map((directory) => readLicense(join(root, directory))).join(separator)
 }
 

@@ -16,7 +16,7 @@ export function writeManPages(folder, {commands, version, options, docs}) {
     const lines = [head, '.ad l', '.nh', '.SH NAME', `${text(name)} \\- ${text(summary)}`, ...body]
     writeFileSync(join(folder, `${name}.${section}`), `${lines.join('\n')}\n`)
   }
-  const read = (name) => readFileSync(join(docs, name), 'utf8')
+  const read = (name) => readFileSync(join(docs, name), 'utf8').replaceAll('\r\n', '\n')
   const exitCodes = tableRows(read('exit-codes.md'), '| code | meaning |').flatMap(([code, meaning]) =>
     item(code, meaning),
   )

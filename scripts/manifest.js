@@ -14,6 +14,7 @@ export async function createManifest(importCommand) {
     .filter((file) => file.endsWith('.ts'))
     .map((file) => file.slice(0, -'.ts'.length).replaceAll(/[\\/]/g, ':'))
     .sort()
+  if (ids.length === 0) throw new Error('src/commands has no commands.')
   const entries = await Promise.all(ids.map(async (id) => [id, createEntry(id, (await importCommand(id)).default)]))
   // JSON leaves out the properties that are undefined.
   return JSON.parse(JSON.stringify({version, commands: Object.fromEntries(entries)}))
