@@ -77,6 +77,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/tab_completion': ['3.10.8'],
   'system/terminal_signals': ['3.10.8'],
   'system/watch': ['3.10.8'],
+  'system/windows': ['4.2.5'],
 }
 
 const excludedOn = (release: BrokerVersion) =>

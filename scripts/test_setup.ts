@@ -2,7 +2,7 @@
  * Installs what `npm run test:matrix` and `npm run bench` need. This is the only script that changes the machine: it installs
  * Debian packages, as root. The brokers go to the user's cache.
  *
- * Usage: npm run test:setup [-- VERSION …] (default: all versions of the matrix)
+ * Usage: npm run test:setup [-- VERSION …] (default: all versions of the matrix, and Wine)
  */
 import {existsSync, rmSync, writeFileSync} from 'node:fs'
 import {testedVersions} from '../src/client/capabilities.js'
@@ -12,10 +12,13 @@ import {createDebianChroot} from '../test/helpers/broker/chroot.js'
 import {InstallationNotFound, locateInstallation} from '../test/helpers/broker/locate.js'
 import {captureOutput, detectMachine, runProgram, SourceUnavailable, which} from '../test/helpers/broker/machine.js'
 import {type BrokerVersion, debianSuites} from '../test/helpers/broker/versions.js'
+import {installWindowsNodejs} from '../test/helpers/wine.js'
 
 const services = ['nginx', 'apache2', 'haproxy']
 const programs = ['ansible', 'bash', 'curl', 'debootstrap', 'fish', 'hyperfine', 'python3', 'tmux', 'zsh']
-const packages = [...services, ...programs, 'python3-celery', 'python3-kombu', 'python3-pika']
+const commonPackages = [...services, ...programs, 'python3-celery', 'python3-kombu', 'python3-pika']
+/** The preloader reserves the addresses that Wine needs, which Linux may otherwise assign at random. */
+const winePackages = ['binutils', 'wine', 'wine64', 'wine64-preloader']
 
 /** Debian runs this script to decide whether a newly installed package may start its service. */
 const policyScript = '/usr/sbin/policy-rc.d'
@@ -31,7 +34,7 @@ function aptGet(...args: string[]) {
 }
 
 /** Installs the missing packages, and neither starts nor enables their services. */
-function installPackages() {
+function installPackages(packages: string[]) {
   if (!which('apt-get', machine)) return console.error(`Install these with your package manager: ${packages.join(' ')}`)
   const missingPackages = packages.filter((name) => !isInstalled(name))
   if (missingPackages.length === 0) return
@@ -70,8 +73,12 @@ try {
   const requestedVersions = process.argv.slice(2)
   const unknownVersion = requestedVersions.find((version) => !testedVersions.includes(version))
   if (unknownVersion) throw new SourceUnavailable(`${unknownVersion} is not one of ${testedVersions.join(', ')}`)
-  installPackages()
+  installPackages(commonPackages)
   for (const version of requestedVersions.length > 0 ? requestedVersions : testedVersions) installBroker(version)
+  if (requestedVersions.length === 0) {
+    installPackages(winePackages)
+    installWindowsNodejs()
+  }
 } catch (error) {
   if (!(error instanceof SourceUnavailable)) throw error
   console.error(`Cannot set up the tests: ${error.message}.`)
