@@ -27,11 +27,15 @@ export function checkExecutable(env: NodeJS.ProcessEnv, program: string, path: s
  *
  * @throws Error with a `code` such as ENOENT; the child process may emit such an error instead
  */
-export function spawnProgram(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
+export function spawnProgram(
+  program: string,
+  args: readonly string[],
+  options: SpawnOptions & {env: NodeJS.ProcessEnv},
+): ChildProcess {
   if (!isWindows()) return spawn(program, args, options)
   const createError = (code: string) => Object.assign(new Error(code), {code})
   // Windows and cross-spawn would prefer a program in the working directory, which may be an untrusted checkout.
-  const path = findExecutable(options.env ?? process.env, program)
+  const path = findExecutable(options.env, program)
   if (!path) throw createError('ENOENT')
   if (!/\.(com|exe)$/i.test(path) && args.some((arg) => /[\r\n]/.test(arg)))
     throw createError('cmd allows no newline in an argument')
@@ -53,7 +57,7 @@ function addExtensions(env: NodeJS.ProcessEnv, program: string): string[] {
   return extensions.includes(extname(program).toLowerCase()) ? [program] : extensions.map((each) => program + each)
 }
 
-/** Windows ignores the case of a name such as `Path`, but a copy of `process.env` does not. */
+/** Windows ignores the case of a name such as `Path`, but a copy of the environment does not. */
 const readVariable = (env: NodeJS.ProcessEnv, name: string) =>
   isWindows() ? Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1] : env[name]
 

@@ -6,7 +6,6 @@ import {shellSplit} from '../lib/shell_split.js'
 import {pluralize} from '../lib/text.js'
 import type {Context} from '../output/context.js'
 import {decodeText} from '../output/input.js'
-import type {Io} from '../output/io.js'
 import {isProgramPath, spawnProgram} from './executables.js'
 import type {SettingsLayer} from './layers.js'
 
@@ -23,7 +22,7 @@ export type SecretCommandKey = 'password_command' | 'token_command'
  * @throws ConfigError (78) if the command uses shell syntax, or the config file is writable by other users
  */
 export async function prepareSecretCommand(
-  {io}: Context,
+  context: Context,
   layer: SettingsLayer,
   key: SecretCommandKey,
   timeout = maxTimeout,
@@ -34,7 +33,7 @@ export async function prepareSecretCommand(
   await assertTrusted(file, `${source} is not run`)
   const path = resolveProgram(program, file)
   return () =>
-    runSecretCommand(io, path, args, source, Math.min(timeout, maxTimeout)).catch((error) => {
+    runSecretCommand(context, path, args, source, Math.min(timeout, maxTimeout)).catch((error) => {
       const {code} = error as NodeJS.ErrnoException
       throw code === undefined ? error : new ConfigError(`The command of ${source} cannot be run (${code}).`)
     })
@@ -57,13 +56,16 @@ export function splitCommand(command: string | readonly string[], source: string
 
 /** The command does not inherit stdin, which may carry data for rmqctl. Its stderr is shown only on a terminal. */
 async function runSecretCommand(
-  io: Io,
+  {io, env}: Context,
   program: string,
   args: readonly string[],
   source: string,
   timeout: number,
 ): Promise<string> {
-  const child = spawnProgram(program, args, {stdio: ['ignore', 'pipe', io.root.stderr.isTTY ? 'inherit' : 'ignore']})
+  const child = spawnProgram(program, args, {
+    env,
+    stdio: ['ignore', 'pipe', io.root.stderr.isTTY ? 'inherit' : 'ignore'],
+  })
   const kill = () => {
     child.kill('SIGKILL')
     // A child process of the command may still hold the pipe open.

@@ -73,6 +73,6 @@ export class Wine {
 
   /** Ends the processes of this prefix. */
   stop(): void {
-    for (const flag of ['--kill', '--wait']) spawnSync('wineserver', [flag], {env: this.#env})
+    for (const flag of ['--kill', '--wait']) spawnSync(requireProgram('wineserver'), [flag], {env: this.#env})
   }
 }
