@@ -12,7 +12,6 @@ import {identifyTool} from './cli/parser/tools.js'
 import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
 import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
 import {exitCodes, ToolError} from './lib/errors.js'
-import {isWindows} from './lib/platform.js'
 import {type Context, createContext} from './output/context.js'
 import {Shutdown} from './output/signals.js'
 
@@ -62,7 +61,7 @@ export async function main(
   // The process list would otherwise show the arguments, passwords included.
   process.title = tool.name
   try {
-    if (isWindows()) checkCmdQuotes(context.io, argv)
+    if (process.platform === 'win32') checkCmdQuotes(context.io, argv)
   } catch (error) {
     return reportError(context, error, {tool, rawArgv, tokens})
   }

@@ -5,10 +5,9 @@ import {accessSync, constants, lstatSync, statSync} from 'node:fs'
 import {delimiter, extname, resolve} from 'node:path'
 import spawn from 'cross-spawn'
 import {ConfigError} from '../lib/errors.js'
-import {isWindows} from '../lib/platform.js'
 
 /** Whether a program is given by its path, instead of a name to look up in PATH. */
-export const isProgramPath = (program: string): boolean => (isWindows() ? /[/\\]/ : /\//).test(program)
+export const isProgramPath = (program: string): boolean => (process.platform === 'win32' ? /[/\\]/ : /\//).test(program)
 
 /**
  * Checks that a program can be run. A name without a slash is looked up in PATH.
@@ -32,7 +31,7 @@ export function spawnProgram(
   args: readonly string[],
   options: SpawnOptions & {env: NodeJS.ProcessEnv},
 ): ChildProcess {
-  if (!isWindows()) return spawn(program, args, options)
+  if (process.platform !== 'win32') return spawn(program, args, options)
   const createError = (code: string) => Object.assign(new Error(code), {code})
   // Windows and cross-spawn would prefer a program in the working directory, which may be an untrusted checkout.
   const path = findExecutable(options.env, program)
@@ -44,8 +43,9 @@ export function spawnProgram(
 
 function findExecutable(env: NodeJS.ProcessEnv, program: string): string | undefined {
   const searchPath = (readVariable(env, 'PATH') ?? '').split(delimiter)
-  const directories = isWindows() ? searchPath.filter(Boolean).map((entry) => entry.replaceAll('"', '')) : searchPath
-  const names = isWindows() ? addExtensions(env, program) : [program]
+  const directories =
+    process.platform === 'win32' ? searchPath.filter(Boolean).map((entry) => entry.replaceAll('"', '')) : searchPath
+  const names = process.platform === 'win32' ? addExtensions(env, program) : [program]
   return (isProgramPath(program) ? [''] : directories)
     .flatMap((directory) => names.map((name) => resolve(directory, name)))
     .find(isExecutable)
@@ -59,12 +59,12 @@ function addExtensions(env: NodeJS.ProcessEnv, program: string): string[] {
 
 /** Windows ignores the case of a name such as `Path`, but a copy of the environment does not. */
 const readVariable = (env: NodeJS.ProcessEnv, name: string) =>
-  isWindows() ? Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1] : env[name]
+  process.platform === 'win32' ? Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1] : env[name]
 
 function isExecutable(path: string): boolean {
   try {
     // Programs from the Microsoft Store are links that `stat` cannot follow.
-    if (isWindows()) return !lstatSync(path).isDirectory()
+    if (process.platform === 'win32') return !lstatSync(path).isDirectory()
     accessSync(path, constants.X_OK)
     return statSync(path).isFile()
   } catch {

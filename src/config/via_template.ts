@@ -1,6 +1,6 @@
 import {basename} from 'node:path'
 import {ConfigError} from '../lib/errors.js'
-import {toProgramName} from '../lib/platform.js'
+import {toProgramName} from '../lib/redact.js'
 import {posixJoin} from '../lib/shell_quote.js'
 import {shellSplit} from '../lib/shell_split.js'
 import type {SourcedValue} from './layers.js'

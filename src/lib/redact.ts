@@ -1,4 +1,3 @@
-import {isWindows, toProgramName} from './platform.js'
 import {posixQuote} from './shell_quote.js'
 
 /** Whether an argument looks like a flag. `-`, `- x` and negative numbers do not. */
@@ -187,7 +186,7 @@ function redactCommandLine(line: string): string {
   const tokens = line.match(shellTokenPattern) ?? []
   if (tokens.length < 2) return redactSecrets(line)
   const argv = tokens.map((arg) =>
-    isWindows()
+    process.platform === 'win32'
       ? arg.replace(/'([^']*)'|"([^"]*)"/g, '$1$2')
       : arg.replace(
           quotingPattern,
@@ -202,3 +201,7 @@ function redactCommandLine(line: string): string {
     return /\s/.test(redactedArg) ? posixQuote(redactedArg) : redactedArg
   })
 }
+
+/** Returns the name of a program from its path on any platform: `ssh` for `/usr/bin/ssh` and `C:\bin\SSH.exe`. */
+export const toProgramName = (path: string): string =>
+  (path.split(/[/\\]/).at(-1) ?? '').toLowerCase().replace(/\.(exe|cmd|bat)$/, '')

@@ -1,5 +1,3 @@
-import {isWindows} from './platform.js'
-
 /** Encloses an argument in single quotes for a POSIX shell. */
 export const posixQuote = (arg: string) => `'${arg.replaceAll("'", `'\\''`)}'`
 
@@ -8,11 +6,11 @@ export const posixJoin = (argv: readonly string[]) =>
   argv.map((arg) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(arg) ? arg : posixQuote(arg))).join(' ')
 
 /** Quotes an argument of a command line that the user may paste into a shell of this platform. */
-export const shellQuote = (arg: string) => (isWindows() ? windowsQuote(arg) : posixQuote(arg))
+export const shellQuote = (arg: string) => (process.platform === 'win32' ? windowsQuote(arg) : posixQuote(arg))
 
 /** Joins arguments with `shellQuote`, quoting only where necessary. */
 export const shellJoin = (argv: readonly string[]) =>
-  isWindows()
+  process.platform === 'win32'
     ? argv.map((arg) => (/^[\w+:./-][\w@+=:./-]*$/.test(arg) ? arg : windowsQuote(arg))).join(' ')
     : posixJoin(argv)
 

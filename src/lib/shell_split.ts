@@ -1,5 +1,4 @@
 import {parse} from 'shell-quote'
-import {isWindows} from './platform.js'
 
 /**
  * Splits a command line into arguments as a shell would. On Windows, a backslash separates directories and escapes nothing.
@@ -7,7 +6,7 @@ import {isWindows} from './platform.js'
  * @returns `undefined` if it has an unclosed quote or needs a real shell, for example to expand a variable
  */
 export function shellSplit(line: string): string[] | undefined {
-  const text = isWindows() ? escapeBackslashes(line) : line
+  const text = process.platform === 'win32' ? escapeBackslashes(line) : line
   const tokens = parse(text, (name) => ({op: `$${name}`}))
   const unquotedText = text.replace(/\\.|'[^']*'|"(?:[^"\\`]|\\.)*"/gs, '')
   if (/['"`\\]/.test(unquotedText)) return undefined

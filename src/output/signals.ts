@@ -1,7 +1,6 @@
 import {fstatSync, writeFileSync} from 'node:fs'
 import {constants} from 'node:os'
 import {exitCodes} from '../lib/errors.js'
-import {isWindows} from '../lib/platform.js'
 
 export const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 const deferrableSignals = ['SIGINT', 'SIGTERM'] as const
@@ -120,7 +119,7 @@ export class Shutdown {
 export function isStdoutPiped(): boolean {
   const stats = fstatSync(1)
   // On Windows, `isFIFO` and `isSocket` are always false.
-  if (isWindows()) return !stats.isFile() && !stats.isCharacterDevice()
+  if (process.platform === 'win32') return !stats.isFile() && !stats.isCharacterDevice()
   return stats.isFIFO() || stats.isSocket()
 }
 
@@ -129,6 +128,6 @@ export function isStdoutPiped(): boolean {
  * calls the listeners, or without any exits with the code that a POSIX shell reports.
  */
 export function raiseSignal(name: NodeJS.Signals): void {
-  if (!isWindows()) process.kill(process.pid, name)
+  if (process.platform !== 'win32') process.kill(process.pid, name)
   else if (!process.emit(name, name)) process.exit(128 + constants.signals[name])
 }

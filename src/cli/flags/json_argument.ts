@@ -4,9 +4,10 @@ import type {HttpClient} from '../../client/http/client.js'
 import {prettyPrintAfter} from '../../lib/erlang/print.js'
 import {atom, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
-import {isTooDeep, type Json, type JsonObject, parseUserJson} from '../../lib/json.js'
+import {type Json, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Io} from '../../output/io.js'
 import {JsonSource} from '../parser/json_source.js'
+import {describeSyntaxError} from './json_syntax.js'
 
 const createArg = Args.custom<JsonSource>({parse: async (text) => new JsonSource(text)})
 
@@ -58,20 +59,6 @@ async function createDetailedError(text: string): Promise<ToolError> {
     ? 'It has no double quotes, which the shell may have removed. Put the JSON in a file, and pass "@FILE" instead.'
     : 'To avoid the quoting rules of the shell, put the JSON in a file, and pass "@FILE" instead.'
   return new ToolError(`the value is not valid JSON: ${await describeSyntaxError(text)}.\n${advice}`, 'unavailable')
-}
-
-/**
- * Quotes at most a few characters, since the value may be secret. `JSON.parse` would quote more, and omit the position.
- */
-export async function describeSyntaxError(text: string): Promise<string> {
-  if (isTooDeep(text)) return 'it is nested too deeply'
-  const {parse} = await import('lossless-json')
-  try {
-    parse(text, undefined, {onDuplicateKey: ({newValue}) => newValue})
-    return 'it cannot be read'
-  } catch (error) {
-    return (error as Error).message.replace(/at position (\d+)$/, (_, index) => `at character ${Number(index) + 1}`)
-  }
 }
 
 function createQuotingError(text: string): ToolError {

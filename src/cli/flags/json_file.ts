@@ -4,7 +4,7 @@ import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
 import {readTextFile} from '../../output/input.js'
 import {readStdinText} from '../../output/input_streams.js'
 import type {Io} from '../../output/io.js'
-import {describeSyntaxError} from './json_argument.js'
+import {describeSyntaxError} from './json_syntax.js'
 
 /** By the `Io` of the process and the path. A path may be a pipe, and a batch must send what it has checked. */
 const textCache = new WeakMap<Io, Map<string, Promise<string>>>()

@@ -6,7 +6,6 @@ import {spawnProgram} from '../../config/executables.js'
 import {clock} from '../../lib/clock.js'
 import {AlreadyReported, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
-import {isWindows} from '../../lib/platform.js'
 
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
@@ -33,7 +32,7 @@ export async function runProgram(
   const forward = (signal: NodeJS.Signals) => {
     // At a terminal, the kernel sends Ctrl-C to both processes, so it must not be forwarded.
     // A Windows console does that with all its signals.
-    const hasReceivedIt = isWindows() || (isTerminal && terminalSignals.includes(signal))
+    const hasReceivedIt = process.platform === 'win32' || (isTerminal && terminalSignals.includes(signal))
     if (!hasReceivedIt) child?.kill(signal)
   }
   // A signal may arrive before spawn returns.

@@ -1,6 +1,5 @@
 import {emitKeypressEvents} from 'node:readline'
 import type {ReadStream, WriteStream} from 'node:tty'
-import {isWindows} from '../../lib/platform.js'
 import type {Context} from '../context.js'
 import {raiseSignal} from '../signals.js'
 import {Frame, getScreenSize, type ScreenSize} from './frame.js'
@@ -96,7 +95,7 @@ export class ScreenSession {
     if (ctrl && name === 'c') {
       this.close()
       raiseSignal('SIGINT')
-    } else if (ctrl && name === 'z' && !isWindows()) {
+    } else if (ctrl && name === 'z' && process.platform !== 'win32') {
       this.#restore()
       // Signals the whole process group, so that a calling script is suspended too.
       process.kill(0, 'SIGTSTP')

@@ -3,7 +3,6 @@ import {basename, dirname, join, sep} from 'node:path'
 import {ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import * as json from '../../../lib/json.js'
-import {isWindows} from '../../../lib/platform.js'
 import {wildcardsToRegExp} from '../../../lib/wildcards.js'
 import {NotText, readTextFile} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
@@ -42,7 +41,7 @@ export async function readDocuments(io: Io, paths: readonly string[]): Promise<D
 
 /** Expands `*` and `?` in the last part of a path on Windows, whose shells leave that to the program. */
 async function expandWildcards(path: string): Promise<string[]> {
-  if (!isWindows() || !/[*?]/.test(basename(path))) return [path]
+  if (process.platform !== 'win32' || !/[*?]/.test(basename(path))) return [path]
   const pattern = wildcardsToRegExp(basename(path).toLowerCase())
   const names = await readdir(dirname(path)).catch(() => [])
   const matches = names.filter((name) => !name.startsWith('.') && pattern.test(name.toLowerCase())).sort()
