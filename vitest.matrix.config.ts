@@ -76,6 +76,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/standalone': ['3.10.8'],
   'system/tab_completion': ['3.10.8'],
   'system/terminal_signals': ['3.10.8'],
+  'system/wasm_tiering': ['3.10.8'],
   'system/watch': ['3.10.8'],
   'system/windows': ['4.2.5'],
 }

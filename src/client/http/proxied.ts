@@ -1,11 +1,11 @@
 import type {Dispatcher} from 'undici'
 import connect from 'undici/lib/api/api-connect.js'
-import buildConnector from 'undici/lib/core/connect.js'
+import type buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
 import ProxyAgent from 'undici/lib/dispatcher/proxy-agent.js'
 import type {HttpProxy} from './options.js'
 import type {SocketOptions} from './transport.js'
-import {type ServerOptions, toPoolOptions, toSocketOptions, withDestroyOnError} from './transport.js'
+import {createConnector, type ServerOptions, toPoolOptions, toSocketOptions, withDestroyOnError} from './transport.js'
 
 // Normally undici's main module, which is not loaded here, adds this method to every dispatcher.
 Pool.prototype.connect = connect
@@ -50,7 +50,7 @@ export function connectToProxy(
   options: Pool.Options,
 ): Dispatcher {
   const tls = {rejectUnauthorized: true, ...(ca !== undefined && {ca})}
-  const connector = buildConnector(toSocketOptions({tls, connectMs}))
+  const connector = createConnector({tls, connectMs})
   // With an empty server name, undici verifies the certificate against the proxy's host. Otherwise it would use the
   // broker's name.
   return new Pool(url.origin, {

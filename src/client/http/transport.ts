@@ -2,6 +2,7 @@ import type {Dispatcher} from 'undici'
 import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
 import type {ConnectionLimits, TlsOptions} from './options.js'
+import {withDelayedWasmTiering} from './wasm_tiering.js'
 
 /** The address, TLS options and limits of a connection pool. */
 export interface ServerOptions extends ConnectionLimits {
@@ -28,6 +29,13 @@ export const toSocketOptions = ({tls, connectMs}: SocketOptions): buildConnector
   autoSelectFamilyAttemptTimeout: 1000,
 })
 
+/** Creates the function that opens the sockets of a pool. */
+export function createConnector(socketOptions: SocketOptions): buildConnector.connector {
+  const connector = buildConnector(toSocketOptions(socketOptions))
+  // undici compiles its HTTP parser when it gets its first socket.
+  return (options, callback) => connector(options, (...result) => withDelayedWasmTiering(() => callback(...result)))
+}
+
 /**
  * Wraps a connector so that a socket is destroyed with its first error. A server may reject a client certificate after
  * the handshake, and undici would otherwise report only that the connection was closed.
@@ -45,5 +53,5 @@ export const withDestroyOnError =
 export const createPool = (server: ServerOptions): Dispatcher =>
   new Pool(server.url.origin, {
     ...toPoolOptions(server),
-    connect: withDestroyOnError(buildConnector(toSocketOptions(server))),
+    connect: withDestroyOnError(createConnector(server)),
   })
