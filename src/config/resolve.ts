@@ -1,5 +1,5 @@
 import type {ClientOptions} from '../client/http/failover.js'
-import type {Target, TlsOptions} from '../client/http/options.js'
+import type {HttpProxy, Target, TlsFiles, TlsOptions} from '../client/http/options.js'
 import type {Context} from '../output/context.js'
 import {CredentialResolver, type UrlSource} from './credentials.js'
 import type {ConnectionFlags} from './layers.js'
@@ -105,7 +105,10 @@ async function resolveTargets(
   const isTls = ({address}: UrlSource) => address.url.protocol === 'https:'
   const defaultTls: TlsOptions = {rejectUnauthorized: true}
   const files = findTlsFiles(layers, applicableLayers)
-  const tls = urlSources.some(isTls) ? await (await import('./tls.js')).loadTls(files, context) : defaultTls
+  const loadTls = async (tlsFiles: TlsFiles) => (await import('./tls.js')).loadTls(tlsFiles, context)
+  const tls = urlSources.some(isTls) ? await loadTls(files) : defaultTls
+  const loadProxyTls = (proxy?: HttpProxy) =>
+    proxy?.url.protocol === 'https:' ? loadTls({cacert: files.cacert, insecure: false}) : defaultTls
   const targets: Target[] = []
   for (const urlSource of urlSources) {
     const {url} = urlSource.address
@@ -114,7 +117,7 @@ async function resolveTargets(
     const {replacesApiPath, skipsHostnameCheck} = urlSource.layer ?? {}
     const targetTls = isTls(urlSource)
       ? {...tls, ...(skipsHostnameCheck && {checkServerIdentity: () => undefined})}
-      : defaultTls
+      : await loadProxyTls(proxy)
     targets.push({
       url,
       getCredentials,

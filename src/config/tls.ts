@@ -3,9 +3,11 @@ import type {TlsFile, TlsFiles, TlsOptions} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFile} from '../output/input.js'
+import {readSystemCa, splitCertificates} from './system_ca.js'
 
 /**
- * Reads and validates the CA certificates, client certificate and private key.
+ * Reads and validates the CA certificates, client certificate and private key. Without a CA file, the system's CAs
+ * are trusted.
  *
  * @throws ConfigError (78) if a file is unreadable or invalid, or the key does not match the certificate
  */
@@ -15,6 +17,8 @@ export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOpt
   if (cacert) {
     tls.ca = await readTlsFile(cacert)
     parseCertificates(cacert, tls.ca)
+  } else {
+    tls.getSystemCa = () => readSystemCa(context.env)
   }
   if (cert && key) {
     tls.cert = await readTlsFile(cert)
@@ -39,7 +43,7 @@ async function readTlsFile({value, source}: TlsFile): Promise<string> {
 
 /** OpenSSL accepts a file without any certificates, so that case is rejected here. */
 function parseCertificates({value, source}: TlsFile, pem: string): X509Certificate[] {
-  const blocks = pem.match(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END[^\n]*/g) ?? []
+  const blocks = splitCertificates(pem)
   try {
     if (blocks.length > 0) return blocks.map((block) => new X509Certificate(block))
   } catch {}

@@ -1,4 +1,3 @@
-import {existsSync} from 'node:fs'
 import {devNull} from 'node:os'
 import type {HttpClient} from '../../client/http/client.js'
 import {connect} from '../../config/connect.js'
@@ -89,27 +88,20 @@ async function resolveRmqctlSettings(
   return hasUrl ? resolveSettings({...tls, username, password}, context) : undefined
 }
 
+const inheritedVariables = [
+  'HOME',
+  'RMQCTL_TRACE_HTTP',
+  'RMQCTL_RETRIES',
+  'SSL_CERT_FILE',
+  'SSL_CERT_DIR',
+  'NODE_EXTRA_CA_CERTS',
+]
+
 /** Ignores rmqctl's environment variables and profiles, and also proxies, which the Python script does not support. */
 function resolveIsolatedSettings(flags: ConnectionFlags, context: Context): Promise<Settings> {
-  const {env} = context
-  const {HOME, RMQCTL_TRACE_HTTP, RMQCTL_RETRIES} = env
-  const isTls = flags.url?.some((url) => url.startsWith('https:'))
-  const cacert = flags.cacert ?? (isTls ? findSystemCertificates(env) : undefined)
-  return resolveSettings(
-    {...flags, cacert},
-    {...context, env: {HOME, RMQCTL_TRACE_HTTP, RMQCTL_RETRIES, RMQCTL_CONFIG: devNull}},
-  )
+  const env = Object.fromEntries(inheritedVariables.map((name) => [name, context.env[name]]))
+  return resolveSettings(flags, {...context, env: {...env, RMQCTL_CONFIG: devNull}})
 }
-
-/** Finds the system's CA certificates, which the Python script trusts. Node.js uses its bundled list by default. */
-const findSystemCertificates = ({SSL_CERT_FILE = ''}: NodeJS.ProcessEnv): string | undefined =>
-  [
-    SSL_CERT_FILE,
-    '/etc/ssl/certs/ca-certificates.crt',
-    '/etc/pki/tls/certs/ca-bundle.crt',
-    '/etc/ssl/ca-bundle.pem',
-    '/etc/ssl/cert.pem',
-  ].find((path) => existsSync(path))
 
 function disableHostnameVerification(settings: Settings): Settings {
   const targets = settings.targets.map((target) => ({

@@ -1,5 +1,6 @@
 import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
 import type {ConnectionLimits, HttpProxy} from './options.js'
+import {describeUnreadableStore} from './secure_context.js'
 
 /** The state of a request at the time its connection failed. */
 export interface ConnectionErrorContext {
@@ -173,7 +174,7 @@ const tlsNegotiationError: ErrorTranslator = ({label}, error, code) =>
 
 const untrustedCertificateError: ErrorTranslator = ({label}, cause, code) =>
   new ConfigError(
-    `The certificate of ${label} is not trusted (${code}): give the CA that signed it with --cacert, or accept any certificate with --insecure.`,
+    `The certificate of ${label} is not trusted (${code}): give the CA that signed it with --cacert, or accept any certificate with --insecure${describeUnreadableStore()}.`,
     {cause},
   )
 

@@ -8,8 +8,10 @@ export type Credentials = {username: string; password: string; source?: string} 
 export interface TlsOptions {
   /** Always set, so that NODE_TLS_REJECT_UNAUTHORIZED has no effect. */
   rejectUnauthorized: boolean
-  /** CA certificates in PEM format. Replaces the built-in root certificates. */
+  /** CA certificates in PEM format. */
   ca?: string
+  /** Reads the CA certificates of the system, in PEM format. Absent if `ca` replaces them. */
+  getSystemCa?: () => string[]
   cert?: string
   key?: string
   passphrase?: string

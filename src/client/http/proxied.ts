@@ -45,11 +45,11 @@ export function connectThroughProxy(server: ServerOptions, proxy: HttpProxy): Di
  * --insecure apply only to the broker.
  */
 export function connectToProxy(
-  {tls: {ca}, connectMs}: SocketOptions,
+  {tls: {ca, getSystemCa}, connectMs}: SocketOptions,
   {url}: HttpProxy,
   options: Pool.Options,
 ): Dispatcher {
-  const tls = {rejectUnauthorized: true, ...(ca !== undefined && {ca})}
+  const tls = {rejectUnauthorized: true, ...(ca !== undefined && {ca}), ...(getSystemCa && {getSystemCa})}
   const connector = createConnector({tls, connectMs})
   // With an empty server name, undici verifies the certificate against the proxy's host. Otherwise it would use the
   // broker's name.

@@ -2,6 +2,7 @@ import type {Dispatcher} from 'undici'
 import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
 import type {ConnectionLimits, TlsOptions} from './options.js'
+import {toConnectionOptions} from './secure_context.js'
 import {withDelayedWasmTiering} from './wasm_tiering.js'
 
 /** The address, TLS options and limits of a connection pool. */
@@ -23,7 +24,7 @@ export const toPoolOptions = ({maxSockets, idleMs, maxResponseBytes}: ServerOpti
 
 /** Converts the TLS options and the connect timeout to options for undici's `buildConnector`. */
 export const toSocketOptions = ({tls, connectMs}: SocketOptions): buildConnector.BuildOptions => ({
-  ...tls,
+  ...toConnectionOptions(tls),
   timeout: connectMs,
   // By default, Node.js allows 250 ms for each address of a host, which is too short for a distant server.
   autoSelectFamilyAttemptTimeout: 1000,

@@ -196,13 +196,13 @@ describe('TLS settings', () => {
 
   it('that turn off verification are used only for the URL of their layer', async () => {
     const more = {keys: 'insecure = true'}
-    expect(await tls(lab, more)).toEqual({rejectUnauthorized: false})
-    expect(await tls({...lab, flags: {url: 'https://prod'}}, more)).toEqual({rejectUnauthorized: true})
-    expect(await tls({...lab, environment: {url: 'https://prod'}}, more)).toEqual({rejectUnauthorized: true})
-    expect(await tls(lab, {env: {RMQCTL_INSECURE: 'true'}})).toEqual({rejectUnauthorized: false})
-    expect(await tls(lab, {...more, env: {RMQCTL_INSECURE: '0'}})).toEqual({rejectUnauthorized: true})
-    expect(await tls(lab, {...more, flags: {insecure: false}})).toEqual({rejectUnauthorized: true})
-    expect(await tls(lab, {env: {NODE_TLS_REJECT_UNAUTHORIZED: '0'}})).toEqual({rejectUnauthorized: true})
+    expect(await tls(lab, more)).toMatchObject({rejectUnauthorized: false})
+    expect(await tls({...lab, flags: {url: 'https://prod'}}, more)).toMatchObject({rejectUnauthorized: true})
+    expect(await tls({...lab, environment: {url: 'https://prod'}}, more)).toMatchObject({rejectUnauthorized: true})
+    expect(await tls(lab, {env: {RMQCTL_INSECURE: 'true'}})).toMatchObject({rejectUnauthorized: false})
+    expect(await tls(lab, {...more, env: {RMQCTL_INSECURE: '0'}})).toMatchObject({rejectUnauthorized: true})
+    expect(await tls(lab, {...more, flags: {insecure: false}})).toMatchObject({rejectUnauthorized: true})
+    expect(await tls(lab, {env: {NODE_TLS_REJECT_UNAUTHORIZED: '0'}})).toMatchObject({rejectUnauthorized: true})
   })
 
   it('with a client certificate are used only for the URL of their layer', async () => {

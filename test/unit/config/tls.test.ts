@@ -23,8 +23,8 @@ const write = (name: string, ...parts: string[]) => {
 
 describe('TLS', () => {
   it('verifies the server unless --insecure is set', async () => {
-    expect(await loadTls({insecure: false}, createTestContext())).toEqual({rejectUnauthorized: true})
-    expect(await loadTls({insecure: true}, createTestContext())).toEqual({rejectUnauthorized: false})
+    expect(await loadTls({insecure: false}, createTestContext())).toMatchObject({rejectUnauthorized: true})
+    expect(await loadTls({insecure: true}, createTestContext())).toMatchObject({rejectUnauthorized: false})
   })
 
   it('reads CA certificates, the certificate and its key', async () => {

@@ -102,7 +102,9 @@ describe('src', () => {
   })
 
   it('keeps the client away from the streams and the signals of the process', () => {
-    expect(findSources(/\bprocess\.(?!hrtime)|\bconsole\./).filter((file) => file.startsWith('client/'))).toEqual([])
+    expect(
+      findSources(/\bprocess\.(?!hrtime|getBuiltinModule)|\bconsole\./).filter((file) => file.startsWith('client/')),
+    ).toEqual([])
   })
 
   it('sleeps only through lib/clock.ts', () => {

@@ -1,9 +1,11 @@
 import {X509Certificate} from 'node:crypto'
 import {isIP} from 'node:net'
 import type {Duplex} from 'node:stream'
-import {checkServerIdentity, connect, type DetailedPeerCertificate, rootCertificates, type TLSSocket} from 'node:tls'
+import {checkServerIdentity, connect, type DetailedPeerCertificate, type TLSSocket} from 'node:tls'
 import {translateConnectionError} from '../../../client/http/connection_errors.js'
-import type {Target} from '../../../client/http/options.js'
+import type {Target, TlsOptions} from '../../../client/http/options.js'
+import {describeUnreadableStore, toConnectionOptions} from '../../../client/http/secure_context.js'
+import {splitCertificates} from '../../../config/system_ca.js'
 import {TimedOut} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
 import {type CheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
@@ -49,8 +51,7 @@ async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex)
   const {getPassphrase, checkServerIdentity: _names, ...options} = tls
   const passphrase = options.passphrase ?? (await getPassphrase?.())
   const socket = connect({
-    ...options,
-    ...(passphrase !== undefined && {passphrase}),
+    ...toConnectionOptions({...options, ...(passphrase !== undefined && {passphrase})}),
     ...(tunnel ? {socket: tunnel} : address),
     rejectUnauthorized: false,
     servername: isIP(address.host) ? '' : address.host,
@@ -66,24 +67,33 @@ async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex)
 /** Reports OpenSSL's verification result for the chain. Validity errors are left to `checkExpiry`. */
 function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: Target): CheckResult {
   const isValidityError = /EXPIRED|NOT_YET_VALID/.test(error)
-  const isTrusted = isValidityError ? hasTrustedRoot(certificate, tls.ca) : error === '' || /ALTNAME/.test(error)
+  const isTrusted = isValidityError ? hasTrustedRoot(certificate, tls) : error === '' || /ALTNAME/.test(error)
   const issuerText = `issued by ${formatName(certificate.issuer)}`
   if (isTrusted) return okResult('chain', issuerText)
   const advice = 'use --cacert with the CA that signed it'
   const detail = `${issuerText}, which is not trusted${isValidityError ? '' : ` (${error})`}`
-  return failedResult('chain', detail, tls.ca ? `${advice}: the present one did not` : advice)
+  return failedResult(
+    'chain',
+    detail,
+    tls.ca ? `${advice}: the present one did not` : `${advice}${describeUnreadableStore()}`,
+  )
 }
 
 /** Returns whether the last certificate of the chain is a trusted root or is issued by one. */
-function hasTrustedRoot(leaf: DetailedPeerCertificate, ca: string | undefined): boolean {
+function hasTrustedRoot(leaf: DetailedPeerCertificate, {ca = '', getSystemCa}: TlsOptions): boolean {
   const topCertificate = new X509Certificate(listChain(leaf).at(-1)?.raw ?? leaf.raw)
-  const roots = ca?.match(/-----BEGIN [^-]*CERTIFICATE-----[^-]+-----END[^\n]*/g) ?? rootCertificates
+  const roots = getSystemCa?.() ?? splitCertificates(ca)
   return roots.some((pem) => {
-    const root = new X509Certificate(pem)
-    return (
-      root.fingerprint256 === topCertificate.fingerprint256 ||
-      (topCertificate.checkIssued(root) && topCertificate.verify(root.publicKey))
-    )
+    try {
+      const root = new X509Certificate(pem)
+      return (
+        root.fingerprint256 === topCertificate.fingerprint256 ||
+        (topCertificate.checkIssued(root) && topCertificate.verify(root.publicKey))
+      )
+    } catch {
+      // A malformed certificate in the system's store is skipped, as in a handshake.
+      return false
+    }
   })
 }
 

@@ -1,0 +1,32 @@
+import type {SecureContext} from 'node:tls'
+import type {TlsOptions} from './options.js'
+
+type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa'> & {secureContext?: SecureContext}
+
+/** A static import would slow down every command that uses plain HTTP. */
+const loadTlsModule = () => process.getBuiltinModule('node:tls')
+
+/** The contexts without a client certificate, by their CA certificates. */
+const cache = new WeakMap<string[], SecureContext>()
+
+/**
+ * Converts TLS options to options for `tls.connect`. The system's CA certificates become a secure context, because
+ * Node.js would otherwise parse them again for each connection.
+ */
+export function toConnectionOptions({getSystemCa, ...options}: Omit<TlsOptions, 'getPassphrase'>): ConnectionOptions {
+  if (!getSystemCa) return options
+  const ca = getSystemCa()
+  const {createSecureContext} = loadTlsModule()
+  if (options.cert) return {...options, secureContext: createSecureContext({...options, ca})}
+  const secureContext = cache.get(ca) ?? createSecureContext({ca})
+  cache.set(ca, secureContext)
+  return {...options, secureContext}
+}
+
+/** Returns a clause to append to the advice about an untrusted certificate, or '' if Node.js can read the system's store. */
+export function describeUnreadableStore(): string {
+  const {platform} = process
+  if ((platform !== 'win32' && platform !== 'darwin') || 'getCACertificates' in loadTlsModule()) return ''
+  const store = platform === 'win32' ? 'Windows certificate store' : 'macOS keychain'
+  return `; to trust the CAs of the ${store}, use Node.js 22.15 or later`
+}
