@@ -61,6 +61,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/compile_cache': ['3.10.8'],
   'system/curl': ['3.10.8'],
   'system/curl_interpolation': ['3.10.8'],
+  'system/describe_queue': ['3.10.8', '4.2.5'],
   'system/harness': ['3.10.8'],
   'system/man_pages': ['3.10.8'],
   'system/dns_timeout': ['3.10.8'],

@@ -2,11 +2,11 @@ import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../cli/base/api.js'
 import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {getDetails} from '../client/api/queue_details.js'
-import {takeSnapshot} from '../client/api/snapshot.js'
-import {addHistories} from '../operations/diagnostics/activity.js'
+import {findDetails} from '../client/api/queue_details.js'
+import {notFoundErrorWithHint} from '../client/api/queues.js'
 import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {describeQueue} from '../operations/diagnostics/queue.js'
+import {takeQueueSnapshot} from '../operations/diagnostics/queue_snapshot.js'
 import {formatQueueDescription, queueDescriptionToJson} from '../operations/diagnostics/queue_text.js'
 import {createFindingStyle} from '../operations/diagnostics/text.js'
 import {fromJson} from '../output/columns.js'
@@ -28,8 +28,9 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
 
   protected override async work() {
     const {vhost} = this.flags
-    const details = await getDetails(this.client, vhost, this.args.queue)
-    const snapshot = await addHistories(this.client, await takeSnapshot(this.client, vhost), details.name)
+    const details = await findDetails(this.client, vhost, this.args.queue)
+    if (!details) throw await notFoundErrorWithHint(this.client, vhost, this.args.queue)
+    const snapshot = await takeQueueSnapshot(this.client, details)
     const description = describeQueue(snapshot, details)
     const connectionArgs = toConnectionArgs(this.invocation.options)
     const report = {...description, findings: prependCommandFlags(description.findings, connectionArgs)}

@@ -50,14 +50,12 @@ const answers: Record<string, unknown> = {
     {source: '', routing_key: name, arguments: {}},
     {source: 'events', routing_key: 'invoice.*', arguments: {}},
   ],
-  '/api/exchanges/orders/events/bindings/source': [],
   '/api/policies/orders': [
     {...policy, name: 'all', priority: 1, definition: {'max-length': 10_000}},
     {...policy, name: 'lazy', priority: 5, definition: {'queue-mode': 'lazy'}},
     {...policy, name: 'short', priority: 0, definition: {'max-length': 10}},
   ],
   '/api/operator-policies/orders': [],
-  '/api/health/checks/alarms': {status: 'ok'},
 }
 
 function serve() {
@@ -66,10 +64,6 @@ function serve() {
     .get('/api/queues/orders')
     .query(({page}) => page === '1')
     .reply(200, {items: [queue]})
-  api
-    .get('/api/queues/orders')
-    .query(({page}) => page === undefined)
-    .reply(200, [queue])
   for (const [path, body] of Object.entries(answers))
     api
       .get(path)
@@ -149,6 +143,14 @@ Problems
       ", but there is one in vhosts 'a', 'b' and 2 more.",
     ],
   ])('exits with 65 if there is no such queue, and says where it is: %s', async (_, all, advice) => {
+    management()
+      .get('/api/queues/orders/invoices')
+      .query(true)
+      .reply(404, {error: 'Object Not Found', reason: 'Not Found'})
+    management()
+      .get('/api/overview')
+      .query(({columns}) => columns === 'object_totals.queues')
+      .reply(200, {object_totals: {queues: all.length}})
     management().get('/api/queues/orders').query(true).reply(200, {items: []})
     management().get('/api/queues').query(true).reply(200, all)
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({

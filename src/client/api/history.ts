@@ -69,7 +69,8 @@ export function addChannelHistories(
   return Promise.all(channels.map(addHistory))
 }
 
-const isStalled = ({
+/** Whether a channel is at its prefetch limit and not acknowledging. */
+export const isStalled = ({
   messages_unacknowledged: count = 0,
   prefetch_count: limit = 0,
   message_stats: stats,

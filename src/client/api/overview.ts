@@ -19,3 +19,13 @@ export async function getClusterName(client: HttpClient): Promise<string> {
   const query = {columns: 'cluster_name', ...noStatistics}
   return (await client.get<{cluster_name: string}>('/overview', query, {cluster_name: 'string'})).cluster_name
 }
+
+/** Listing this many queues takes a broker about as long as rmqctl takes to start. */
+const maxCheapQueueCount = 1000
+
+/** Whether the cluster is known to have so many queues that listing them is slow: `GET /api/overview`. */
+export async function hasManyQueues(client: HttpClient): Promise<boolean> {
+  const query = {columns: 'object_totals.queues', ...noStatistics}
+  const {object_totals: totals} = await client.get<{object_totals?: {queues?: number}}>('/overview', query)
+  return Number(totals?.queues) > maxCheapQueueCount
+}

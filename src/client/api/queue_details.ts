@@ -1,11 +1,14 @@
-import {translateStatus} from '../../lib/errors.js'
+import {ignoreStatus, translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {Binding} from './bindings.js'
 import {ignoreNotFound} from './broker_errors.js'
 import type {Consumer} from './consumers.js'
 import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
-import {isAvailable} from './queue_counts.js'
+import {areAllInService} from './nodes.js'
+import {hasManyQueues} from './overview.js'
+import {countOf, isAvailable} from './queue_counts.js'
 import * as queues from './queues.js'
+import * as session from './session.js'
 
 /** A queue with its replicas, consumers, bindings and last minute of statistics. */
 export type QueueDetails = Omit<QueueSnapshot, 'message_stats'> & {
@@ -15,8 +18,9 @@ export type QueueDetails = Omit<QueueSnapshot, 'message_stats'> & {
   bindings: Binding[]
 }
 
-const definitionFields = ['vhost', 'name', 'type', 'state', 'node', 'durable', 'exclusive', 'auto_delete', 'arguments']
+const propertyFields = ['durable', 'exclusive', 'auto_delete', 'arguments']
 const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged']
+const listedFields = ['vhost', 'name', 'type', 'state', 'node', ...propertyFields, ...totalFields]
 const statisticsFields = [
   ...['node', 'leader', 'members', 'online', 'slave_nodes', 'synchronised_slave_nodes', 'consumers', 'memory'],
   // Only the statistics have the counts of a stream.
@@ -33,17 +37,22 @@ const statisticsFields = [
 
 /**
  * Fetches a queue with its consumers, bindings and last minute of statistics: `GET /api/queues/{vhost}/{name}` and
- * `…/bindings`, with current counts from `GET /api/queues/{vhost}`. Rates are messages per second.
+ * `…/bindings`. See `findWithoutScan` for the source of the counts. Rates are messages per second.
  *
- * @throws ToolError (65) if the queue does not exist, (77) if the user may lack access to it
+ * @returns `undefined` if the queue does not exist
+ * @throws ToolError (77) if the user may lack access to it
  * @throws QueueUnavailable (69) before 3.13, which returns neither the details nor the bindings of a queue whose node
  *   is down
  */
-export async function getDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails> {
-  const queue = await ignoreNotFound(queues.find(client, vhost, name, [...definitionFields, ...totalFields]))
-  if (!queue) throw await queues.notFoundErrorWithHint(client, vhost, name)
+export async function findDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails | undefined> {
+  const queue =
+    (await findWithoutScan(client, vhost, name)) ??
+    (await ignoreNotFound(queues.find(client, vhost, name, listedFields)))
+  if (!queue) return undefined
   const {message_stats: _, ...live} = queue
-  const query = {...lastMinuteQuery, columns: statisticsFields.join()}
+  // Only administrators are certain to see all policies.
+  const policyFields = session.isAdministrator(await session.whoami(client)) ? [] : ['effective_policy_definition']
+  const query = {...lastMinuteQuery, columns: [...statisticsFields, ...policyFields].join()}
   const explainNotFound = translateStatus({404: () => queues.explainNotFound(client, vhost, name)})
   const [statistics, bindings] = await Promise.all([
     client.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(explainNotFound),
@@ -54,4 +63,20 @@ export async function getDetails(client: HttpClient, vhost: string, name: string
   // The statistics keep the last values from before the outage.
   const isKept = ([field]: [string, unknown]) => !/^(messages?_|messages$|consumer|memory)/.test(field)
   return Object.fromEntries(Object.entries(details).filter(isKept)) as QueueDetails
+}
+
+/**
+ * Fetches a queue with its counts, without the filtered listing for which the broker queries every queue. Where only
+ * that listing has current counts, those of the statistics are used if there are many queues. A node that is down
+ * leaves outdated statistics, so all nodes must be running.
+ *
+ * @returns `undefined` if the caller must use the listing
+ */
+async function findWithoutScan(client: HttpClient, vhost: string, name: string): Promise<queues.Queue | undefined> {
+  const current = await queues.findIfCounted(client, vhost, name, propertyFields)
+  if (current) return current
+  if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined
+  const query = {columns: listedFields.join()}
+  const queue = await client.get<queues.Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
+  return queue && countOf(queue) !== 'unknown' ? queue : undefined
 }

@@ -467,9 +467,17 @@ export const findWithCounts = (client: HttpClient, vhost: string, name: string):
  * @returns `undefined` unless the queue exists and reports its counts this way, so the caller must then ask
  *   `findWithCounts`
  */
-export async function findIfCounted(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
+export async function findIfCounted(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  extraFields: readonly string[] = [],
+): Promise<Queue | undefined> {
   if (!(await nodeSupports(client, 'singleQueueTotals'))) return undefined
-  const query = {columns: ['vhost', 'name', ...totalFields, ...availabilityFields].join(), ...queueTotalsOnly}
+  const query = {
+    columns: ['vhost', 'name', ...totalFields, ...availabilityFields, ...extraFields].join(),
+    ...queueTotalsOnly,
+  }
   // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
   const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
   if (!queue || countOf(queue) === 'unknown') return undefined

@@ -162,6 +162,11 @@ export class Routing {
     return [...hops.values()].some(mayDeliver) ? 'possibly' : 'never'
   }
 
+  /** Returns the names of the exchanges that messages published to an exchange may pass, including that one. */
+  findReachableExchanges(exchange: string): string[] {
+    return [...this.#follow(exchange, {}).keys()]
+  }
+
   /** Whether every message published to an exchange is routed to at least one queue. */
   routesEveryMessage(exchange: string): boolean {
     return this.reachesQueue(exchange) === 'certainly'

@@ -51,6 +51,8 @@ export interface Snapshot {
   hidden: string[]
   /** Whether statistics are disabled, so that consumers, channels, rates and the details of nodes are unknown. */
   lacksStatistics?: boolean
+  /** Whether it has only what concerns one queue, and so may lack the queues that dead-letter to that one. */
+  isPartial?: boolean
 }
 
 /** A limit of a virtual host or a user, and how much of it is in use. */
@@ -109,6 +111,38 @@ export async function findIfVisible<T>(name: string, request: Promise<T>, hidden
 export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, hidden: string[]): Promise<T[]> =>
   (await findIfVisible(resource, request, hidden)) ?? []
 
+const toListPath = (resource: string, vhost?: string) =>
+  vhost === undefined ? `/${resource}` : path`/${resource}/${vhost}`
+
+const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: string): T[] =>
+  items.filter((item) => vhost === undefined || (item.vhost ?? vhost) === vhost)
+
+/**
+ * Creates the functions that list the parts of a snapshot, each with one `GET /api/{resource}[/{vhost}]`. If the user
+ * may not see a resource, its list is empty and its name is appended to `hidden`.
+ */
+export function createSnapshotLists(client: HttpClient, vhost: string | undefined, hidden: string[]) {
+  const listClusterWide = async <T extends object>(resource: string, query: Record<string, string>) =>
+    filterByVhost(await listIfVisible(resource, client.list<T>(`/${resource}`, query), hidden), vhost)
+  const listInVhost = <T>(resource: string, query: Record<string, string> = {}) =>
+    listIfVisible(resource.replace('-', ' '), client.list<T>(toListPath(resource, vhost), query), hidden)
+  return {
+    consumers: () => listInVhost<ConsumerSnapshot>('consumers', {columns: columns.consumers}),
+    channels: () => listClusterWide<ChannelSnapshot>('channels', {columns: columns.channels, ...recentRatesQuery}),
+    connections: () => listClusterWide<Connection>('connections', {columns: columns.connections}),
+    nodes: () => listIfVisible('nodes', listNodes<MonitoredNode>(client, columns.nodes.split(',')), hidden),
+    exchanges: (query: Record<string, string>) =>
+      listInVhost<ExchangeSnapshot>('exchanges', {columns: columns.exchanges, ...query}),
+    policies: () => listInVhost<NamedPolicy>('policies'),
+    operatorPolicies: () => listInVhost<NamedPolicy>('operator-policies'),
+    /** See `listDeclaredFrom` for its requests. */
+    bindings: (sources: readonly {vhost: string; name: string}[]) =>
+      listDeclaredFrom(client, sources, columns.bindings.split(','), () =>
+        listInVhost<BindingSnapshot>('bindings', {columns: columns.bindings}),
+      ),
+  }
+}
+
 /**
  * Takes a snapshot of a cluster in about a dozen requests:
  * `GET /api/overview`, `/api/nodes`, `/api/connections`, `/api/channels` and `/api/health/checks/alarms`, and
@@ -121,37 +155,27 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
   const [caller, hasStats] = await Promise.all([session.whoami(client), hasStatistics(client)])
   const hidden: string[] = []
   const ifVisible = <T>(resource: string, request: Promise<T[]>) => listIfVisible(resource, request, hidden)
-  const isInVhost = (item: {vhost?: string}) => vhost === undefined || (item.vhost ?? vhost) === vhost
-  const listClusterWide = async <T extends object>(resource: keyof typeof columns): Promise<T[]> => {
-    const query = {columns: columns[resource], ...(resource === 'channels' && recentRatesQuery)}
-    return (await ifVisible(resource, client.list<T>(`/${resource}`, query))).filter(isInVhost)
-  }
-  const toPath = (resource: string) => (vhost === undefined ? `/${resource}` : path`/${resource}/${vhost}`)
-  const listInVhost = <T>(resource: string, query: Record<string, string> = {}): Promise<T[]> =>
-    ifVisible(resource.replace('-', ' '), client.list<T>(toPath(resource), query))
+  const list = createSnapshotLists(client, vhost, hidden)
   const [
     {rabbitmq_version: version},
     ...[consumers, queues, channels, connections, nodes, exchanges, policies, operatorPolicies, alarms]
   ] = await Promise.all([
     overview.get(client),
-    listInVhost<ConsumerSnapshot>('consumers', {columns: columns.consumers}),
-    ifVisible('queues', listQueues(client, toPath('queues'), hasStats && !session.isAdministrator(caller))),
-    listClusterWide<ChannelSnapshot>('channels'),
-    listClusterWide<Connection>('connections'),
-    ifVisible('nodes', listNodes<MonitoredNode>(client, columns.nodes.split(','))),
-    listInVhost<ExchangeSnapshot>('exchanges', {columns: columns.exchanges, ...recentRatesQuery}),
-    listInVhost<NamedPolicy>('policies'),
-    listInVhost<NamedPolicy>('operator-policies'),
+    list.consumers(),
+    ifVisible('queues', listQueues(client, toListPath('queues', vhost), hasStats && !session.isAdministrator(caller))),
+    list.channels(),
+    list.connections(),
+    list.nodes(),
+    list.exchanges(recentRatesQuery),
+    list.policies(),
+    list.operatorPolicies(),
     ifVisible('alarms', health.listAlarms(client)),
   ])
   if (!session.canMonitor(caller)) hidden.push('connections of other users')
-  const listAllBindings = () => listInVhost<BindingSnapshot>('bindings', {columns: columns.bindings})
-  const bindings = usesDeadLettering(queues, [...policies, ...operatorPolicies])
-    ? await listDeclaredFrom(client, exchanges, columns.bindings.split(','), listAllBindings)
-    : []
+  const bindings = usesDeadLettering(queues, [...policies, ...operatorPolicies]) ? await list.bindings(exchanges) : []
   const mayHaveMirrors =
     nodes.length !== 1 && [...policies, ...operatorPolicies].some(({definition}) => 'ha-mode' in definition)
-  const unsynchronisedQueues = mayHaveMirrors ? (await listUnsynchronised(client)).filter(isInVhost) : []
+  const unsynchronisedQueues = mayHaveMirrors ? filterByVhost(await listUnsynchronised(client), vhost) : []
   const queuesWithConsumers =
     hasStats && session.isAdministrator(caller) ? withConsumerCounts(queues, consumers) : queues
   return {
