@@ -15,8 +15,8 @@ export interface Timing {
 export interface TimingOptions {
   runs: number
   env: NodeJS.ProcessEnv
-  /** A directory to remove before each run. */
-  removeBeforeRun?: string
+  /** The command line to run before each run of a command, by its name. */
+  prepare?: Record<string, string[]>
 }
 
 /** @throws Error if hyperfine is not installed */
@@ -33,24 +33,28 @@ const roundCount = 5
 /** Times command lines with hyperfine. Each must exit with 0. */
 export function timeCommands<Name extends string>(
   commands: Record<Name, string[]>,
-  {runs, env, removeBeforeRun}: TimingOptions,
+  {runs, env, prepare}: TimingOptions,
 ): Record<Name, Timing> {
   const directory = mkdtempSync(join(tmpdir(), 'rmqctl-bench-'))
   try {
     const reportFile = join(directory, 'report.json')
     const names = Object.keys(commands) as Name[]
     const commandArgs = names.flatMap((name) => ['--command-name', name, commands[name].map(shellQuote).join(' ')])
-    // The second warm-up run fills the compile cache.
     const flags = [
       '--shell=none',
-      '--warmup=2',
       `--runs=${Math.max(2, Math.ceil(runs / roundCount))}`,
       '--style=none',
       `--export-json=${reportFile}`,
     ]
-    if (removeBeforeRun) flags.push('--prepare', `rm -rf ${shellQuote(removeBeforeRun)}`)
-    const roundResults = Array.from({length: roundCount}, () => {
-      const {status} = spawnSync('hyperfine', [...flags, ...commandArgs], {env, stdio: ['ignore', 'ignore', 'inherit']})
+    if (prepare)
+      for (const name of names) flags.push('--prepare', (prepare[name] ?? ['true']).map(shellQuote).join(' '))
+    const roundResults = Array.from({length: roundCount}, (_, round) => {
+      // The second warm-up run fills the compile cache.
+      const warmup = `--warmup=${round === 0 ? 2 : 0}`
+      const {status} = spawnSync('hyperfine', [...flags, warmup, ...commandArgs], {
+        env,
+        stdio: ['ignore', 'ignore', 'inherit'],
+      })
       if (status !== 0) throw new Error(`hyperfine ended with ${status}.`)
       return (JSON.parse(readFileSync(reportFile, 'utf8')) as {results: HyperfineResult[]}).results
     })

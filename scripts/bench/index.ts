@@ -7,6 +7,7 @@ import {type Broker, startBroker} from '../../test/helpers/broker/index.js'
 import {measureChanges} from './changes.js'
 import {measureConversion} from './conversion.js'
 import {measureDefinitions} from './definitions.js'
+import {measureDescribeQueue, measureEveryday} from './everyday.js'
 import {getHyperfineVersion} from './hyperfine.js'
 import {measureListing, measureStubListing} from './listing.js'
 import {locateRuntime, majorVersion, type NodejsRuntime} from './runtimes.js'
@@ -31,6 +32,11 @@ export async function bench(filters: readonly string[]): Promise<number> {
   const broker = await startBroker()
   const sections: Array<[title: string, measure: () => string | Promise<string>]> = [
     ['Start-up, one queue', () => measureStartup(broker, runtimes)],
+    ['Everyday commands', () => measureOnOwnBroker((own) => measureEveryday(own, runtimes.slice(0, -1)))],
+    [
+      `describe_queue, Node.js ${majorVersion(defaultRuntime)}`,
+      () => measureOnOwnBroker((own) => measureDescribeQueue(own, defaultRuntime)),
+    ],
     [
       `A single executable, Node.js ${majorVersion(latestRuntime)}, one queue`,
       () => measureStandalone(broker, latestRuntime),
@@ -58,6 +64,12 @@ export async function bench(filters: readonly string[]): Promise<number> {
   } finally {
     await broker.stop()
   }
+}
+
+/** For sections that run rabbitmqadmin v2, or leave objects behind. */
+async function measureOnOwnBroker(measure: (broker: Broker) => Promise<string>): Promise<string> {
+  const broker = await startBroker({version: '4.2.5', hasDefaultIntervals: true})
+  return `RabbitMQ ${broker.release}.\n\n${await measure(broker).finally(() => broker.stop())}`
 }
 
 /** The other sections leave 10,000 queues on their broker, which would slow down the floor. */

@@ -29,7 +29,7 @@ export async function measureStartup(broker: Broker, runtimes: readonly NodejsRu
         ours: [file, program, ...listArgs],
         rabbitmqctl: buildRabbitmqctlArgv(broker, ...listArgs),
       },
-      {runs: 20, env, removeBeforeRun: coldCacheDirectory},
+      {runs: 20, env, prepare: {first: ['rm', '-rf', coldCacheDirectory]}},
     )
     const formatRatios = (measured: Timing, baseline: Timing) =>
       `${formatRatio(measured.median, baseline.median)} (${formatRatio(measured.cpu, baseline.cpu)})`

@@ -22,7 +22,7 @@ exec chroot "$0" "$@"`
 /** Wraps a command line in a new mount namespace, so that its mounts are released when it exits. */
 const inMountNamespace = (...argv: string[]): Argv => ['unshare', '--mount', ...argv]
 
-const chrootPath = (suite: string, machine: Machine) => join(machine.cacheDirectory, `debian-${suite}`)
+export const chrootPath = (suite: string, machine: Machine) => join(machine.cacheDirectory, `debian-${suite}`)
 
 function assertCanChroot(machine: Machine) {
   if (!machine.isRoot) throw new SourceUnavailable('a Debian tree needs root')

@@ -1,0 +1,135 @@
+import {execFileSync} from 'node:child_process'
+import {join} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
+
+import {queueStatisticsDelayMs} from '../../src/client/api/statistics.js'
+import type {Broker} from '../../test/helpers/broker/index.js'
+import {sendRequest} from '../../test/helpers/live/requests.js'
+import {findRabbitmqadminV2} from '../../test/helpers/rabbitmqadmin_v2.js'
+import {type Timing, type TimingOptions, timeCommands} from './hyperfine.js'
+import {measurePeakMemoryMb, measureUsage} from './peak_memory.js'
+import {majorVersion, type NodejsRuntime} from './runtimes.js'
+import {buildEnv, declareQueues, formatAuthorization, program, writeBaselineScript} from './subjects.js'
+import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
+
+/** Each command line, its closest counterpart in rabbitmqadmin v2, and the object to delete before each run. */
+const commands: [rmqctl: string, rabbitmqadmin: string, createdPath?: string][] = [
+  ['add_vhost shop', 'vhosts declare --name shop', '/vhosts/shop'],
+  ['add_user app s3cret', 'users declare --name app --password s3cret', '/users/app'],
+  ['set_user_tags app monitoring', 'users declare --name app --password s3cret --tags monitoring'],
+  [
+    'set_permissions -p shop app .* .* .*',
+    '-V shop permissions declare --user app --configure .* --write .* --read .*',
+  ],
+  [
+    'set_policy -p shop limit ^a {"max-length":5}',
+    '-V shop policies declare --name limit --pattern ^a --apply-to all --definition {"max-length":5}',
+  ],
+  ['list_users', 'users list'],
+  ['list_queues', 'queues list'],
+  ['list_exchanges', 'exchanges list'],
+  ['list_connections', 'connections list'],
+  ['status', 'show overview'],
+  ['cluster_status', 'nodes list'],
+  ['diagnostics check_local_alarms', 'health_check local_alarms'],
+]
+
+/** With RMQCTL_BENCH_BEFORE, the directory of another built checkout, each cell shows `before → after`. */
+const {RMQCTL_BENCH_BEFORE: beforeDirectory} = process.env
+const builds = beforeDirectory ? [join(beforeDirectory, 'bin/run.cjs'), program] : [program]
+const formatBuilds = (format: (build: string) => string) => builds.map(format).join(' → ')
+
+/** Returns no command line if rabbitmqadmin v2 is not installed. */
+function buildAdminArgvs({managementPort}: Broker, line: string): string[][] {
+  const argv = findRabbitmqadminV2()
+  return argv ? [[...argv, '--host', '127.0.0.1', '--port', `${managementPort}`, ...line.split(' ')]] : []
+}
+
+/** Times command lines, and returns a function that gives the median of one, in seconds. */
+function timeAll(argvs: string[][], options: TimingOptions) {
+  const timings = timeCommands(Object.fromEntries(argvs.map((argv) => [argv.join(' '), argv])), options)
+  return (argv: string[]) => (timings[argv.join(' ')] as Timing).median
+}
+
+/** Measures the everyday commands against the ten-line script on the same Node.js version, and rabbitmqadmin v2. */
+export async function measureEveryday(broker: Broker, runtimes: readonly NodejsRuntime[]): Promise<string> {
+  const env = buildEnv(broker.url, broker.folder)
+  const script = writeBaselineScript(broker)
+  await declareQueues(broker, 0, 1)
+  const curlDelete = [
+    'curl',
+    '--silent',
+    '--request',
+    'DELETE',
+    '--header',
+    `authorization: ${formatAuthorization(broker)}`,
+  ]
+  const argvs = runtimes.map(({file}) => [file, script])
+  const prepare: Record<string, string[]> = {}
+  for (const [line, adminLine, createdPath] of commands) {
+    const rmqctlArgvs = runtimes.flatMap(({file}) => builds.map((build) => [file, build, ...line.split(' ')]))
+    for (const argv of [...rmqctlArgvs, ...buildAdminArgvs(broker, adminLine)]) {
+      argvs.push(argv)
+      if (createdPath) prepare[argv.join(' ')] = [...curlDelete, `${broker.url}/api${createdPath}`]
+    }
+  }
+  const secondsOf = timeAll(argvs, {runs: 10, env, prepare})
+  const rows = commands.map(([line, adminLine, createdPath]) => {
+    const args = line.split(' ')
+    const times = runtimes.flatMap(({file}) => [
+      formatBuilds((build) => formatAsMs(secondsOf([file, build, ...args]))),
+      formatBuilds((build) => formatRatio(secondsOf([file, build, ...args]), secondsOf([file, script]))),
+    ])
+    const measureMemory = (file: string, build: string) => {
+      if (createdPath) execFileSync('curl', [...curlDelete.slice(1), `${broker.url}/api${createdPath}`])
+      return measurePeakMemoryMb([file, build, ...args], env)
+    }
+    const memory = formatBuilds((build) =>
+      formatMegabytes(Math.max(...runtimes.map(({file}) => measureMemory(file, build)))),
+    )
+    const [adminTime = 'not installed'] = buildAdminArgvs(broker, adminLine).map(secondsOf).map(formatAsMs)
+    return [`\`${args.find((arg) => arg !== 'diagnostics')}\``, ...times, memory, adminTime]
+  })
+  const scriptTimes = runtimes.flatMap(({file}) => [formatAsMs(secondsOf([file, script])), ''])
+  const header = runtimes.flatMap((runtime) => [`Node.js ${majorVersion(runtime)}`, ': ten lines'])
+  return formatTable(
+    ['', ...header, 'peak memory', 'rabbitmqadmin v2'],
+    [['ten lines', ...scriptTimes, '', ''], ...rows],
+  )
+}
+
+/** Measures `describe_queue` for a queue that has a dead-letter queue, among few and among many other queues. */
+export async function measureDescribeQueue(broker: Broker, {file}: NodejsRuntime): Promise<string> {
+  const env = buildEnv(broker.url, broker.folder)
+  const toArgv = (build: string): [string, ...string[]] => [file, build, 'describe_queue', 'orders.0']
+  const listArgv = [file, program, 'list_queues']
+  const adminArgvs = buildAdminArgvs(broker, 'queues show --name orders.0')
+  let declaredCount = 10
+  await declareQueues(broker, 0, declaredCount)
+  await sendRequest(broker, 'POST', '/bindings/%2F/e/amq.fanout/q/orders.1', {})
+  await sendRequest(broker, 'PUT', '/policies/%2F/dlx', {
+    pattern: '^orders\\.0$',
+    definition: {'dead-letter-exchange': 'amq.fanout'},
+  })
+  const rows: string[][] = []
+  for (const size of [declaredCount, 10_000]) {
+    for (let from = declaredCount; from < size; from += 500)
+      await declareQueues(broker, from, Math.min(from + 500, size))
+    declaredCount = size
+    await sleep(queueStatisticsDelayMs)
+    const secondsOf = timeAll([...builds.map(toArgv), listArgv, ...adminArgvs], {runs: 10, env})
+    const [adminTime = 'not installed'] = adminArgvs.map(secondsOf).map(formatAsMs)
+    rows.push([
+      size.toLocaleString('en'),
+      formatBuilds((build) => formatAsMs(secondsOf(toArgv(build)))),
+      formatBuilds((build) => `${measureUsage(toArgv(build), env).requestCount}`),
+      formatBuilds((build) => formatMegabytes(measurePeakMemoryMb(toArgv(build), env))),
+      formatAsMs(secondsOf(listArgv)),
+      adminTime,
+    ])
+  }
+  return formatTable(
+    ['Queues', '`describe_queue`', 'requests', 'peak memory', '`list_queues`', 'rabbitmqadmin v2'],
+    rows,
+  )
+}
