@@ -73,6 +73,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/progress': ['3.10.8'],
   'system/persistent_cli': ['3.10.8', '4.0.5', '4.2.5', '4.3'],
   'system/prompts': ['3.10.8'],
+  'system/rabbitmqadmin_v2': ['4.3'],
   'system/shell': ['3.10.8'],
   'system/standalone': ['3.10.8'],
   'system/system_ca': ['4.2.5'],
