@@ -62,7 +62,8 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     if ((remove || reject) && !this.recording) assertUnbuffered(this.io)
     const path = this.flags['output-file']
     if (path === '' || path === '-') throw new UsageError('--output-file needs the name of a file')
-    const conflict = ['raw', 'truncate', 'formatter'].find((name) => this.invocation.options.has(name))
+    const conflicts = ['raw', 'truncate', ...(this.formatterName === 'json_stream' ? [] : ['formatter'])]
+    const conflict = conflicts.find((name) => this.hasFlag(name))
     if (path && conflict) throw new UsageError(`--output-file writes whole messages as JSON: leave out --${conflict}`)
     if (path) BackupFile.assertCreatable(path)
   }
@@ -83,7 +84,13 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       throw error
     }
     this.file.close()
-    if (!this.isQuiet) this.io.log(`Wrote ${pluralize(this.file.count, 'message')} to ${path}.`)
+    if (this.isQuiet) return
+    const {count, remainingCount} = this.file
+    if (!this.hasFlag('formatter')) this.io.log(`Wrote ${pluralize(count, 'message')} to ${path}.`)
+    if (remainingCount && count >= this.flags.count)
+      this.warn(
+        `the file lacks ${pluralize(remainingCount, 'more message')} of the queue, because --count is ${this.flags.count}.`,
+      )
   }
 
   private async getMessages(): Promise<void> {

@@ -83,6 +83,13 @@ describe('get_messages --output-file', () => {
     expect(broker.getPayloads('orders')).toHaveLength(3)
   })
 
+  it.each(['--remove', '--formatter=json_stream'])('warns with %s if --count leaves messages out', async (flag) => {
+    expect(await run('get_messages', 'orders', flag, '--output-file', file)).toMatchObject({
+      exitCode: 0,
+      stderr: 'Warning: the file lacks 2 more messages of the queue, because --count is 1.\n',
+    })
+  })
+
   it.each([
     [['orders', '--dry-run'], 0],
     [['orders', '--print-curl'], 0],

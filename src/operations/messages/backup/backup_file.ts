@@ -23,6 +23,8 @@ export class BackupFileError extends ToolError {
 export class BackupFile {
   /** The number of messages on disk. */
   count = 0
+  /** The number of messages that were ready in the queue behind the last one on disk. */
+  remainingCount: number | undefined
   #sizeBytes = 0
   readonly #descriptor: number
 
@@ -60,6 +62,7 @@ export class BackupFile {
     }
     this.#sizeBytes += bytes.length
     this.count += messages.length
+    this.remainingCount = messages.at(-1)?.message_count
   }
 
   close(): void {
