@@ -57,6 +57,8 @@ describe('update_policy', () => {
     ['limit', 64, 'name a change'],
     ['limit {"max-length":1}', 64, 'write each key as key=value'],
     ['limit expires=1 --unset expires', 64, 'the key expires is named twice'],
+    ['limit priority=5', 64, 'change it with --priority'],
+    ['limit --unset expires,message-ttl', 64, '--unset takes one key'],
     ['limit max-length=many', 65, 'max-length must be a whole number.'],
     ['limit max-length=null', 65, '--unset max-length'],
     ['limit --apply-to queue', 65, 'apply-to must be one of'],

@@ -40,6 +40,10 @@ export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flag
   const keys = [...pairs.map((pair) => pair.slice(0, pair.indexOf('='))), ...(flags.unset ?? [])]
   if (keys.length === 0 && Object.keys(toFields(flags)).length === 0)
     throw new UsageError('name a change: key=value, --unset, --pattern, --priority or --apply-to')
+  const field = keys.find((key) => ['pattern', 'priority', 'apply-to'].includes(key))
+  if (field) throw new UsageError(`${field} is not a key of the definition: change it with --${field}`)
+  if (flags.unset?.some((key) => !/^[^,=\s]+$/.test(key)))
+    throw new UsageError('--unset takes one key, without a value: repeat it for several')
   const repeatedKey = keys.find((key, index) => keys.indexOf(key) !== index)
   if (repeatedKey !== undefined) throw new UsageError(`the key ${repeatedKey} is named twice`)
 }
