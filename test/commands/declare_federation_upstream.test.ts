@@ -51,6 +51,7 @@ describe('declare_federation_upstream', () => {
     [['--uri', 'amqp://app:s3cret/x@eu.example'], 65, '--uri must be an AMQP URI'],
     [['--uri', 'amqp://app:s3cret:x@eu.example'], 65, '--uri must be an AMQP URI'],
     [['--uri', 'amqp://app:s3cret%zz@eu.example'], 65, '--uri must be an AMQP URI'],
+    [['--uri', '@uri.txt'], 65, "write '${file:PATH}'"],
     [['--uri', ''], 65, '--uri must be an AMQP URI'],
   ])('refuses %j before any request', async (args, exitCode, message) => {
     expect(await declare(...args)).toMatchObject({exitCode, stderr: expect.stringContaining(message)})

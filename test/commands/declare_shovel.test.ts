@@ -74,6 +74,8 @@ describe('declare_shovel', () => {
     ['--src-queue a --dest-queue a', 65, 'would loop'],
     [`--src-uri ${remote} --src-queue x --dest-uri ${remote} --dest-queue x`, 65, 'would loop'],
     ['--src-queue b --dest-exchange events --allow-data-loss', 65, 'would loop'],
+    ['--src-exchange events --dest-queue b', 65, 'needs --src-exchange-key'],
+    ['--source-queue a --destination-queue b', 64, 'did you mean --dest-queue?'],
     ['--src-exchange events --src-exchange-key paid.* --dest-exchange events', 65, 'would loop'],
     ['--src-queue a --dest-exchange empty', 2, 'would drop all messages'],
     ['--src-queue a --dest-exchange events', 2, 'may drop some messages'],

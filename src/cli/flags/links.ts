@@ -42,7 +42,7 @@ export const shovelSettings = {
   'src-uri': uriFlag('AMQP URI of the source (default: this virtual host)'),
   'src-queue': textFlag('queue', 'Queue to consume from'),
   'src-exchange': textFlag('exchange', 'Exchange to consume from, through a temporary queue'),
-  'src-exchange-key': textFlag('key', 'Binding key for --src-exchange (default: empty)'),
+  'src-exchange-key': textFlag('key', 'Binding key for --src-exchange, such as # for all messages of a topic exchange'),
   'src-address': textFlag('address', 'AMQP 1.0 address to consume from'),
   'src-prefetch-count': prefetchFlag,
   'dest-uri': uriFlag('AMQP URI of the destination (default: this virtual host)'),

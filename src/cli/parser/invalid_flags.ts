@@ -25,9 +25,14 @@ const foreignSpellings: Record<string, string[]> = {
 /** Returns the flag that an unknown one may stand for, such as `--url` for `--host`. */
 export function suggestFlag(spelling: string, definitions: FlagDefinitions): string | undefined {
   const names = Object.keys(definitions).filter((name) => !definitions[name]?.hidden)
+  // rabbitmqadmin v2 spells out the ends of a shovel.
+  const word = spelling
+    .slice(2)
+    .replace(/^source-/, 'src-')
+    .replace(/^destination-/, 'dest-')
   const name =
     names.find((each) => foreignSpellings[each]?.includes(spelling)) ??
-    (spelling.startsWith('--') ? findMisspelled(spelling.slice(2), names) : undefined)
+    (spelling.startsWith('--') ? findMisspelled(word, names) : undefined)
   return name && `--${name}`
 }
 

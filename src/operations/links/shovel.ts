@@ -77,12 +77,17 @@ function toEnd({value}: Link, side: 'src' | 'dest'): End {
 }
 
 /** The shovel would create a missing queue, so that a typo would go unnoticed. */
-async function assertUsable(client: HttpClient, {localVhost: vhost, queue, exchange}: End, side: 'src' | 'dest') {
+async function assertUsable(client: HttpClient, {localVhost: vhost, queue, exchange, key}: End, side: 'src' | 'dest') {
   if (vhost === undefined) return
   if (queue !== undefined && !(await queues.exists(client, vhost, queue)))
     throw await queues.notFoundErrorWithHint(client, vhost, queue)
   if (exchange === undefined) return
-  const {internal} = await exchanges.get(client, vhost, exchange)
+  const {internal, type} = await exchanges.get(client, vhost, exchange)
+  if (side === 'src' && key === undefined && ['direct', 'topic'].includes(type))
+    throw new ToolError(
+      `the ${type} exchange '${exchange}' needs --src-exchange-key to select its messages.`,
+      'dataError',
+    )
   if (internal && side === 'dest')
     throw new ToolError(`exchange '${exchange}' is internal, so a shovel cannot publish to it.`, 'dataError')
 }

@@ -1,5 +1,6 @@
 import {unescape as percentDecode} from 'node:querystring'
 import {ToolError} from '../../lib/errors.js'
+import {shellQuote} from '../../lib/shell_quote.js'
 import {interpolate} from '../definitions/load/interpolation.js'
 
 /**
@@ -33,7 +34,7 @@ export function resolveUris(env: NodeJS.ProcessEnv, flag: string, values: readon
   const uris = (value as string[]).flatMap((text) => text.trim().split(/\s*\n\s*/))
   if (uris.some((uri) => !parseUri(uri) || /%(?![\da-f]{2})/i.test(uri)))
     throw new ToolError(
-      `--${flag} must be an AMQP URI such as amqps://host:5671/vhost, with special characters in the user, password and virtual host percent-encoded.`,
+      `--${flag} must be an AMQP URI such as amqps://host:5671/vhost, with special characters in the user, password and virtual host percent-encoded. To read it from a file or a variable, write ${shellQuote(`\${file:PATH}`)} or ${shellQuote(`\${env:NAME}`)}.`,
       'dataError',
     )
   return uris.length === 1 ? (uris[0] as string) : uris
