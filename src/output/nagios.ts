@@ -65,11 +65,13 @@ function truncate(text: string): string {
 
 function formatMetric({label, value, unit, warning, critical}: Metric): string {
   const quantity = value === 'unknown' ? 'U' : `${value}${unit ?? ''}`
-  return `${label}=${quantity};${formatRange(warning)};${formatRange(critical)}`.replace(/;+$/, '')
+  return `${label}=${quantity};${formatRange(warning, value)};${formatRange(critical, value)}`.replace(/;+$/, '')
 }
 
-/** `10` is at most 10, and `2:` at least 2. No metric is negative. */
-function formatRange(range: Range | undefined): string {
+/** `10` is from 0 to 10, `~:10` at most 10, and `2:` at least 2. */
+function formatRange(range: Range | undefined, value: Metric['value']): string {
   if (!range) return ''
-  return `${range.min > 0 ? `${range.min}:` : ''}${Number.isFinite(range.max) ? range.max : ''}`
+  const max = Number.isFinite(range.max) ? `${range.max}` : ''
+  if (Number.isFinite(range.min)) return `${range.min}:${max}`
+  return max !== '' && (Number(value) < 0 || range.max < 0) ? `~:${max}` : max
 }
