@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
+        os: [ubuntu-latest, macos-latest]
         node: [20, 24]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 15
@@ -28,6 +28,19 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm run test:unit
+
+  # The unit tests expect the quotes of a POSIX shell, so Windows gets README's installation instead.
+  windows:
+    runs-on: windows-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+          cache: npm
+      - run: npm install -g .
+      - run: rmqctl list_users --dry-run
 
   # As a contributor runs it: without root, and without RabbitMQ installed.
   test:
