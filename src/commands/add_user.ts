@@ -56,7 +56,11 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
   }
 
   protected override async perform() {
-    await users.create(this.client, this.args.username, await this.password())
+    const {username} = this.args
+    // There is no point in prompting for a password that is not used.
+    const mayAvoidPrompt = this.hasFlag('if-not-exists') && this.args.password === undefined && this.io.canPrompt
+    if (mayAvoidPrompt && (await users.exists(this.client, username))) throw new UserExists(username)
+    await users.create(this.client, username, await this.password())
     const hint = formatHint(this.io.stdout.isInteractive ? 'rmqctl' : 'rabbitmqctl')
     if (this.isObjectFormat) return termMap({message: hint, node: await this.nodeForResult(), status: 'ok'})
     return this.isQuiet ? undefined : hint

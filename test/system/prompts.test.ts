@@ -25,8 +25,8 @@ const program = join(import.meta.dirname, '../../bin/run.cjs')
 const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', TERM: 'dumb'}
 
 /** Runs the tool in a terminal of its own, and types when the last line is a question. */
-async function atTerminal(args: string[], typed: string) {
-  const words = [process.execPath, program, 'list_vhosts', '-s', ...args].map((word) => `'${word}'`)
+async function atTerminal(args: string[], typed: string, command = ['list_vhosts', '-s']) {
+  const words = [process.execPath, program, ...command, ...args].map((word) => `'${word}'`)
   const child = spawn('script', ['-qec', words.join(' '), '/dev/null'], {env, stdio: 'pipe'})
   let screen = ''
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
@@ -60,6 +60,16 @@ describe('at a terminal', () => {
     expect(screen).toContain(`Password of alice at http://127.0.0.1:${a}: `)
     expect(screen).toContain(`Password of bob at http://127.0.0.1:${b}: `)
     expect(sent).toEqual([basic('bob:s3cret')])
+  })
+
+  it('asks for no password for a user that --if-not-exists skips', async () => {
+    const port = await servers.http((_, response) => response.writeHead(200, brokerHeaders).end('{"name":"app"}'))
+    const {screen} = await atTerminal(['--url', `http://127.0.0.1:${port}`], 'x', [
+      'add_user',
+      'app',
+      '--if-not-exists',
+    ])
+    expect(screen).toMatch(/^Adding user .*\r\nSkipped: /)
   })
 
   it('asks for nothing in a dry run', async () => {
