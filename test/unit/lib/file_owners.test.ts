@@ -257,7 +257,8 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
   it('is started by only two modules, which check the file first', () => {
     const starting = readdirSync('src', {recursive: true, encoding: 'utf8'})
       .filter((name) => name.endsWith('.ts'))
-      .filter((name) => readFileSync(join('src', name), 'utf8').includes('child_process'))
-    expect(starting.sort()).toEqual(['cli/via/run.ts', 'config/secret_commands.ts'])
+      .filter((name) => /child_process|cross-spawn|spawnProgram/.test(readFileSync(join('src', name), 'utf8')))
+    // executables.ts defines spawnProgram.
+    expect(starting.sort()).toEqual(['cli/via/run.ts', 'config/executables.ts', 'config/secret_commands.ts'])
   })
 })
