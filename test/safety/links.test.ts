@@ -69,6 +69,21 @@ describe('declare_shovel', () => {
     await expectArrival(near, 'archive')
   })
 
+  it('refuses a destination that expires messages, unless it dead-letters them', async () => {
+    await createSource('fresh')
+    await declareQueue(near, 'expired')
+    const deadLettering = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'expired'}
+    for (const [name, args, exitCode] of [
+      ['ttl', {'x-message-ttl': 0}, 2],
+      ['expires', {'x-expires': 600_000, ...deadLettering}, 2],
+      ['delay', {'x-message-ttl': 0, ...deadLettering}, 0],
+    ] as const) {
+      await send('PUT', `/queues/${near}/${name}`, {durable: true, arguments: args})
+      expect(await rmqctl(`declare_shovel fresh --src-queue fresh --dest-queue ${name}`)).toMatchObject({exitCode})
+    }
+    await expectArrival(near, 'expired')
+  })
+
   it.runIf(isVersionAtLeast('4.0'))('moves every message between AMQP 1.0 addresses', async () => {
     await createSource('from')
     await declareQueue(near, 'to')

@@ -9,7 +9,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {toMap} from '../definitions/kinds/values.js'
-import {fetchQueueLimits} from '../messages/move/capacity.js'
+import {fetchDeadLetterPredicate, fetchQueueLimits} from '../messages/move/capacity.js'
 import type {Link, LinkKind} from './declare.js'
 import {parseUri} from './uris.js'
 
@@ -142,7 +142,7 @@ async function findSuccessors(client: HttpClient, link: Link, candidates: readon
   )
 }
 
-/** The broker confirms a message that is unroutable, or that pushes another out of a full queue. */
+/** The broker confirms a message that is unroutable, that expires, or that pushes another out of a full queue. */
 async function findDestinationRisk(client: HttpClient, link: Link): Promise<string | undefined> {
   const {localVhost: vhost, queue, exchange = ''} = toEnd(link, 'dest')
   if (vhost === undefined) return undefined
@@ -156,9 +156,14 @@ async function findDestinationRisk(client: HttpClient, link: Link): Promise<stri
   const receivers = (await queues.list(client, vhost, ['name', 'type', 'arguments'])).filter(({name}) =>
     names.has(name),
   )
-  for (const {name, retention} of await fetchQueueLimits(client, vhost, receivers))
-    for (const limit of ['max-length', 'max-length-bytes'] as const)
-      if (retention.dropsOldest && Number.isFinite(retention.limit(limit)))
-        return `queue '${name}' drops its oldest messages at ${limit} ${retention.limit(limit)}`
-  return undefined
+  const limited = (await fetchQueueLimits(client, vhost, receivers)).flatMap((receiver) =>
+    receiver.retention.listDroppingLimits().map((limit) => ({receiver, limit})),
+  )
+  if (limited.length === 0) return undefined
+  const keepsDeadLetters = await fetchDeadLetterPredicate(client, vhost)
+  // The messages of a queue that expires are not dead-lettered.
+  const risk = limited.find(({receiver, limit}) => limit === 'expires' || !keepsDeadLetters(receiver))
+  if (!risk) return undefined
+  const {receiver, limit} = risk
+  return `queue '${receiver.name}' may drop messages, because of ${limit} ${receiver.retention.limit(limit)}`
 }
