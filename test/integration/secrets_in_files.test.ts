@@ -53,6 +53,16 @@ describe('an error of apply never quotes', () => {
   }
 })
 
+it.each(['s3cret/x', 's3cret?x', 's3cret#x', '1/x/s3cret'])(
+  'set_parameter quotes no part of the password %s',
+  async (password) => {
+    const file = join(folder, 'upstream.json')
+    writeFileSync(file, JSON.stringify({uri: `amqp://u:${password}@localhost`}))
+    const outcome = await runRmqctl(broker, ['set_parameter', '-p', 'secrets', 'federation-upstream', 'a', `@${file}`])
+    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining('percent-encode')})
+  },
+)
+
 const named = `
 rmqctl: {vhost: secrets}
 exchanges: [{name: 'e-\${env:RMQCTL_TEST_KEY}'}]

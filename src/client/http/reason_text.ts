@@ -5,11 +5,18 @@
  */
 export function decodeReason(value: unknown): unknown {
   if (typeof value === 'string') {
-    return value.replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&amp;', '&')
+    return withoutPasswordParts(value.replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&amp;', '&'))
   }
   if (!Array.isArray(value)) return value
   return isCharlist(value) ? decodeCharlist(value) : value.map(decodeReason)
 }
+
+/** The broker splits a password at a delimiter that is not encoded, and quotes the parts, which no redactor recognizes. */
+const withoutPasswordParts = (reason: string) =>
+  reason.replace(
+    /(:\/\/[^\s/?#@]*[/?#@][^\s@]*@\S* not a valid URI).*/s,
+    '$1: percent-encode special characters in the user and the password',
+  )
 
 /** Formats a decoded reason, such as `invalid_regexp: "é(", "missing )", 3`. Returns '' for `null` and `undefined`. */
 export function formatReason(value: unknown): string {
