@@ -1,4 +1,5 @@
 import {randomInt} from 'node:crypto'
+import {createSocket} from 'node:dgram'
 import {once} from 'node:events'
 import {type AddressInfo, createServer, type Server} from 'node:net'
 
@@ -9,12 +10,21 @@ import type {NodePorts} from './plan.js'
  */
 const [minPort, maxPort] = [16_000, 32_000]
 
+/**
+ * Also binds the UDP port of the same number, until this process exits. That keeps other tests from choosing the TCP port
+ * while its node is down.
+ */
 async function reservePort(): Promise<Server> {
-  const server = createServer().listen(randomInt(minPort, maxPort), '127.0.0.1')
+  const port = randomInt(minPort, maxPort)
+  const lock = createSocket('udp4').unref()
   try {
+    await once(lock.bind(port, '127.0.0.1'), 'listening')
+    const server = createServer().listen(port, '127.0.0.1')
     await once(server, 'listening')
     return server
-  } catch {
+  } catch (error) {
+    lock.close()
+    if (!['EADDRINUSE', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
     return reservePort()
   }
 }
