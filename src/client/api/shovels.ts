@@ -1,4 +1,4 @@
-import {HttpError, ignoreError, ToolError, translateStatus} from '../../lib/errors.js'
+import {HttpError, ignoreError, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound, PluginDisabled, ShovelNotFound} from './broker_errors.js'
@@ -153,5 +153,8 @@ export async function restart(client: HttpClient, vhost: string, name: string): 
   }
 }
 
-const parameterExists = async (client: HttpClient, parameterPath: string): Promise<boolean> =>
-  (await ignoreNotFound(client.get(parameterPath))) !== undefined
+/** The broker looks a parameter up twice, and responds with 500 if a shovel deletes itself in between (3.10.8, 4.2.5). */
+async function parameterExists(client: HttpClient, parameterPath: string): Promise<boolean> {
+  const find = () => ignoreNotFound(client.get(parameterPath))
+  return (await find().catch(onStatus([500], find))) !== undefined
+}

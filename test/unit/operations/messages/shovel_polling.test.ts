@@ -54,6 +54,16 @@ describe('the loop that polls a shovel', () => {
   })
 
   it.each([
+    [1, false],
+    [2, true],
+  ])('takes %i responses with 500 for an outage: %s', async (count, wasDisrupted) => {
+    let requestCount = 0
+    broker.shovels.clear()
+    broker.on(/^GET \/parameters\/shovel/, () => (requestCount++ < count ? [500] : undefined))
+    expect(await followShovel()).toEqual({isStarved: false, wasDisrupted})
+  })
+
+  it.each([
     ['classic', 1],
     ['quorum', 10],
   ])('deletes the shovel when a %s queue has been empty for %d s', async (type, timeout) => {
