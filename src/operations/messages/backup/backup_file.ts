@@ -57,7 +57,7 @@ export class BackupFile {
       writeFileSync(this.#descriptor, bytes)
       fsyncSync(this.#descriptor)
     } catch (error) {
-      ignoreError(() => ftruncateSync(this.#descriptor, this.#sizeBytes))
+      bestEffort(() => ftruncateSync(this.#descriptor, this.#sizeBytes))
       throw new BackupFileError(this.path, error)
     }
     this.#sizeBytes += bytes.length
@@ -71,21 +71,21 @@ export class BackupFile {
 
   /** Closes the file after a failure, and deletes it if it has no message, so that the command can be repeated. */
   abort(): void {
-    ignoreError(() => this.close())
-    if (this.count === 0) ignoreError(() => rmSync(this.path))
+    bestEffort(() => this.close())
+    if (this.count === 0) bestEffort(() => rmSync(this.path))
   }
 }
 
 /** Makes the name of a new file survive a power failure. Windows and some network file systems do not support that. */
 function syncDirectory(directory: string): void {
-  ignoreError(() => {
+  bestEffort(() => {
     const descriptor = openSync(directory, 'r')
-    ignoreError(() => fsyncSync(descriptor))
+    bestEffort(() => fsyncSync(descriptor))
     closeSync(descriptor)
   })
 }
 
-function ignoreError(action: () => void): void {
+function bestEffort(action: () => void): void {
   try {
     action()
   } catch {}
