@@ -14,7 +14,7 @@ const cell = (text) => text.replaceAll('|', '\\|').replace(/^./, (first) => firs
 const row = ({name, entry: {summary, access = '', viaReason, limitation = viaReason ? `all: ${viaReason}` : ''}}) =>
   `| \`${name}\` | ${[summary, access, limitation].map(cell).join(' | ')} |`
 
-/** Makes docs/commands.md: all commands by tool, the permissions that they need, and what the API lacks. */
+/** Makes docs/reference/commands.md: all commands by tool, the permissions that they need, and what the API lacks. */
 export function commandsPage(commands) {
   const sections = Object.entries(tools).flatMap(([topic, tool]) => {
     const prefix = topic && `${topic}:`

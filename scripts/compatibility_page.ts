@@ -83,7 +83,7 @@ const configurationTable = () =>
     }),
   )
 
-/** Returns the text of docs/compatibility.md. */
+/** Returns the text of docs/reference/compatibility.md. */
 export const compatibilityPage = () => `# Compatibility
 
 \`npm run docs\` writes this page from the capability table in \`src/client/capabilities.ts\`: do not edit it by hand.

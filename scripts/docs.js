@@ -14,13 +14,13 @@ import {createSourceManifest} from './sources.js'
 
 register()
 const {commands} = await createSourceManifest()
-writeFileSync(inRoot('docs/commands.md'), commandsPage(commands))
+writeFileSync(inRoot('docs/reference/commands.md'), commandsPage(commands))
 
 const {schema} = await import('../src/operations/definitions/load/schema.ts')
 writeFileSync(inRoot('docs/definitions.schema.json'), `${JSON.stringify(schema, null, 2)}\n`)
 
 const {compatibilityPage} = await import('./compatibility_page.ts')
-writeFileSync(inRoot('docs/compatibility.md'), compatibilityPage())
+writeFileSync(inRoot('docs/reference/compatibility.md'), compatibilityPage())
 
 const {default: matrix} = await import('../vitest.matrix.config.ts')
 const {matrixVersions} = await import('../test/helpers/broker/versions.ts')
@@ -32,12 +32,15 @@ const projects = matrix.test.projects
   .map(({test}) => ({name: test.name, release: test.provide.release}))
 const missing = projects.filter(({name}) => !existsSync(inRoot(resultsFile(name))))
 if (missing.length > 0) {
-  const advice = 'run npm run test:matrix to update docs/parity.md and docs/faults.md'
+  const advice = 'run npm run test:matrix to update docs/internals/parity.md and docs/internals/faults.md'
   console.error(`${missing.length} of ${projects.length} projects have no results: ${advice}.`)
 } else {
   const results = matrixVersions.map((release) =>
     projects.filter((project) => project.release === release).flatMap(({name}) => readJson(resultsFile(name))),
   )
-  writeFileSync(inRoot('docs/parity.md'), parityPage(readJson('test/data/catalogue.json'), matrixVersions, results))
-  writeFileSync(inRoot('docs/faults.md'), faultsPage(results.flat()))
+  writeFileSync(
+    inRoot('docs/internals/parity.md'),
+    parityPage(readJson('test/data/catalogue.json'), matrixVersions, results),
+  )
+  writeFileSync(inRoot('docs/internals/faults.md'), faultsPage(results.flat()))
 }

@@ -1,7 +1,7 @@
 const cell = (text) => text.replaceAll('|', '\\|').replaceAll('<', '&lt;')
 
 /**
- * Makes docs/faults.md: what rmqctl did when the endpoint was at fault.
+ * Makes docs/internals/faults.md: what rmqctl did when the endpoint was at fault.
  *
  * @param tests the results of one release's tests; those on faults have `meta.fault`
  */

@@ -17,7 +17,7 @@ export function writeManPages(folder, {commands, version, options, docs}) {
     writeFileSync(join(folder, `${name}.${section}`), `${lines.join('\n')}\n`)
   }
   const read = (name) => readFileSync(join(docs, name), 'utf8').replaceAll('\r\n', '\n')
-  const exitCodes = tableRows(read('exit-codes.md'), '| code | meaning |').flatMap(([code, meaning]) =>
+  const exitCodes = tableRows(read('reference/exit-codes.md'), '| code | meaning |').flatMap(([code, meaning]) =>
     item(code, meaning),
   )
   const general = Object.entries(options).flatMap(([title, flags]) => [
@@ -27,7 +27,7 @@ export function writeManPages(folder, {commands, version, options, docs}) {
   mkdirSync(folder, {recursive: true})
 
   const all = Object.values(commands)
-  const configuration = read('configuration.md')
+  const configuration = read('reference/configuration.md')
   const settings = tableRows(configuration, '| flag | environment | profile key | |')
   page('rmqctl', 1, 'administer RabbitMQ over its management API', [
     ['SYNOPSIS', ['.B rmqctl', text('<command> [<arguments>] [<options>]')]],

@@ -48,7 +48,7 @@ ${rowOf('all', ([tool]) => tool === 'rabbitmqadmin')}
 }
 
 /**
- * Makes docs/parity.md: how many comparisons of each command agree, on each release.
+ * Makes docs/internals/parity.md: how many comparisons of each command agree, on each release.
  *
  * @param catalogue the commands of the six tools: name, tools, class and the releases that have them
  * @param releases the names of the releases

@@ -13,14 +13,14 @@ import {measureListing, measureStubListing} from './listing.js'
 import {locateRuntime, majorVersion, type NodejsRuntime} from './runtimes.js'
 import {measureStandalone, measureStartup} from './startup.js'
 
-const pagePath = join(import.meta.dirname, '../../docs/performance.md')
+const pagePath = join(import.meta.dirname, '../../docs/internals/performance.md')
 const [beginMarker, endMarker] = [
   '<!-- npm run bench writes the tables below: do not edit them -->',
   '<!-- end of the tables written by npm run bench -->',
 ]
 
 /**
- * Starts a broker, measures startup, lists, changes and conversions, prints the tables, and writes them to docs/performance.md.
+ * Starts a broker, measures startup, lists, changes and conversions, prints the tables, and writes them to docs/internals/performance.md.
  *
  * @param filters only tables whose titles contain one of these are measured; all if empty
  * @returns the exit code

@@ -21,10 +21,10 @@ export interface Feature extends VersionRange {
   isApiOnly?: true
 }
 
-/** The versions on which the tests run. docs/compatibility.md marks all other series as untested. */
+/** The versions on which the tests run. docs/reference/compatibility.md marks all other series as untested. */
 export const testedVersions = ['3.6.15', '3.8.19', '3.10.8', '3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5', '4.3']
 
-/** What a version either has or refuses, ordered by first version. docs/compatibility.md is generated from it. */
+/** What a version either has or refuses, ordered by first version. docs/reference/compatibility.md is generated from it. */
 export const features = {
   operatorPolicies: {
     description: 'operator policies',

@@ -6,9 +6,9 @@ export interface GuideLine {
   exitCode: number
 }
 
-/** Reads the command lines for a RabbitMQ version from docs/cluster.md. */
+/** Reads the command lines for a RabbitMQ version from docs/guides/clustering.md. */
 export function readGuideLines(version: string): GuideLine[] {
-  const sections = (pages['docs/cluster.md'] ?? '').split(/^## /m)
+  const sections = (pages['docs/guides/clustering.md'] ?? '').split(/^## /m)
   const section = sections.find((text) => version.startsWith(/: (\d+\.\d+)\n/.exec(text)?.[1] ?? '-')) ?? ''
   return parseCodeBlocks(section)
     .flatMap(({language, text}) => (language === 'sh' ? text.trimEnd().split('\n') : []))

@@ -2,9 +2,9 @@ import {readdirSync, readFileSync} from 'node:fs'
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 
-/** The Markdown documentation by path, such as `docs/messages.md`. */
+/** The Markdown documentation by path, such as `docs/guides/messages.md`. */
 export const pages: Record<string, string> = Object.fromEntries(
-  ['', 'docs/'].flatMap((directory) =>
+  ['', 'docs/', 'docs/guides/', 'docs/reference/', 'docs/internals/'].flatMap((directory) =>
     readdirSync(new URL(`../../${directory || '.'}`, import.meta.url))
       .filter((name) => name.endsWith('.md'))
       .map((name) => [directory + name, read(directory + name)]),

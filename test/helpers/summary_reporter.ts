@@ -4,7 +4,7 @@ import {dirname, join} from 'node:path'
 import type {Reporter, TestModule, TestProject, Vitest} from 'vitest/node'
 
 /**
- * The results file of a project, relative to the root. `npm run docs` generates docs/parity.md and docs/faults.md from
+ * The results file of a project, relative to the root. `npm run docs` generates docs/internals/parity.md and docs/internals/faults.md from
  * these files.
  */
 export const resultsFile = (project: string) => join('test-results', `${project.replace(' ', '-')}.json`)

@@ -13,7 +13,7 @@ import {type Fault, type FaultExpectation, faults, unknownOutcomePattern} from '
 
 declare module 'vitest' {
   interface TaskMeta {
-    /** the expected and actual result of a fault, for docs/faults.md */
+    /** the expected and actual result of a fault, for docs/internals/faults.md */
     fault?: {fault: string; kind: Kind; exitCode: number; message: string; state: string}
   }
 }

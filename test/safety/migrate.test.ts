@@ -79,7 +79,7 @@ describe('migrate', {timeout: 600_000}, () => {
     await sendRequest(blue, 'PUT', '/vhosts/orders', {})
     await sendRequest(blue, 'PUT', '/permissions/orders/guest', all)
     await sendRequest(blue, 'PUT', '/queues/orders/invoices', {durable: true})
-    const guide = new GuideRunner(green, pages['docs/migrate.md'] ?? '')
+    const guide = new GuideRunner(green, pages['docs/guides/blue-green-migration.md'] ?? '')
     copyFileSync(configPath, join(guide.directory, '.config/rmqctl/config.toml'))
     for (const step of guide.steps) {
       const {exitCode, output} = await guide.runStep(step)

@@ -6,7 +6,7 @@ import {GuideRunner} from '../helpers/live/guide_runner.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {pages, parseCodeBlocks} from '../helpers/pages.js'
 
-const page = pages['docs/provisioning.md'] ?? ''
+const page = pages['docs/guides/definitions.md'] ?? ''
 const guide = new GuideRunner(broker, page)
 
 beforeAll(async () => {
@@ -18,7 +18,7 @@ afterAll(async () => {
   guide.remove()
 })
 
-it('docs/provisioning.md has settings for GitHub and GitLab whose steps show the plan, apply it and agree', async () => {
+it('docs/guides/definitions.md has settings for GitHub and GitLab whose steps show the plan, apply it and agree', async () => {
   const settings = parseCodeBlocks(page).flatMap(({language, text}) => (language === 'yaml' ? [parse(text)] : []))
   const {jobs} = settings.find((each) => each.jobs)
   const github = jobs.rabbitmq.steps.flatMap(({run}: {run?: string}) => run ?? [])

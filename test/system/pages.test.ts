@@ -30,18 +30,18 @@ const prepared: Record<string, string> = {
     rmqctl dump --vhost orders orders.yaml
     ${isNew}`,
   'docs/getting-started.md': isNew,
-  'docs/rabbitmqctl.md': queues,
-  'docs/troubleshooting.md': queues,
-  'docs/upgrade.md': queues,
+  'docs/guides/replace-rabbitmqctl.md': queues,
+  'docs/guides/troubleshooting.md': queues,
+  'docs/guides/upgrade.md': queues,
   // The shovel is a consumer.
-  'docs/terminal.md': `
+  'docs/guides/terminal.md': `
     rmqctl declare_queue --vhost orders --type quorum invoices
     rmqctl set_parameter --vhost orders shovel s '{${endpoints}, "src-queue": "invoices", "dest-queue": "paid"}'
     rmqctl await check_queue --vhost orders invoices --min consumers=1`,
 }
 
 /** Other tests run these pages, on several nodes or clusters. */
-const apart = ['docs/cluster.md', 'docs/migrate.md']
+const apart = ['docs/guides/clustering.md', 'docs/guides/blue-green-migration.md']
 
 for (const [page, text] of Object.entries(pages)) {
   if (parseSteps(text).length === 0 || apart.includes(page)) continue

@@ -8,9 +8,9 @@ import {ReverseProxies} from '../helpers/reverse_proxies.js'
 
 const gateways = new ReverseProxies()
 
-/** Reads the settings from docs/gateways.md, with the port of the test's broker. */
+/** Reads the settings from docs/guides/reverse-proxy.md, with the port of the test's broker. */
 const documented = (wanted: string) =>
-  parseCodeBlocks(pages['docs/gateways.md'] ?? '')
+  parseCodeBlocks(pages['docs/guides/reverse-proxy.md'] ?? '')
     .filter(({language}) => language === wanted)
     .map(({text}) => text.replaceAll(':15672', `:${broker.managementPort}`))
 

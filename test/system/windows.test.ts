@@ -15,7 +15,9 @@ const vhost = 'windows'
 const user = 'windows-app'
 const buildTimeoutMs = 600_000
 const prefix = mkdtempSync(join(tmpdir(), 'rmqctl-wine-'))
-const [examples = '', recipe = ''] = parseCodeBlocks(pages['docs/platforms.md'] ?? '').map(({text}) => text)
+const [examples = '', recipe = ''] = parseCodeBlocks(pages['docs/guides/windows-and-macos.md'] ?? '').map(
+  ({text}) => text,
+)
 let wine: Wine
 let checkout: string
 

@@ -2,7 +2,7 @@ import {parseBoolean} from '../../config/layers.js'
 import {ConfigError} from '../../lib/errors.js'
 import type {CommandClass} from './load.js'
 
-/** The global flags that have no `RMQCTL_…` variable. docs/configuration.md lists them. */
+/** The global flags that have no `RMQCTL_…` variable. docs/reference/configuration.md lists them. */
 export const flagsWithoutVariable = [
   'quiet',
   'silent',

@@ -21,7 +21,7 @@ class NeedsFullSnapshot extends Error {}
 
 /**
  * Takes a snapshot with what `queueRules` need for one queue, including histories. Usually it is partial: it has the
- * queue, its dead-letter route and its clients. docs/performance.md says when the whole virtual host is read instead.
+ * queue, its dead-letter route and its clients. docs/internals/performance.md says when the whole virtual host is read instead.
  */
 export async function takeQueueSnapshot(client: HttpClient, queue: QueueDetails): Promise<Snapshot> {
   try {

@@ -12,7 +12,7 @@ import {Workload} from '../../helpers/live/workload.js'
 import {pages, parseCodeBlocks} from '../../helpers/pages.js'
 import {program} from '../../helpers/paths.js'
 
-const [upgradeScript = '', exports = '', ...steps] = parseCodeBlocks(pages['docs/upgrade.md'] ?? '')
+const [upgradeScript = '', exports = '', ...steps] = parseCodeBlocks(pages['docs/guides/upgrade.md'] ?? '')
   .filter(({language}) => language === 'bash')
   .map(({text}) => text)
 
@@ -36,7 +36,7 @@ const policies = {
 }
 
 // The tests are the steps of one upgrade, so each needs those before it.
-describe('the lines of docs/upgrade.md, on three nodes under load', {timeout: 1_200_000}, () => {
+describe('the lines of docs/guides/upgrade.md, on three nodes under load', {timeout: 1_200_000}, () => {
   let cluster: Cluster
   let control: NodeControl
   let mq1: Broker

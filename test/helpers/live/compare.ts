@@ -140,7 +140,7 @@ export async function pollComparison<Result>(compare: () => Promise<Result>): Pr
       deadline ??= Date.now() + pollTimeoutMs
       if ((error as Error).name !== 'AssertionError' || Date.now() > deadline) throw error
     }
-    // docs/parity.md counts the command lines in `meta`, so only the last poll may add to it.
+    // docs/internals/parity.md counts the command lines in `meta`, so only the last poll may add to it.
     if (test) test.meta = {...meta}
     await sleep(500)
   }

@@ -160,7 +160,7 @@ export async function evalErlang(broker: Broker, expression: string): Promise<st
   return stdout.trim()
 }
 
-/** Records in the current test's metadata why the tools differ. docs/parity.md lists these reasons. */
+/** Records in the current test's metadata why the tools differ. docs/internals/parity.md lists these reasons. */
 export function recordDifference(reason: string) {
   const test = TestRunner.getCurrentTest()
   if (test) test.meta.reason = reason

@@ -20,12 +20,12 @@ const isVariable = (key: string) =>
   apart.includes(key) || createEnvironmentLayer({[variableOf(key)]: '1'}).values[key as SettingKey] !== undefined
 
 /** The table of settings, split into cells. */
-const section = pages['docs/configuration.md']?.split('## All settings')[1]?.split('\n## ')[0] ?? ''
+const section = pages['docs/reference/configuration.md']?.split('## All settings')[1]?.split('\n## ')[0] ?? ''
 const rows = (section.match(/^\|.*\|$/gm) ?? []).slice(2).map((row) => row.split('|').slice(1, 5))
 const wordsIn = (column: number, word: RegExp) =>
   rows.flatMap((row) => row[column]?.match(/`[^`]+`/g) ?? []).flatMap((code) => code.slice(1, -1).match(word) ?? [])
 
-describe('docs/configuration.md', () => {
+describe('docs/reference/configuration.md', () => {
   it('lists every flag, variable and profile key, and no others', () => {
     expect(wordsIn(0, /^--[a-z-]+$/).sort()).toEqual([...flags].sort())
     expect(wordsIn(1, /^[A-Z_]+$/).sort()).toEqual(all.filter(isVariable).map(variableOf).sort())

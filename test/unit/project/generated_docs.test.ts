@@ -12,11 +12,11 @@ const readDoc = (name: string) => readFileSync(join(root, 'docs', name), 'utf8')
 
 describe('npm run docs', () => {
   it('has been run since the commands changed', () => {
-    expect(readDoc('commands.md')).toBe(commandsPage(manifest.commands))
+    expect(readDoc('reference/commands.md')).toBe(commandsPage(manifest.commands))
   })
 
   it('has been run since the capability table changed', () => {
-    expect(readDoc('compatibility.md')).toBe(compatibilityPage())
+    expect(readDoc('reference/compatibility.md')).toBe(compatibilityPage())
   })
 
   it('has been run since the schema of definitions changed', () => {

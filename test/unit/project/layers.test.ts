@@ -127,7 +127,7 @@ describe('src', () => {
     expect(senders.filter((text) => !/`(GET|PUT|POST|DELETE) \/api\//.test(text))).toEqual([])
   })
 
-  it.each(['docs/architecture.md', 'CONTRIBUTING.md'])('has the files that %s names', (page) => {
+  it.each(['docs/internals/architecture.md', 'CONTRIBUTING.md'])('has the files that %s names', (page) => {
     const paths = readFileSync(`${root}/../${page}`, 'utf8').match(/(?<=`)(src|test|scripts)\/[a-z_/.]+(?=`)/g) ?? []
     expect(paths.length).toBeGreaterThan(10)
     expect(paths.filter((path) => !existsSync(`${root}/../${path}`))).toEqual([])

@@ -56,8 +56,8 @@ it.each(Object.entries(pages))('%s names commands that exist', (_, text) => {
   expect(unknown.map(([line]) => line)).toEqual([])
 })
 
-it('docs/rabbitmqadmin.md has command lines of rmqctl that are complete', async () => {
-  const rows = (pages['docs/rabbitmqadmin.md'] ?? '').matchAll(/^\| .* \| (.*) \|$/gm)
+it('docs/guides/replace-rabbitmqadmin.md has command lines of rmqctl that are complete', async () => {
+  const rows = (pages['docs/guides/replace-rabbitmqadmin.md'] ?? '').matchAll(/^\| .* \| (.*) \|$/gm)
   const codes = [...rows].flatMap(([, cell = '']) => [...cell.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code))
   const all = codes.filter((code) => commands.some((id) => code.startsWith(`${id} `)) && !/…| [<>] | F$/.test(code))
   // A batch refuses these.
@@ -74,9 +74,11 @@ it('docs/rabbitmqadmin.md has command lines of rmqctl that are complete', async 
   rmSync(dirname(file), {recursive: true})
 })
 
-it('docs/configuration.md shows a config file without mistakes', async () => {
+it('docs/reference/configuration.md shows a config file without mistakes', async () => {
   const {directory, cert} = new CertificateAuthority()
-  const example = parseCodeBlocks(pages['docs/configuration.md'] ?? '').find(({language}) => language === 'toml')
+  const example = parseCodeBlocks(pages['docs/reference/configuration.md'] ?? '').find(
+    ({language}) => language === 'toml',
+  )
   writeFileSync(join(directory, 'config.toml'), example?.text ?? '', {mode: 0o600})
   writeFileSync(join(directory, 'alice.password'), 'hunter2', {mode: 0o600})
   expect(cert).toBe(join(directory, 'ca.pem'))

@@ -125,7 +125,7 @@ const line = fc.oneof(
 const answers = [[404, notFound], [200, []], [200, {}], [204], [401, {error: 'not_authorized'}]] as const
 const answer = fc.constantFrom(...answers)
 
-const documented = [...read('docs/exit-codes.md').matchAll(/^\| (\d+) \|/gm)].map(([, code]) => Number(code))
+const documented = [...read('docs/reference/exit-codes.md').matchAll(/^\| (\d+) \|/gm)].map(([, code]) => Number(code))
 const {stdin} = process
 
 const readFrom = (value: Readable) => Object.defineProperty(process, 'stdin', {value, configurable: true})

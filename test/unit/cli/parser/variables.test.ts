@@ -108,11 +108,11 @@ describe('the variable of each global option', () => {
     const withVariable = await start(args, {env: {...base, [variableOf(option)]: value}})
     expect(withVariable.stdout + withVariable.stderr).not.toBe(without.stdout + without.stderr)
     expect(withVariable.stderr).not.toContain('is ignored')
-    expect(pages['docs/configuration.md']).toContain(`\`${variableOf(option)}\``)
+    expect(pages['docs/reference/configuration.md']).toContain(`\`${variableOf(option)}\``)
   })
 
   it.each(absent)('is documented as absent, and not silently ignored: --%s', async (option) => {
-    const row = pages['docs/configuration.md']
+    const row = pages['docs/reference/configuration.md']
       ?.split('\n')
       .find((line) => line.split('|')[1]?.includes(`\`--${option}\``))
     expect(row?.split('|')[2]?.trim()).toMatch(/^(none)?$/)

@@ -41,7 +41,7 @@ describe('the way from one release to another', () => {
   })
 
   it('is that of the documentation', () => {
-    const rows = [...String(pages['docs/upgrade.md']).matchAll(/^\| (\d\.\d+) \| ([\d., ]+) \| ([\d.]+) \|$/gm)]
+    const rows = [...String(pages['docs/guides/upgrade.md']).matchAll(/^\| (\d\.\d+) \| ([\d., ]+) \| ([\d.]+) \|$/gm)]
     expect(rows.map(([, release]) => release)).toEqual(knownSeries)
     for (const [, release = '', from = '', erlang] of rows) {
       const ways = from.split(', ').map((before) => findUpgradePath(before, release))
