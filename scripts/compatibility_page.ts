@@ -31,7 +31,7 @@ const featureTable = () =>
   )
 
 const externalUserRow = {
-  works: 'Everything. `migrate start` needs `--make-user`.',
+  works: 'Everything. `migrate start` needs `--create-user`.',
   refused: '`--disconnect` of a client that is not an internal user',
 }
 

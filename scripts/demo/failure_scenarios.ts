@@ -85,7 +85,7 @@ export const failureScenarios: readonly FailureScenario[] = [
     },
   },
   {
-    rule: 'dead-letters',
+    rule: 'unroutable-dead-letters',
     severity: 'error',
     object: 'failed',
     async setUp(context) {
@@ -94,7 +94,7 @@ export const failureScenarios: readonly FailureScenario[] = [
     },
   },
   {
-    rule: 'dead-letters',
+    rule: 'unroutable-dead-letters',
     severity: 'error',
     object: 'graveyard',
     async setUp(context) {
@@ -168,7 +168,7 @@ export const failureScenarios: readonly FailureScenario[] = [
     },
   },
   {
-    rule: 'dead-letters',
+    rule: 'unroutable-dead-letters',
     severity: 'error',
     object: 'undeliverable',
     async setUp(context) {
@@ -181,7 +181,7 @@ export const failureScenarios: readonly FailureScenario[] = [
     },
   },
   {
-    rule: 'dead-letters',
+    rule: 'unroutable-dead-letters',
     severity: 'error',
     object: 'postponed',
     async setUp(context) {
@@ -223,7 +223,7 @@ export const failureScenarios: readonly FailureScenario[] = [
     },
   },
   {
-    rule: 'many-channels',
+    rule: 'channel-leak',
     severity: 'warning',
     client: 'leaking-importer',
     async setUp(context) {
@@ -232,7 +232,7 @@ export const failureScenarios: readonly FailureScenario[] = [
     },
   },
   {
-    rule: 'many-connections',
+    rule: 'connection-leak',
     severity: 'warning',
     client: 'impatient-script',
     async setUp(context) {
@@ -240,7 +240,7 @@ export const failureScenarios: readonly FailureScenario[] = [
     },
   },
   {
-    rule: 'policy-without-effect',
+    rule: 'ineffective-policy',
     severity: 'warning',
     object: 'limit-archive',
     async setUp(context) {

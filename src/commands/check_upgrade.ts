@@ -35,7 +35,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   static override summary = 'Find out what an upgrade of RabbitMQ would stop, break or change'
   static override description =
     'Find out what an upgrade of RabbitMQ would stop, break or change, and whose application it is. It only reads. Each finding says what to do'
-  static override usage = 'check_upgrade [<release>] [--file <file>] [--verbose]'
+  static override usage = 'check_upgrade [<version>] [--file <file>] [--verbose]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> 4.3',
     '<%= config.bin %> <%= command.id %> 4.3 --file definitions.json',
@@ -46,7 +46,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   static override access = 'the management tag; with the administrator tag, nothing is left out'
   static override exits = {unavailable: 'Something must be repaired before the upgrade'}
   static override args = {
-    release: Args.string({
+    version: Args.string({
       description: `Release to upgrade to, such as ${knownSeries.at(-1)} (default: the next one on the way to ${knownSeries.at(-1)})`,
     }),
   }
@@ -61,9 +61,9 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   static override effect = 'read' as const
 
   protected override validate() {
-    const {release} = this.args
-    if (release !== undefined && !isKnownVersion(release))
-      throw new UsageError(`rmqctl does not know RabbitMQ ${release}, but ${formatList(knownSeries)}.`)
+    const {version} = this.args
+    if (version !== undefined && !isKnownVersion(version))
+      throw new UsageError(`rmqctl does not know RabbitMQ ${version}, but ${formatList(knownSeries)}.`)
   }
 
   /** A file needs no broker. */
@@ -80,7 +80,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     const cluster = file ?? (await overview.getClusterName(this.client))
     const state = file === undefined ? await fetchPreUpgradeState(this.client) : await readFile(this.context, file)
     const {from} = state
-    const to = this.args.release ?? findNextVersion(from) ?? from
+    const to = this.args.version ?? findNextVersion(from) ?? from
     const upgrade = {...state, to, path: findUpgradePath(from, to)}
     const findings = prependCommandFlags(runUpgradeRules(upgrade), toConnectionArgs(this.invocation.options))
     const blockerCount = findings.filter(isError).length
@@ -98,7 +98,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   /** How to check the whole upgrade path, if only its first version was checked. */
   private formatFullPathAdvice(from: string): string {
     const newest = String(knownSeries.at(-1))
-    const isFullPath = this.args.release !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
+    const isFullPath = this.args.version !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
     if (isFullPath) return ''
     const {file} = this.flags
     const argv = [...toConnectionArgs(this.invocation.options), 'check_upgrade', newest]
@@ -129,15 +129,15 @@ function formatHeading(cluster: string, {from, to, path}: UpgradeContext): strin
 
 function formatConclusion({path}: UpgradeContext, findings: readonly Finding[]): string {
   if (path?.length === 0) return findings.length === 0 ? 'There is nothing to upgrade.\n' : ''
-  const hasUnknown = findings.some(({level}) => level === 'unknown')
+  const hasUnknown = findings.some(({category}) => category === 'unknown')
   return hasUnknown
     ? 'Find out what is unknown. Nothing else has to be repaired before the upgrade.\n'
     : 'Nothing has to be repaired before the upgrade.\n'
 }
 
-const toFindingRow = (finding: Finding): Record<'level' | 'rule' | 'detail' | 'next', string> => ({
-  level: finding.level,
+const toFindingRow = (finding: Finding): Record<'category' | 'rule' | 'detail' | 'advice', string> => ({
+  category: finding.category,
   rule: finding.rule,
   detail: formatFindingSentence(finding),
-  next: String(findingToJson(finding).command ?? ''),
+  advice: String(findingToJson(finding).command ?? ''),
 })

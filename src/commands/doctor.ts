@@ -68,7 +68,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   protected override async work() {
     const settings = await resolveSettings(this.flags, this.context)
     const checks = await this.checkConnectivity(settings)
-    const failures = checks.filter(({verdict}) => verdict === 'failed')
+    const failures = checks.filter(({status}) => status === 'failed')
     const {findings, hidden} = failures.length === 0 ? await this.checkCluster(settings) : {findings: [], hidden: []}
     if (this.isNagios) return finishCheck(this.io, toDoctorStatus(checks, findings, hidden))
     const results = checks.map(({isAccessDenied: _, ...result}) => result)
@@ -134,29 +134,29 @@ type Row = Record<keyof Omit<Check, 'isAccessDenied'> | 'severity', string>
 
 const toCheckRow = (check: Omit<Check, 'isAccessDenied'>): Row => ({
   ...check,
-  severity: {ok: '', warning: 'warning', failed: 'error'}[check.verdict],
+  severity: {ok: '', warning: 'warning', failed: 'error'}[check.status],
 })
 
 const toFindingRow = (finding: Finding): Row => ({
   endpoint: '',
   check: finding.rule,
-  verdict: finding.level,
+  status: finding.category,
   detail: formatFindingSentence(finding),
-  next: String(findingToJson(finding).command ?? ''),
+  advice: String(findingToJson(finding).command ?? ''),
   severity: finding.severity,
 })
 
 /** Formats a line for each check, grouped by endpoint. */
 function describeChecks(stdout: Output, checks: readonly Check[], showsAll: boolean): string {
   const color = stdout.hasColor ? colorizeCell : (text: string) => text
-  const visible = checks.filter(({verdict}) => showsAll || verdict !== 'ok')
+  const visible = checks.filter(({status}) => showsAll || status !== 'ok')
   const groups = [...groupBy(visible, ({endpoint}) => endpoint)].map(([endpoint, group]) => {
-    const lines = group.map(({check, verdict, detail, next}) => {
-      const description = escapeLineForTerminal([detail, next].filter(Boolean).join(': '))
-      return [`${verdict.padEnd(7)}  ${check}`, description] as const
+    const lines = group.map(({check, status, detail, advice}) => {
+      const description = escapeLineForTerminal([detail, advice].filter(Boolean).join(': '))
+      return [`${status.padEnd(7)}  ${check}`, description] as const
     })
     const text = formatDescriptionList(lines, getWrapWidth(stdout))
-    return `${endpoint || 'Configuration file'}\n${text.replace(/^ {2}(\w+)/gm, (_, verdict) => `  ${color(verdict, 'verdict')}`)}\n`
+    return `${endpoint || 'Configuration file'}\n${text.replace(/^ {2}(\w+)/gm, (_, status) => `  ${color(status, 'status')}`)}\n`
   })
   return groups.map((group) => `${group}\n`).join('')
 }

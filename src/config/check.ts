@@ -28,8 +28,8 @@ import {parseTemplate} from './via_template.js'
 export interface ConfigFinding {
   profile?: string
   setting?: string
-  verdict: 'ok' | 'warning' | 'failed'
-  /** One sentence, or '' if the verdict is `ok`. */
+  status: 'ok' | 'warning' | 'failed'
+  /** One sentence, or '' if the status is `ok`. */
   message: string
   /** Whether the value is invalid on any machine, not only on this one. */
   isMalformed?: boolean
@@ -42,7 +42,7 @@ export async function checkProfiles(context: Context, profiles: Profiles): Promi
   for (const [name, table] of tables) {
     if (isTable(table)) findings.push(...(await checkProfile(context, table, name, file)))
     else
-      findings.push({profile: name, verdict: 'failed', message: `${file} must hold only tables, one for each profile.`})
+      findings.push({profile: name, status: 'failed', message: `${file} must hold only tables, one for each profile.`})
   }
   findings.push(...(await checkCurrentProfile(profiles)))
   findings.push(...(await checkRabbitmqadminProfiles(context, profiles)))
@@ -55,7 +55,7 @@ async function checkCurrentProfile(profiles: Profiles): Promise<ConfigFinding[]>
   if (profile === undefined || tables.has(profile)) return []
   if ((await profiles.loadRabbitmqadminConfig())?.names.includes(profile)) return []
   const message = 'There is no such profile: choose one with config use.'
-  return [{profile, setting: currentProfileKey, verdict: 'failed', message}]
+  return [{profile, setting: currentProfileKey, status: 'failed', message}]
 }
 
 /** Checks rabbitmqadmin's profiles, except those shadowed by an rmqctl profile of the same name. */
@@ -67,9 +67,9 @@ async function checkRabbitmqadminProfiles(context: Context, profiles: Profiles):
     const {layer, warnings = []} = typeof converted === 'object' ? converted : {}
     const problem =
       typeof converted === 'string' ? converted : await findProblem(() => layer && checkCombination(layer, context))
-    if (problem !== '') findings.push({profile, verdict: 'failed', message: problem})
-    else findings.push(...warnings.map((message): ConfigFinding => ({profile, verdict: 'warning', message})))
-    if (problem === '' && warnings.length === 0) findings.push({profile, verdict: 'ok', message: ''})
+    if (problem !== '') findings.push({profile, status: 'failed', message: problem})
+    else findings.push(...warnings.map((message): ConfigFinding => ({profile, status: 'warning', message})))
+    if (problem === '' && warnings.length === 0) findings.push({profile, status: 'ok', message: ''})
   }
   return findings
 }
@@ -89,17 +89,17 @@ export async function checkProfile(
       typeof layer === 'string' ? layer : await findProblem(() => errorChecks[key as SettingKey]?.(layer, context))
     const isMalformed = typeof layer === 'string' || (problem !== '' && machineIndependentKeys.has(key))
     const warning = typeof layer === 'string' || problem !== '' ? undefined : warningChecks[key as SettingKey]?.(layer)
-    if (problem !== '') findings.push({...location, verdict: 'failed', message: problem, isMalformed})
-    else if (warning) findings.push({...location, verdict: 'warning', message: warning})
-    else findings.push({...location, verdict: 'ok', message: ''})
+    if (problem !== '') findings.push({...location, status: 'failed', message: problem, isMalformed})
+    else if (warning) findings.push({...location, status: 'warning', message: warning})
+    else findings.push({...location, status: 'ok', message: ''})
   }
-  if (findings.some(({verdict}) => verdict === 'failed')) return findings
+  if (findings.some(({status}) => status === 'failed')) return findings
   const layer = createProfileLayer(table, profile, file)
   const combinationProblem = await findProblem(() => checkCombination(layer, context))
-  if (combinationProblem !== '') findings.push({profile, verdict: 'failed', message: combinationProblem})
+  if (combinationProblem !== '') findings.push({profile, status: 'failed', message: combinationProblem})
   else if (layer.values.url === undefined && credentialKeys.some((key) => layer.values[key] !== undefined)) {
     const message = 'Without a url, its credentials are only for http://localhost:15672.'
-    findings.push({profile, verdict: 'warning', message})
+    findings.push({profile, status: 'warning', message})
   }
   return findings
 }
@@ -186,11 +186,11 @@ export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'ta
   if (trustProblem) {
     const hasCommands = usedKeys.some((key) => commandKeys.has(key))
     const reason = `${trustProblem.reason.replace(/^others/, 'Others')}${hasCommands ? ', so its commands are not run' : ''}`
-    return [{verdict: hasCommands ? 'failed' : 'warning', message: `${reason}: ${trustProblem.remedy}.`}]
+    return [{status: hasCommands ? 'failed' : 'warning', message: `${reason}: ${trustProblem.remedy}.`}]
   }
   const {mode} = (process.platform !== 'win32' && (await stat(file).catch(() => undefined))) || {mode: 0}
   if ((mode & 0o044) === 0 || !usedKeys.some((key) => listSecretKeys().includes(key))) return []
-  return [{verdict: 'warning', message: `Others may read ${file}, which holds secrets: try chmod 600.`}]
+  return [{status: 'warning', message: `Others may read ${file}, which holds secrets: try chmod 600.`}]
 }
 
 /** Returns the result of `action`, or the error message if it throws a ToolError. */

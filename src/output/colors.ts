@@ -26,7 +26,7 @@ const emptyCells = new Set(['-', '[]', '#{}'])
 export function colorizeCell(text: string, column: string): string {
   if (emptyCells.has(text)) return chalk.dim(text)
   if (/_alarm$/.test(column)) return text === 'true' ? chalk.red(text) : text
-  if (!/(^|_)(state|status|verdict)$/.test(column)) return text
+  if (!/(^|_)(state|status)$/.test(column)) return text
   if (statesByColor.green.has(text)) return chalk.green(text)
   if (statesByColor.yellow.has(text)) return chalk.yellow(text)
   return statesByColor.red.has(text) ? chalk.red(text) : text

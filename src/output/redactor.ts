@@ -7,7 +7,7 @@ const minSecretLength = 4
  * Fields whose values are keywords that scripts depend on. They never contain input, so they are not redacted even if a
  * password is `create`.
  */
-const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 'result', 'level', 'verdict'])
+const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 'result', 'category', 'status'])
 
 type Replacer = (placeholder: string, secret: string) => string
 

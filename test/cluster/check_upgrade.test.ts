@@ -18,13 +18,13 @@ const isNewest = release === '4.3'
 /** The rules that the next upgrade from each version would violate. */
 const inTheNextStep: Record<string, string[]> = {
   '3.10.8': [],
-  '3.13.7': ['mirroring-policies', 'mirrored-queues', 'global-prefetch-on-mirrored-queues', 'small-frames'],
-  '4.0.5': ['small-frames'],
-  '4.2.5': ['transient-queues', 'refused-arguments'],
+  '3.13.7': ['mirroring-policies', 'mirrored-queues', 'global-prefetch-on-mirrored-queues', 'frame-max'],
+  '4.0.5': ['frame-max'],
+  '4.2.5': ['transient-queues', 'rejected-arguments'],
 }
 
 interface Finding {
-  level: string
+  category: string
   rule: string
   objects: {name: string}[]
   clients: {name: string}[]
@@ -54,7 +54,7 @@ async function check(...args: string[]) {
   )
   const findings: Finding[] = JSON.parse(stdout).findings
   const serious = findings
-    .filter(({level}) => level === 'stops' || level === 'breaks')
+    .filter(({category}) => category === 'blocker' || category === 'breaking')
     .map(({rule, objects, clients}) => [rule, objects.map(({name}) => name), clients.map(({name}) => name)])
   return {exitCode, stderr, serious, rules: findings.map(({rule}) => rule)}
 }
@@ -117,12 +117,12 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
         serious: [
           ['transient-queues', ['tmp'], ['thumbnailer']],
           ...(isOld ? ofMirrors : []),
-          ...(hasSmallFrames ? [['small-frames', [], ['old-client']]] : []),
-          ['refused-arguments', ['old'], ['old-client']],
+          ...(hasSmallFrames ? [['frame-max', [], ['old-client']]] : []),
+          ['rejected-arguments', ['old'], ['old-client']],
         ],
       })
       expect(found.rules).toContain('global-prefetch')
-      if (isOld) expect(found.rules).toContain('ending-policies')
+      if (isOld) expect(found.rules).toContain('inapplicable-policies')
       const next = await check()
       expect(next.serious.map(([rule]) => rule)).toEqual(inTheNextStep[release])
     })
@@ -141,7 +141,7 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
                 ['mirrored-queues', ['emails', 'invoices'], []],
               ]
             : []),
-          ['refused-arguments', ['old'], []],
+          ['rejected-arguments', ['old'], []],
         ],
       })
     })
@@ -150,8 +150,8 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
       await callApi(broker, 'PUT', '/users/watcher', {password: 's3cret', tags: 'monitoring'})
       const env = {RMQCTL_USERNAME: 'watcher', RMQCTL_PASSWORD: 's3cret'}
       const {stdout} = await runRmqctl(broker, ['check_upgrade', '4.3'], {...asRmqctl, env})
-      expect(stdout).toMatch(/^unknown {2}user 'watcher' may not see virtual hosts that it has no access to/m)
-      if (!isOld) expect(stdout).toMatch(/^stops {4}some queues that this user may not see are neither durable nor/m)
+      expect(stdout).toMatch(/^unknown +user 'watcher' may not see virtual hosts that it has no access to/m)
+      if (!isOld) expect(stdout).toMatch(/^blocker +some queues that this user may not see are neither durable nor/m)
     })
   })
 })

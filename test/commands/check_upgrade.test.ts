@@ -40,9 +40,9 @@ describe('check_upgrade', () => {
     expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: '3 things must be repaired before the upgrade.\n'})
     const [heading, blank, ...lines] = stdout.split('\n')
     expect([heading, blank]).toEqual([`${file} · RabbitMQ 3.10.8 → 4.3 · by way of 3.11, 3.12, 3.13 and 4.2`, ''])
-    expect(lines[0]).toMatch(/^stops {4}queue "tmp" is neither durable nor exclusive, /)
-    expect(stdout).toMatch(/^breaks {3}queue "q1" is mirrored.*\n {11}rmqctl convert_queues -p \/ --dry-run\n/m)
-    expect(stdout).toMatch(/^unknown {2}a file tells nothing about .* check the running cluster too$/m)
+    expect(lines[0]).toMatch(/^blocker +queue "tmp" is neither durable nor exclusive, /)
+    expect(stdout).toMatch(/^breaking {2}queue "q1" is mirrored.*\n {12}rmqctl convert_queues -p \/ --dry-run\n/m)
+    expect(stdout).toMatch(/^unknown {3}a file tells nothing about .* check the running cluster too$/m)
   })
 
   it('prints findings for programs', async () => {
@@ -55,26 +55,28 @@ describe('check_upgrade', () => {
       path: ['3.11', '3.12', '3.13', '4.2', '4.3'],
     })
     expect(findings[0]).toEqual({
-      ...{level: 'stops', severity: 'error', rule: 'transient-queues', clients: []},
+      ...{category: 'blocker', severity: 'error', rule: 'transient-queues', clients: []},
       message: expect.stringMatching(/^is neither durable nor exclusive/),
       objects: [{kind: 'queue', vhost: '/', name: 'tmp'}],
       command: 'rmqctl list_queues -p / --where durable=false --where exclusive=false name messages consumers',
     })
     const csv = await run('check_upgrade', '4.3', '--file', file, '--formatter', 'csv')
-    expect(csv.stdout).toMatch(/^"level","rule","detail","next"\n"stops","transient-queues","queue ""tmp"" is neither/)
+    expect(csv.stdout).toMatch(
+      /^"category","rule","detail","advice"\n"blocker","transient-queues","queue ""tmp"" is neither/,
+    )
   })
 
   it('takes the next release on the way if none is named', async () => {
-    const next = async (release: string) => {
+    const advice = async (release: string) => {
       const file = write('export.json', JSON.stringify({...exported, policies: [], rabbitmq_version: release}))
       const {exitCode, stdout} = await run('check_upgrade', '--file', file)
       const lines = stdout.replaceAll(file, 'FILE').split('\n')
       return [exitCode, lines[0], lines.at(-2)]
     }
     const wholeWay = 'For the whole way: rmqctl check_upgrade 4.3 --file FILE'
-    expect(await next('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2', wholeWay])
-    expect(await next('4.2.1')).toEqual([69, 'FILE · RabbitMQ 4.2.1 → 4.3', expect.not.stringContaining('way')])
-    expect(await next('4.3.6')).toEqual([
+    expect(await advice('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2', wholeWay])
+    expect(await advice('4.2.1')).toEqual([69, 'FILE · RabbitMQ 4.2.1 → 4.3', expect.not.stringContaining('way')])
+    expect(await advice('4.3.6')).toEqual([
       0,
       'FILE · RabbitMQ 4.3.6',
       expect.stringMatching(/^unknown .* running cluster/),
@@ -89,7 +91,7 @@ describe('check_upgrade', () => {
     const {exitCode, stdout} = await run('check_upgrade', '4.3', '--file', file)
     expect(exitCode).toBe(69)
     expect(stdout).toContain(' · RabbitMQ 3.10 → 4.3 · ')
-    expect(stdout).toMatch(/^breaks {3}queue "legacy" has x-queue-version/m)
+    expect(stdout).toMatch(/^breaking {2}queue "legacy" has x-queue-version/m)
   })
 
   it('finds the queue type "undefined" and missing permissions in an export of rabbitmqctl', async () => {
@@ -106,9 +108,9 @@ describe('check_upgrade', () => {
       write('export.json', JSON.stringify(definitions)),
     )
     expect(exitCode).toBe(69)
-    expect(stdout).toMatch(/^breaks {3}queue "q1" has x-queue-type "undefined"/m)
-    expect(stdout).toMatch(/^changes {2}vhost "\/" has the default queue type "undefined"/m)
-    expect(stdout).toMatch(/^unknown {2}whether clients of user "web" passively declare/m)
+    expect(stdout).toMatch(/^breaking {2}queue "q1" has x-queue-type "undefined"/m)
+    expect(stdout).toMatch(/^change +vhost "\/" has the default queue type "undefined"/m)
+    expect(stdout).toMatch(/^unknown +whether clients of user "web" passively declare/m)
   })
 
   it('exits with 65 for a file that it cannot read', async () => {
@@ -130,7 +132,7 @@ describe('check_upgrade of a file with ha-mode', () => {
     const file = write('export.json', JSON.stringify({...exported, rabbitmq_version: '3.13.7', ...definitions}))
     const {exitCode, stdout} = await run('check_upgrade', '4.2', '--file', file)
     expect(exitCode).toBe(69)
-    expect(stdout).toContain(`stops    ${kind} "ha" has ha-mode`)
+    expect(stdout).toMatch(new RegExp(`blocker +${kind} "ha" has ha-mode`))
     expect(stdout).toContain('rmqctl remove_classic_queue_mirroring_from_policies\n')
   })
 })

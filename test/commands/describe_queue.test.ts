@@ -109,9 +109,9 @@ Consumers
 
 Problems
   Errors:
-  lost   exchange "failed" in vhost "orders" does not exist, so the dead letters of queue "invoices" are lost
-  grows  queue "invoices" in vhost "orders" has 1,235 messages and grows: 2.0 a second arrive, and its consumers take 1.0
-           worker (user billing, c)
+  data-loss  exchange "failed" in vhost "orders" does not exist, so the dead letters of queue "invoices" are lost
+  backlog    queue "invoices" in vhost "orders" has 1,235 messages and grows: 2.0 a second arrive, and its consumers take 1.0
+               worker (user billing, c)
 `,
     })
   })
@@ -129,7 +129,10 @@ Problems
       bindings: [{source: 'events', routing_key: 'invoice.*'}],
       dead_letters: {exchange: 'failed', routing_key: '', queues: []},
       consumers: [{consumer_tag: 'tag', messages_unacknowledged: 50, client: {name: 'worker', host: '10.0.0.5'}}],
-      findings: [{rule: 'dead-letters', objects: [{kind: 'exchange', vhost, name: 'failed'}]}, {rule: 'growing-queue'}],
+      findings: [
+        {rule: 'unroutable-dead-letters', objects: [{kind: 'exchange', vhost, name: 'failed'}]},
+        {rule: 'growing-queue'},
+      ],
     })
   })
 

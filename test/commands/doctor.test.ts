@@ -17,7 +17,7 @@ afterAll(async () => {
   rmSync(ca.directory, {recursive: true})
 })
 
-type Row = Record<'endpoint' | 'check' | 'verdict' | 'detail' | 'next', string>
+type Row = Record<'endpoint' | 'check' | 'status' | 'detail' | 'advice', string>
 
 /** Runs the program in a process of its own, with a password that must not appear. */
 async function doctor(...argv: string[]) {
@@ -26,9 +26,9 @@ async function doctor(...argv: string[]) {
   const {exitCode, stdout, stderr} = await resident.run({program: 'rmqctl', args, env})
   expect(stdout + stderr).not.toContain('s3cret')
   const rows: Row[] = stdout === '' ? [] : JSON.parse(stdout).checks
-  for (const {verdict, next, check} of rows)
-    if (verdict === 'failed') expect({check, next}).not.toEqual({check, next: ''})
-  return {exitCode, stderr, rows, verdicts: rows.map(({check, verdict}) => `${check} ${verdict}`)}
+  for (const {status, advice, check} of rows)
+    if (status === 'failed') expect({check, advice}).not.toEqual({check, advice: ''})
+  return {exitCode, stderr, rows, statuses: rows.map(({check, status}) => `${check} ${status}`)}
 }
 
 const detail = (rows: Row[], check: string) => rows.find((row) => row.check === check)?.detail
@@ -81,15 +81,15 @@ const api =
     send(isThere ? 200 : 404, isThere ? {name: '/'} : {error: 'Object Not Found', reason: 'Not Found'})
   }
 
-const passed = ['name ok', 'tcp ok', 'tls ok', 'http ok', 'release ok', 'clock ok', 'path ok', 'user ok', 'vhost ok']
+const passed = ['dns ok', 'tcp ok', 'tls ok', 'http ok', 'version ok', 'clock ok', 'path ok', 'user ok', 'vhost ok']
 const serve = async (answers: Answers = {}) =>
   `http://127.0.0.1:${await (answers.decodes ? servers.decodingProxy(api(answers)) : servers.http(api(answers)))}`
 
 describe('doctor', () => {
   it('reports that all is well', async () => {
-    const {exitCode, stderr, rows, verdicts} = await doctor('--url', await serve())
-    expect({exitCode, stderr, verdicts}).toEqual({exitCode: 0, stderr: '', verdicts: passed})
-    expect(detail(rows, 'release')).toBe('RabbitMQ 4.3.6 of rabbit@one on Erlang 28')
+    const {exitCode, stderr, rows, statuses} = await doctor('--url', await serve())
+    expect({exitCode, stderr, statuses}).toEqual({exitCode: 0, stderr: '', statuses: passed})
+    expect(detail(rows, 'version')).toBe('RabbitMQ 4.3.6 of rabbit@one on Erlang 28')
     expect(detail(rows, 'user')).toBe('"alice" with administrator')
     expect(detail(rows, 'vhost')).toBe('"/": configure ".*", write "^a", read ""')
   })
@@ -97,7 +97,7 @@ describe('doctor', () => {
   const node = (name: string, version: string) => ({name, running: true, applications: [{name: 'rabbit', version}]})
 
   it.each([
-    ['warning', node('two', '4.2.5'), 0, /^Warnings:\nmixed /m],
+    ['warning', node('two', '4.2.5'), 0, /^Warnings:\nversion /m],
     ['error', {name: 'two', running: false}, 69, /^Errors:\ndown /m],
   ])('prints the severity %s in every format, and fails only for an error', async (severity, other, exitCode, text) => {
     const url = await serve({nodes: [node('one', '4.3.6'), other]})
@@ -109,7 +109,9 @@ describe('doctor', () => {
       })
     expect(await print('string')).toMatchObject({exitCode, stdout: expect.stringMatching(text)})
     expect(JSON.parse((await print('json')).stdout).findings).toMatchObject([{severity}])
-    expect((await print('csv')).stdout).toMatch(new RegExp(`^"endpoint",.*,"next","severity"\n.*,"${severity}"\n`, 's'))
+    expect((await print('csv')).stdout).toMatch(
+      new RegExp(`^"endpoint",.*,"advice","severity"\n.*,"${severity}"\n`, 's'),
+    )
   })
 
   it('suspects a frozen peer if only the requests that involve all nodes time out', async () => {
@@ -126,15 +128,15 @@ describe('doctor', () => {
     const open = await serve()
     const {exitCode, stderr, rows} = await doctor('--url', closed, '--url', open, '--url', 'http://nope.invalid:15672')
     expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error: 2 checks failed.\n'})
-    const of = (endpoint: string) => rows.filter((row) => row.endpoint === endpoint).map(({verdict}) => verdict)
+    const of = (endpoint: string) => rows.filter((row) => row.endpoint === endpoint).map(({status}) => status)
     expect(of(closed)).toEqual(['ok', 'failed'])
     expect(of(open)).toEqual(passed.map(() => 'ok'))
     expect(of('http://nope.invalid:15672')).toEqual(['failed'])
     expect(rows.find(({endpoint, check}) => endpoint === closed && check === 'tcp')).toMatchObject({
       detail: expect.stringContaining('127.0.0.1 (ECONNREFUSED)'),
-      next: expect.stringContaining('rabbitmq_management is enabled'),
+      advice: expect.stringContaining('rabbitmq_management is enabled'),
     })
-    expect(detail(rows.slice(-1), 'name')).toMatch(/^nope\.invalid cannot be resolved \(E/)
+    expect(detail(rows.slice(-1), 'dns')).toMatch(/^nope\.invalid cannot be resolved \(E/)
   }, 60_000)
 
   const answers: Array<[string, Answers, number, string, RegExp]> = [
@@ -156,24 +158,24 @@ describe('doctor', () => {
     ['JSON of another server', {overview: {version: 1}}, 69, 'http failed', /not a management API/],
     ['a server that is busy', {status: 503, overview: {error: 'x', reason: 'y'}}, 69, 'http failed', /answered 503/],
     [
-      'an old release',
+      'an old version',
       {overview: {rabbitmq_version: '3.7.28'}},
       0,
-      'release warning',
+      'version warning',
       /^RabbitMQ 3\.7\.28 is untested$/,
     ],
     [
-      'a future release',
+      'a future version',
       {overview: {rabbitmq_version: '5.0.0'}},
       0,
-      'release warning',
+      'version warning',
       /^RabbitMQ 5\.0\.0 is untested$/,
     ],
     [
       'another patch of a tested series',
       {overview: {rabbitmq_version: '3.8.9'}},
       0,
-      'release ok',
+      'version ok',
       /^RabbitMQ 3\.8\.9$/,
     ],
     [
@@ -204,10 +206,10 @@ describe('doctor', () => {
     ],
     ['no permission', {permissions: []}, 0, 'vhost warning', /^no permissions in "\/"$/],
   ]
-  it.each(answers)('reports %s', async (_name, more, exitCode, verdict, said) => {
+  it.each(answers)('reports %s', async (_name, more, exitCode, status, said) => {
     const outcome = await doctor('--url', await serve(more), ...(more.asked ? ['--vhost', more.asked] : []))
-    expect(outcome).toMatchObject({exitCode, verdicts: expect.arrayContaining([verdict])})
-    const [check = ''] = verdict.split(' ')
+    expect(outcome).toMatchObject({exitCode, statuses: expect.arrayContaining([status])})
+    const [check = ''] = status.split(' ')
     expect(detail(outcome.rows, check)).toMatch(said)
   })
 })
@@ -217,13 +219,13 @@ describe('doctor: TLS', () => {
   const cases: Array<[string, ReturnType<CertificateAuthority['sign']>, string[], string[], string, RegExp]> = [
     ['passes a good certificate', good, ['--cacert', ca.cert], [], 'expiry', /^valid until 20.*, for (59|60) days$/],
     ['an unknown CA', good, [], ['chain failed'], 'chain', /issued by ca, which is not trusted \(UNABLE_TO_VERIFY/],
-    ['a self-signed one', ca, [], ['chain failed', 'names failed'], 'chain', /DEPTH_ZERO_SELF_SIGNED/],
+    ['a self-signed one', ca, [], ['chain failed', 'hostname failed'], 'chain', /DEPTH_ZERO_SELF_SIGNED/],
     [
       'another name',
       ca.sign('other', 'DNS:other.example', 60),
       ['--cacert', ca.cert],
-      ['names failed'],
-      'names',
+      ['hostname failed'],
+      'hostname',
       /for DNS:other\.example and not for 127\.0\.0\.1/,
     ],
     [
@@ -254,7 +256,7 @@ describe('doctor: TLS', () => {
       'all of it at once',
       ca.sign('worst', 'DNS:x', -1),
       [],
-      ['chain failed', 'names failed', 'expiry failed'],
+      ['chain failed', 'hostname failed', 'expiry failed'],
       'chain',
       /not trusted/,
     ],
@@ -262,32 +264,32 @@ describe('doctor: TLS', () => {
       'what --insecure lets pass',
       ca.sign('bad', 'DNS:x', 60),
       ['--insecure'],
-      ['chain warning', 'names warning'],
-      'names',
+      ['chain warning', 'hostname warning'],
+      'hostname',
       /accepted because of --insecure/,
     ],
   ]
   it.each(cases)('reports %s', async (_name, pair, argv, wrong, check, said) => {
     const port = await servers.https(readPair(pair), api())
-    const {exitCode, rows, verdicts} = await doctor('--url', `https://127.0.0.1:${port}`, ...argv)
-    expect(verdicts.filter((each) => !each.endsWith(' ok')).sort()).toEqual([...wrong].sort())
+    const {exitCode, rows, statuses} = await doctor('--url', `https://127.0.0.1:${port}`, ...argv)
+    expect(statuses.filter((each) => !each.endsWith(' ok')).sort()).toEqual([...wrong].sort())
     expect(detail(rows, check)).toMatch(said)
     expect(exitCode).toBe(wrong.some((each) => each.endsWith('failed')) ? 69 : 0)
-    if (exitCode === 0) expect(verdicts).toContain('vhost ok')
+    if (exitCode === 0) expect(statuses).toContain('vhost ok')
   })
 
   it.each(cases)('reports %s behind a proxy', async (name, pair, argv, wrong, check) => {
     const proxy = await startForwardProxy(servers, await servers.https(readPair(pair), api()))
     const words = ['--url', 'https://mq.example', '--proxy', proxy, ...argv]
-    const {exitCode, rows, verdicts} = await doctor(...words)
+    const {exitCode, rows, statuses} = await doctor(...words)
     // No certificate is for that name, so there is one more failure, unless --insecure is given.
     const isLet = argv.includes('--insecure')
-    const expected = new Set([...wrong, isLet ? 'names warning' : 'names failed'])
-    expect({name, verdicts: verdicts.filter((each) => !each.endsWith(' ok')).sort()}).toEqual({
+    const expected = new Set([...wrong, isLet ? 'hostname warning' : 'hostname failed'])
+    expect({name, statuses: statuses.filter((each) => !each.endsWith(' ok')).sort()}).toEqual({
       name,
-      verdicts: [...expected].sort(),
+      statuses: [...expected].sort(),
     })
-    expect(verdicts.some((each) => each.startsWith(`${check} `))).toBe(true)
+    expect(statuses.some((each) => each.startsWith(`${check} `))).toBe(true)
     expect(detail(rows, 'tls')).toMatch(/^TLSv1\.3, .*, behind the proxy http:\/\/127.* of --proxy$/)
     expect(exitCode).toBe(isLet ? 0 : 69)
   })
@@ -302,17 +304,17 @@ describe('doctor: TLS', () => {
       '--cacert',
       ca.cert,
     ]
-    const {exitCode, rows, verdicts} = await doctor(...words)
-    expect({exitCode, amiss: verdicts.filter((each) => !each.endsWith(' ok'))}).toEqual({exitCode: 0, amiss: []})
-    expect(detail(rows, 'names')).toBe('for DNS:mq.example')
+    const {exitCode, rows, statuses} = await doctor(...words)
+    expect({exitCode, amiss: statuses.filter((each) => !each.endsWith(' ok'))}).toEqual({exitCode: 0, amiss: []})
+    expect(detail(rows, 'hostname')).toBe('for DNS:mq.example')
   })
 
   it('prints the error of the request if a proxy opens no tunnel', async () => {
     const proxy = await startForwardProxy(servers, 0, {status: 407})
-    const {exitCode, rows, verdicts} = await doctor('--url', 'https://mq.example', '--proxy', proxy)
-    expect({exitCode, verdicts}).toEqual({
+    const {exitCode, rows, statuses} = await doctor('--url', 'https://mq.example', '--proxy', proxy)
+    expect({exitCode, statuses}).toEqual({
       exitCode: 69,
-      verdicts: ['name ok', 'tcp ok', 'tls warning', 'http failed'],
+      statuses: ['dns ok', 'tcp ok', 'tls warning', 'http failed'],
     })
     expect(detail(rows, 'tls')).toBe(`not checked, because the proxy ${proxy} of --proxy opens no tunnel to mq.example`)
     expect(detail(rows, 'http')).toMatch(/refused the user or password \(407\)$/)
@@ -321,7 +323,7 @@ describe('doctor: TLS', () => {
   it('reports a server without TLS, and one that wants a client certificate', async () => {
     const plain = await servers.http(api())
     const outcome = await doctor('--url', `https://127.0.0.1:${plain}`)
-    expect(outcome).toMatchObject({exitCode: 69, verdicts: ['name ok', 'tcp ok', 'tls failed']})
+    expect(outcome).toMatchObject({exitCode: 69, statuses: ['dns ok', 'tcp ok', 'tls failed']})
     expect(detail(outcome.rows, 'tls')).toContain('does not speak TLS')
     const strict = {...readPair(good), ca: readPair(ca).cert, requestCert: true, rejectUnauthorized: true}
     const port = await servers.https(strict, api())

@@ -14,7 +14,7 @@ const node = (name: string, version: string) => ({name, running: true, applicati
  */
 export const unstagedFindings: Record<string, Partial<Snapshot>> = {
   alarm: {alarms: [{node: 'a', resource: 'disk'}]},
-  partition: {nodes: [{...node('a', '4.2.5'), partitions: ['b']}]},
+  'network-partition': {nodes: [{...node('a', '4.2.5'), partitions: ['b']}]},
   'mixed-versions': {nodes: [node('a', '3.13.7'), node('b', '4.2.5')]},
   'file-descriptors': {nodes: [{...node('a', '4.2.5'), fd_used: 95, fd_total: 100}]},
   'erlang-processes': {nodes: [{...node('a', '4.2.5'), proc_used: 95, proc_total: 100}]},

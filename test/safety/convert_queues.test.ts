@@ -89,7 +89,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const before = await bindingsOf(vhost)
     await waitForConsumers(broker, vhost, ['jobs', ...pythonLibraries])
     const checked = await runRmqctlInNewProcess(broker, ['check_upgrade', '4.3'], asRmqctl)
-    if (release !== '4.3') expect(checked.stdout).toMatch(/^stops +queues "transient", /m)
+    if (release !== '4.3') expect(checked.stdout).toMatch(/^blocker +queues "transient", /m)
     const first = await convert(vhost)
     expect(first.stderr).toContain('stay classic, since they are not durable.')
     expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('it needs --disconnect.')})

@@ -220,7 +220,7 @@ describe('messages that come between two runs', () => {
       .poll(examine, {timeout: 30_000, interval: 1000})
       .toMatch(/^stuck +queue "jobs" .* still holds 5 messages/m)
     const first = await drainQueue(broker, 'shop', 'jobs')
-    await applySuggestion(broker, 'messages-left-behind')
+    await applySuggestion(broker, 'messages-in-temporary-queue')
     expect([...first, ...(await drainQueue(broker, 'shop', 'jobs'))]).toEqual([...numbers, ...Array(10).fill('late')])
   })
 

@@ -40,7 +40,7 @@ describe('migrate', {timeout: 600_000}, () => {
       await callApi(green, 'DELETE', '/vhosts/steps')
       await createVhost(blue, 'steps')
       await sendRequest(blue, 'PUT', '/queues/steps/jobs', {durable: true})
-      await runKilled('start', '--make-user')
+      await runKilled('start', '--create-user')
       expect(JSON.stringify(await sendRequest(green, 'GET', '/parameters/shovel/steps'))).not.toContain(blue.username)
       await fillQueue(green, 'steps', 'jobs', numbers.length, {userId: green.username})
       await expect.poll(() => countOn(green, 'steps', 'jobs')).toBe(0)

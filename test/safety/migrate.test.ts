@@ -65,7 +65,9 @@ class App {
   async moveTo(broker: Broker, ...queues: string[]) {
     await this.#stop?.()
     if (queues.length > 0)
-      expect(await runMigrate('switch', '-p', vhost, ...queues, ...(broker === blue ? ['--back'] : []))).toMatchObject({
+      expect(
+        await runMigrate('switch', '-p', vhost, ...queues, ...(broker === blue ? ['--rollback'] : [])),
+      ).toMatchObject({
         exitCode: 0,
       })
     await this.startOn(broker)
@@ -189,7 +191,7 @@ describe('migrate', {timeout: 600_000}, () => {
       exitCode: 0,
       text: expect.stringContaining('retained MQTT messages stay on the old cluster'),
     })
-    expect(await runMigrate('switch', '-p', 'single', '--gently', 'jobs')).toMatchObject({exitCode: 2})
+    expect(await runMigrate('switch', '-p', 'single', '--gradual', 'jobs')).toMatchObject({exitCode: 2})
     expect(await runMigrate('switch', '-p', 'single', 'jobs')).toMatchObject({exitCode: 0})
     expect(await runMigrate('finish', '-p', 'single')).toMatchObject({exitCode: 0})
   })

@@ -120,7 +120,7 @@ describe('migrate', {timeout: 300_000}, () => {
     await expect
       .poll(async () => (await runMigrate('status')).text)
       .toMatch(/'files' .* do not move: .*max_message_size of 16 MiB/)
-    expect(await runMigrate('switch', '-p', 'large', '--back', 'files')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '-p', 'large', '--rollback', 'files')).toMatchObject({exitCode: 0})
     const sizes = new Set<number>()
     const collect = async () => {
       for (const {length} of await drainQueue(blue, 'large', 'files')) sizes.add(length)

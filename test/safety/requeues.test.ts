@@ -44,7 +44,7 @@ describe.concurrent('requeue_messages', () => {
       expect({exitCode, ...JSON.parse(stdout)}).toEqual({
         exitCode: 0,
         queues: {[origins[0]]: 20, [origins[1]]: 21},
-        stayed: 3,
+        remaining: 3,
       })
       expect([await namesOf('queues'), await namesOf('exchanges')]).toEqual(before)
       expect(await drainQueue(broker, vhost, origins[0])).toHaveLength(20)

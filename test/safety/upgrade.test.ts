@@ -34,8 +34,8 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
 
   async function checkUpgrade() {
     const {exitCode, stdout} = await runRmqctl(mq1, ['check_upgrade', '4.2', '--formatter', 'json'], asRmqctl)
-    const findings: {level: string; objects: object[]; command: string}[] = JSON.parse(stdout).findings
-    return {exitCode, blockers: findings.filter(({level}) => level === 'stops')}
+    const findings: {category: string; objects: object[]; command: string}[] = JSON.parse(stdout).findings
+    return {exitCode, blockers: findings.filter(({category}) => category === 'blocker')}
   }
 
   it('is blocked by policies with ha-mode that match no queue, until the printed command has run', async () => {

@@ -28,7 +28,7 @@ async function doctor(env: Record<string, string>, ...args: string[]) {
   return {
     exitCode,
     rows,
-    amiss: rows.filter(({verdict}) => verdict !== 'ok').map(({check, verdict}) => `${check} ${verdict}`),
+    amiss: rows.filter(({status}) => status !== 'ok').map(({check, status}) => `${check} ${status}`),
   }
 }
 
@@ -39,7 +39,7 @@ describe('doctor', () => {
     const {exitCode, rows, amiss} = await doctor({})
     expect({exitCode, amiss}).toEqual({exitCode: 0, amiss: []})
     const of = (name: string) => rows.find(({check}) => check === name)?.detail
-    expect(of('release')).toMatch(/^RabbitMQ \d+\.\d+\.\d+ of .+@.+ on Erlang \d/)
+    expect(of('version')).toMatch(/^RabbitMQ \d+\.\d+\.\d+ of .+@.+ on Erlang \d/)
     expect(of('clock')).toMatch(/^agrees with this machine$|^is \d s (ahead of|behind) this machine$/)
     expect(of('vhost')).toBe('"/": configure ".*", write ".*", read ".*"')
   })
@@ -47,7 +47,7 @@ describe('doctor', () => {
   it('reports a node that is not in the cluster', async () => {
     const {exitCode, rows, amiss} = await doctor({RABBITMQ_NODENAME: 'nosuch@localhost'})
     expect({exitCode, amiss}).toEqual({exitCode: 69, amiss: ['node failed']})
-    expect(rows.at(-1)?.next).toContain('remove RABBITMQ_NODENAME')
+    expect(rows.at(-1)?.advice).toContain('remove RABBITMQ_NODENAME')
     expect(await doctor({}, '-n', broker.node)).toMatchObject({exitCode: 0, amiss: []})
   })
 

@@ -153,15 +153,15 @@ describe('doctor', () => {
     const [ofNodes, ofOthers] = [['federation links', 'nodes', 'shovels'], 'connections of other users']
     const contents = ['exchanges', 'operator policies', 'policies', 'queues']
     const visible = [
-      'dead-letters',
+      'unroutable-dead-letters',
       'stuck-dead-letters',
       'redelivery-loop',
       'growing-queue',
       'no-consumer',
-      'policy-without-effect',
+      'ineffective-policy',
       'queue-full',
     ]
-    const ofConnections = ['channel-limit', 'many-channels', 'many-connections', 'stuck-consumer', 'unroutable']
+    const ofConnections = ['channel-limit', 'channel-leak', 'connection-leak', 'stuck-consumer', 'unroutable']
     for (const [tag, hasAccess, vhost, hidden, rules] of [
       ['management', true, troubled, [ofOthers, ...ofNodes], visible],
       // It does not see the virtual host /, but nobody has asked for that.

@@ -96,7 +96,7 @@ const staticValues: Record<string, readonly string[]> = {
   membership: ['promotable', 'voter'],
   'object-type': ['exchange', 'queue'],
   strategy: ['all', 'even'],
-  'check_upgrade release': knownSeries,
+  'check_upgrade version': knownSeries,
   'declare_exchange type': ['direct', 'fanout', 'headers', 'topic'],
   'declare_queue type': queueTypes,
   'set_user_tags tag': ['administrator', 'impersonator', 'management', 'monitoring', 'policymaker'],

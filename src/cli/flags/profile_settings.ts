@@ -24,13 +24,13 @@ export const settingArgs = {
 }
 
 export const settingFlags = {
-  ask: Flags.string({
+  prompt: Flags.string({
     helpValue: '<key>',
     summary: 'Read password, token or key_passphrase from standard input, or prompt for it',
   }),
 }
 
-type SettingFlags = ConnectionFlags & {ask?: string | undefined}
+type SettingFlags = ConnectionFlags & {prompt?: string | undefined}
 
 /**
  * @param assignments such as `username=alice`
@@ -42,16 +42,16 @@ export function parseSettings(
   flags: SettingFlags,
   unsetKeys: readonly string[] = [],
 ): ProfileChanges {
-  const {ask} = flags
+  const {prompt} = flags
   const changes = parseProfileChanges(assignments, flags, unsetKeys)
-  if (ask !== undefined && !listSecretKeys().includes(parseSettingKey(ask)))
-    throw new UsageError(`--ask reads one of ${listSecretKeys().join(', ')}.`)
-  if (ask !== undefined && changes.has(ask)) throw new UsageError(`${ask} is given twice.`)
-  if (changes.size === 0 && ask === undefined) throw UsageError.notEnoughArguments()
+  if (prompt !== undefined && !listSecretKeys().includes(parseSettingKey(prompt)))
+    throw new UsageError(`--prompt reads one of ${listSecretKeys().join(', ')}.`)
+  if (prompt !== undefined && changes.has(prompt)) throw new UsageError(`${prompt} is given twice.`)
+  if (changes.size === 0 && prompt === undefined) throw UsageError.notEnoughArguments()
   return changes
 }
 
-/** Reads the secret that `--ask` names from standard input or a terminal, and adds it to the changes. */
+/** Reads the secret that `--prompt` names from standard input or a terminal, and adds it to the changes. */
 export async function promptAndAddSecret(
   context: Context,
   changes: ProfileChanges,
@@ -81,5 +81,5 @@ export async function validateSettings(
   const findings = await checkProfile(context, table, profile, file)
   const malformed = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
   if (malformed) throw new UsageError(malformed.message)
-  return findings.flatMap(({verdict, message}) => (verdict === 'ok' ? [] : [message]))
+  return findings.flatMap(({status, message}) => (status === 'ok' ? [] : [message]))
 }

@@ -14,8 +14,8 @@ export function toDoctorStatus(
   findings: readonly Finding[],
   hidden: readonly string[],
 ): PluginResult {
-  const describeChecks = (verdict: CheckResult['verdict']) =>
-    checks.filter((each) => each.verdict === verdict).map(({check, detail}) => `${check}: ${detail}`)
+  const describeChecks = (status: CheckResult['status']) =>
+    checks.filter((each) => each.status === status).map(({check, detail}) => `${check}: ${detail}`)
   const failures = describeChecks('failed')
   if (failures.length > 0) return {status: 'UNKNOWN', message: failures.join('\n')}
   const errors = findings.filter(isError).map(formatFindingSentence)

@@ -12,9 +12,9 @@ import {ToolError} from '../../lib/errors.js'
 export default class Add extends ConfigCommand<typeof Add> {
   static override summary = 'Add a profile to the configuration file'
   static override description = 'Add a profile to the configuration file. A new file is readable only by its owner'
-  static override usage = 'add <profile> <key>=<value> [<key>=<value> ...] [--ask <key>]'
+  static override usage = 'add <profile> <key>=<value> [<key>=<value> ...] [--prompt <key>]'
   static override examples = [
-    '<%= config.bin %> <%= command.id %> prod url=https://mq:15671 username=alice --ask password',
+    '<%= config.bin %> <%= command.id %> prod url=https://mq:15671 username=alice --prompt password',
     '<%= config.bin %> <%= command.id %> lab --url http://lab1:15672 --url http://lab2:15672 --vhost orders',
   ]
   static override args = settingArgs
@@ -30,13 +30,13 @@ export default class Add extends ConfigCommand<typeof Add> {
 
   protected override async prepare() {
     const {profile} = this.args
-    const {ask, 'dry-run': isDryRun} = this.flags
+    const {prompt, 'dry-run': isDryRun} = this.flags
     await this.prepareEdit(({file, tables}) => {
       const message = `Profile ${JSON.stringify(profile)} already exists in ${file}: use config edit to change it.`
       if (tables.has(profile)) throw new ToolError(message, 'dataError')
     })
-    if (ask !== undefined && !isDryRun)
-      this.changes = await promptAndAddSecret(this.context, this.changes, ask, profile)
+    if (prompt !== undefined && !isDryRun)
+      this.changes = await promptAndAddSecret(this.context, this.changes, prompt, profile)
     const warnings = await validateSettings(this.context, this.changes, {}, profile, this.file)
     if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }

@@ -28,9 +28,9 @@ export default class Check extends ConfigCommand<typeof Check> {
       ({profile}) => requested === undefined || profile === undefined || profile === requested,
     )
     await this.printTable(
-      findings.map(({profile = '', setting = '', verdict, message}) => ({profile, setting, verdict, message})),
+      findings.map(({profile = '', setting = '', status, message}) => ({profile, setting, status, message})),
     )
-    const {length} = findings.filter(({verdict}) => verdict === 'failed')
+    const {length} = findings.filter(({status}) => status === 'failed')
     if (length > 0) throw new ConfigError(`${length === 1 ? 'One setting' : `${length} settings`} cannot be used.`)
   }
 }

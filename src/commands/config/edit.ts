@@ -15,7 +15,7 @@ export default class Edit extends ConfigCommand<typeof Edit> {
   static override summary = 'Change settings of a profile'
   static override description =
     'Change settings of a profile. Everything else in the configuration file stays as it is, including comments'
-  static override usage = 'edit <profile> [<key>=<value> ...] [--unset <key>] [--ask <key>]'
+  static override usage = 'edit <profile> [<key>=<value> ...] [--unset <key>] [--prompt <key>]'
   static override examples = ['<%= config.bin %> <%= command.id %> prod timeout=30 --unset vhost']
   static override args = settingArgs
   static override flags = {
@@ -33,12 +33,12 @@ export default class Edit extends ConfigCommand<typeof Edit> {
 
   protected override async prepare() {
     const {profile} = this.args
-    const {ask, 'dry-run': isDryRun} = this.flags
+    const {prompt, 'dry-run': isDryRun} = this.flags
     await this.prepareEdit(({file, tables}) => {
       if (!tables.has(profile)) throw new NoProfile(profile, file)
     })
-    if (ask !== undefined && !isDryRun)
-      this.changes = await promptAndAddSecret(this.context, this.changes, ask, profile)
+    if (prompt !== undefined && !isDryRun)
+      this.changes = await promptAndAddSecret(this.context, this.changes, prompt, profile)
     const table = (await this.profiles()).tables.get(profile)
     const warnings = await validateSettings(this.context, this.changes, isTable(table) ? table : {}, profile, this.file)
     if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)

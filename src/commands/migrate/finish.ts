@@ -28,7 +28,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     const {old, client, explicitVhost} = this
     const links = (await listLinks(client)).filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
     const clients = {old: old.client, new: client}
-    const unswitched = links.find(({home}) => home === 'old')
+    const unswitched = links.find(({active}) => active === 'old')
     if (unswitched)
       throw createRefusalError(
         `the home of '${unswitched.name}' in vhost '${unswitched.vhost}' is still ${old.name}: run migrate switch`,

@@ -27,7 +27,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       helpValue: '<url>',
       summary: 'AMQP address of the old cluster as the new one reaches it, such as amqps://mq1:5671',
     }),
-    'make-user': Flags.boolean({
+    'create-user': Flags.boolean({
       summary: 'Create a user for the shovels on the old cluster, so that they do not hold your password',
     }),
     'allow-data-loss': planFlags['allow-data-loss'],
@@ -48,7 +48,7 @@ export default class Start extends MigrationCommand<typeof Start> {
   protected override async preflight() {
     await super.preflight()
     const {old, client, flags} = this
-    if (!flags['make-user'] && !(await hasShovelUser(old, client)))
+    if (!flags['create-user'] && !(await hasShovelUser(old, client)))
       await preflightOwnCredentials(old, this.explicitVhost)
     if (flags['from-amqp'] === undefined) await old.fetchAmqpAddress()
   }
@@ -81,7 +81,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       else queues.push(queue)
     }
     if (queues.length > 0) {
-      const user = await writeMigrationMarker(old, client, this.flags['make-user'])
+      const user = await writeMigrationMarker(old, client, this.flags['create-user'])
       const vhostNames = new Set(queues.map(({vhost}) => vhost))
       const credentials = user === undefined ? undefined : await ensureShovelUser(old.client, user, vhostNames, links)
       const buildUri = await old.createUriBuilder(this.flags['from-amqp'], credentials)

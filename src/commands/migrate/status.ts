@@ -24,12 +24,14 @@ export default class Status extends MigrationCommand<typeof Status> {
     const all = await fetchLinkProgress({old: old.client, new: client}, links)
     const isInteractive = this.formatterName === 'aligned'
     // A queue is pending while it is missing, or has messages on the cluster without its consumers.
-    const pending = all.filter((each) => each[each.home] === null || each[each.home === 'new' ? 'old' : 'new'] !== 0)
+    const pending = all.filter(
+      (each) => each[each.active] === null || each[each.active === 'new' ? 'old' : 'new'] !== 0,
+    )
     const rows = (isInteractive && all.length > maxRows ? pending.slice(0, maxRows) : all).map((each) =>
-      Object.entries({vhost: each.vhost, name: each.name, home: each.home, old: each.old, new: each.new}),
+      Object.entries({vhost: each.vhost, name: each.name, active: each.active, old: each.old, new: each.new}),
     )
     if (rows.length > 0 || !isInteractive) await this.printRows(rows)
-    const moved = all.filter(({home}) => home === 'new').length
+    const moved = all.filter(({active}) => active === 'new').length
     this.io.warn(`${formatCount(moved)} of ${formatCount(all.length)} queues have their home on the new cluster.`)
     for (const {link, reason} of await findFailingLinks({old: old.client, new: client}, pending))
       this.io.warn(`The messages of '${link.name}' in vhost '${link.vhost}' do not move: ${reason}.`)

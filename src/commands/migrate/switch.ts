@@ -19,19 +19,19 @@ import type {MigrationStep} from '../../operations/migrate/requirements.js'
 export default class Switch extends MigrationCommand<typeof Switch> {
   static override summary = 'Let queues have their consumers on the new cluster'
   static override description =
-    'From now on, messages of these queues go from the old cluster to the new one, whoever publishes them where. So stop an application, switch its queues, and start it on the new cluster. --back is the way back'
-  static override usage = 'switch --from <cluster> (<queue> ... | --match <regexp> | --all) [--back] [--gently]'
+    'From now on, messages of these queues go from the old cluster to the new one, whoever publishes them where. So stop an application, switch its queues, and start it on the new cluster. --rollback is the way back'
+  static override usage = 'switch --from <cluster> (<queue> ... | --match <regexp> | --all) [--rollback] [--gradual]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --from blue --to green --vhost orders invoices emails',
-    '<%= config.bin %> <%= command.id %> --from blue --to green --all --back',
+    '<%= config.bin %> <%= command.id %> --from blue --to green --all --rollback',
   ]
   static override args = {queue: Args.string({multiple: true, required: false, description: 'Names of queues'})}
   static override flags = {
     ...clusterFlags,
     match: Flags.string({helpValue: '<regexp>', summary: 'Switch the queues whose names match a regular expression'}),
     all: Flags.boolean({summary: 'Switch all queues of the virtual host'}),
-    back: Flags.boolean({summary: 'Let their consumers be on the old cluster again'}),
-    gently: Flags.boolean({
+    rollback: Flags.boolean({summary: 'Let their consumers be on the old cluster again'}),
+    gradual: Flags.boolean({
       summary: 'Take from the old cluster only what its consumers leave, so that instances can move one by one',
     }),
     'allow-data-loss': planFlags['allow-data-loss'],
@@ -41,15 +41,15 @@ export default class Switch extends MigrationCommand<typeof Switch> {
 
   protected override validate() {
     super.validate()
-    const {match, all, back, gently} = this.flags
+    const {match, all, rollback, gradual} = this.flags
     if (Number(this.args.queue !== undefined) + Number(match !== undefined) + Number(all) !== 1)
       throw new UsageError('name queues, or use either --match or --all')
-    if (back && gently) throw new UsageError('--back and --gently exclude each other')
+    if (rollback && gradual) throw new UsageError('--rollback and --gradual exclude each other')
     parseMatchFlag(match)
   }
 
   protected override get step(): MigrationStep {
-    return {destinations: [this.flags.back ? 'old' : 'new'], isGentle: this.flags.gently}
+    return {destinations: [this.flags.rollback ? 'old' : 'new'], isGradual: this.flags.gradual}
   }
 
   protected override banner() {
@@ -58,40 +58,42 @@ export default class Switch extends MigrationCommand<typeof Switch> {
 
   protected override async work() {
     const {client, flags} = this
-    const home = flags.back ? 'old' : 'new'
+    const active = flags.rollback ? 'old' : 'new'
     const selected = this.selectLinks((await listLinks(client)).filter(({vhost}) => vhost === flags.vhost))
     if (selected.length === 0) return this.printConclusion('No queues match.')
-    const isGentle = ({value}: MigrationLink) => value['src-consumer-args'] !== undefined
+    const isGradual = ({value}: MigrationLink) => value['src-consumer-args'] !== undefined
     const isStarted = await fetchStartedPredicate(client)
-    const pending = selected.filter((link) => link.home !== home || isGentle(link) !== flags.gently || !isStarted(link))
-    const reversed = pending.filter((link) => link.home !== home)
+    const pending = selected.filter(
+      (link) => link.active !== active || isGradual(link) !== flags.gradual || !isStarted(link),
+    )
+    const reversed = pending.filter((link) => link.active !== active)
     const {client: old} = this.old
     const pairs = pending.length > 0 ? await listQueuePairs({old, new: client}, flags.vhost) : []
-    if (flags.gently) assertConsumersMayOverlap(pairs.filter(({name}) => pending.some((link) => link.name === name)))
+    if (flags.gradual) assertConsumersMayOverlap(pairs.filter(({name}) => pending.some((link) => link.name === name)))
     if (!flags['allow-data-loss']) this.assertNoLoss(reversed, pairs)
     if (pending.length > 0)
       await awaitAll([old, client].map((cluster) => disableDefaultDeliveryLimit(cluster, [flags.vhost])))
-    if (pending.length > 0) await switchLinks(client, pending, home, flags.gently)
+    if (pending.length > 0) await switchLinks(client, pending, active, flags.gradual)
     const [stuck] = await waitForLinks(
       {old, new: client},
-      selected.map((link) => ({...link, home})),
+      selected.map((link) => ({...link, active})),
     )
     if (stuck) {
       const {link, reason} = stuck
       throw new ToolError(`the messages of '${link.name}' do not move: ${reason}. Nothing is lost.`, 'unavailable')
     }
     const subject = selected.length === 1 ? `'${selected[0]?.name}'` : `${selected.length} queues`
-    this.printConclusion(`The consumers of ${subject} can be on the ${home} cluster now.`)
+    this.printConclusion(`The consumers of ${subject} can be on the ${active} cluster now.`)
   }
 
   /** @throws ToolError (2) if the other cluster would lose messages of one of these queues */
   private assertNoLoss(links: readonly MigrationLink[], pairs: readonly QueuePair[]) {
-    const {back, gently} = this.flags
-    const to = back ? 'old' : 'new'
-    for (const {name, home} of links) {
+    const {rollback, gradual} = this.flags
+    const to = rollback ? 'old' : 'new'
+    for (const {name, active} of links) {
       const pair = pairs.find((each) => each.name === name)
       // The shovel of a queue that is missing fails, and its messages stay.
-      const reason = pair && findSwitchBlocker(pair[home], pair[to], gently)
+      const reason = pair && findSwitchBlocker(pair[active], pair[to], gradual)
       if (reason)
         throw new ToolError(
           `nothing was switched: on the ${to} cluster, '${name}' ${reason}. Change that first, or add --allow-data-loss.`,
@@ -122,7 +124,7 @@ function assertConsumersMayOverlap(pairs: readonly QueuePair[]): void {
   const pair = pairs.find(({old, new: target}) => old.hasSoleConsumer || target.hasSoleConsumer)
   if (!pair) return
   throw new ToolError(
-    `nothing was switched: '${pair.name}' has a single active or exclusive consumer, and with --gently each cluster would have one. Stop its consumers, and switch it without --gently.`,
+    `nothing was switched: '${pair.name}' has a single active or exclusive consumer, and with --gradual each cluster would have one. Stop its consumers, and switch it without --gradual.`,
     'differs',
   )
 }

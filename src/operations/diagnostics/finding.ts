@@ -28,31 +28,30 @@ export const subjectsOrVhost = (kind: 'queue' | 'exchange', vhost: string, names
 /** Only an error fails a command. A warning is a risk, or a symptom that an intended usage pattern also has. */
 export type Severity = 'error' | 'warning'
 
-/** The default severity of each level, for `doctor` and then for `check_upgrade`. */
+/** The default severity of each category, for `doctor` and then for `check_upgrade`. */
 const severities = {
   blocked: 'error',
   down: 'error',
-  lost: 'error',
+  'data-loss': 'error',
   stuck: 'error',
-  full: 'error',
-  grows: 'error',
-  idle: 'error',
-  many: 'warning',
+  limit: 'error',
+  backlog: 'error',
+  leak: 'warning',
   unused: 'warning',
-  behind: 'warning',
-  mixed: 'warning',
-  stops: 'error',
-  breaks: 'error',
-  changes: 'warning',
+  replication: 'warning',
+  version: 'warning',
+  blocker: 'error',
+  breaking: 'error',
+  change: 'warning',
   unknown: 'warning',
 } as const satisfies Record<string, Severity>
 
-type Level = keyof typeof severities
+type FindingCategory = keyof typeof severities
 
 /** A current or future problem. */
 export interface Finding {
   /** The kind of problem, as one word. */
-  level: Level
+  category: FindingCategory
   severity: Severity
   /** The name of the rule that reported it. */
   rule: string
@@ -79,18 +78,18 @@ export const queueFinding = ({vhost, name}: {vhost: string; name: string}, messa
 /** Detects one kind of problem. `find` works on data that was fetched beforehand, and sends no requests. */
 export interface DiagnosticRule<Input> {
   name: string
-  level: Level
+  category: FindingCategory
   find(input: Input): RuleFinding[]
 }
 
-/** What a rule reports. `runRules` adds the level, the name of the rule and, by default, the severity of the level. */
+/** What a rule reports. `runRules` adds the category, the name of the rule and, by default, the severity of the category. */
 export type RuleFinding = Pick<Finding, 'message' | 'objects' | 'command'> &
   Partial<Pick<Finding, 'clients' | 'severity'>>
 
 /** Runs rules and returns their findings in rule order. */
 export const runRules = <Input>(rules: readonly DiagnosticRule<Input>[], input: Input): Finding[] =>
-  rules.flatMap(({name, level, find}) =>
-    find(input).map((finding) => ({level, severity: severities[level], rule: name, clients: [], ...finding})),
+  rules.flatMap(({name, category, find}) =>
+    find(input).map((finding) => ({category, severity: severities[category], rule: name, clients: [], ...finding})),
   )
 
 /** Whether a finding fails the command that reports it. */

@@ -13,35 +13,39 @@ const maxListed = 5
 
 export interface FindingStyle {
   width: number
-  /** Colors the level of a finding. */
-  colorize: (level: string, severity: Severity) => string
+  /** Colors the category of a finding. */
+  colorize: (category: string, severity: Severity) => string
   isVerbose: boolean
 }
 
 /** Returns the style for an output stream, based on its width and color support. */
 export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingStyle => ({
   width: getWrapWidth(stream),
-  colorize: (level, severity) => (stream.hasColor ? (severity === 'warning' ? yellow(level) : red(level)) : level),
+  colorize: (category, severity) =>
+    stream.hasColor ? (severity === 'warning' ? yellow(category) : red(category)) : category,
   isVerbose,
 })
 
 /**
- * Formats findings as human-readable text: the level, the objects and the problem, followed by the affected
+ * Formats findings as human-readable text: the category, the objects and the problem, followed by the affected
  * applications and the suggested command.
  */
 export function formatFindings(findings: readonly Finding[], {width, colorize, isVerbose}: FindingStyle): string {
-  const levelWidth = Math.max(0, ...findings.map(({level}) => level.length)) + 2
-  const indent = ' '.repeat(levelWidth)
+  const categoryWidth = Math.max(0, ...findings.map(({category}) => category.length)) + 2
+  const indent = ' '.repeat(categoryWidth)
   const lines: string[] = []
   for (const ruleFindings of groupValues(findings, ({rule}) => rule)) {
     const visibleFindings = isVerbose ? ruleFindings : ruleFindings.slice(0, maxListed)
     for (const finding of visibleFindings) {
-      const {level, severity, clients, command} = finding
-      const [firstLine = '', ...otherLines] = wrapText(formatFindingSentence(finding), Math.max(20, width - levelWidth))
-      lines.push(colorize(level, severity) + ' '.repeat(levelWidth - level.length) + firstLine)
+      const {category, severity, clients, command} = finding
+      const [firstLine = '', ...otherLines] = wrapText(
+        formatFindingSentence(finding),
+        Math.max(20, width - categoryWidth),
+      )
+      lines.push(colorize(category, severity) + ' '.repeat(categoryWidth - category.length) + firstLine)
       for (const line of otherLines) lines.push(indent + line)
       for (const client of truncateClientList(clients.map(formatApplication), isVerbose))
-        for (const line of wrapText(client, Math.max(20, width - levelWidth - 2))) lines.push(`${indent}  ${line}`)
+        for (const line of wrapText(client, Math.max(20, width - categoryWidth - 2))) lines.push(`${indent}  ${line}`)
       if (command) lines.push(`${indent}  ${formatCommand(command)}`)
     }
     const omittedCount = ruleFindings.length - visibleFindings.length

@@ -15,7 +15,7 @@ import type {DefinitionItem, Kind} from '../definitions/kinds/kind.js'
 import {toPolicyRules} from '../definitions/kinds/policies.js'
 import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import {fetchDefaultType} from '../definitions/plan/behaviour.js'
-import type {ClusterClients} from './home.js'
+import type {ClusterClients} from './sides.js'
 
 /** How a queue will behave on the new cluster. */
 interface MigratedQueue {

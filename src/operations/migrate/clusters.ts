@@ -76,7 +76,7 @@ export class OldCluster {
     const credentials = (await this.settings.targets[0]?.getCredentials()) as Credentials
     if (!('token' in credentials)) return credentials
     throw new ToolError(
-      `shovels need a user with a password on ${this.name}, and this command has a token: add --make-user.`,
+      `shovels need a user with a password on ${this.name}, and this command has a token: add --create-user.`,
       'config',
     )
   }

@@ -17,8 +17,8 @@ import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
 import {findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
 import {fetchUserDefinedItems} from '../definitions/plan/live_state.js'
 import {type PreservedBehaviour, preserveBehaviour, type TranslatedVhost} from './behaviour.js'
-import type {ClusterClients} from './home.js'
 import {listLimitations} from './limitations.js'
+import type {ClusterClients} from './sides.js'
 
 /** The properties of the new cluster that determine which definitions it accepts. */
 export interface MigrationTarget {

@@ -5,7 +5,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {exchange} from '../definitions/kinds/index.js'
 import type {DefinitionItem} from '../definitions/kinds/kind.js'
 import {describeItemWithVhost} from '../definitions/load/naming.js'
-import type {ClusterClients} from './home.js'
+import type {ClusterClients} from './sides.js'
 
 /** Exchange types that store messages themselves, where no shovel can reach them. */
 const storingExchangeTypes: Readonly<Partial<Record<string, string>>> = {

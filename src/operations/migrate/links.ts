@@ -17,19 +17,19 @@ import {removeShovel} from '../messages/move/shovel.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import type {AmqpUriBuilder, PasswordCredentials} from './clusters.js'
 import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delivery_limit.js'
-import type {ClusterClients, HomeCluster} from './home.js'
 import {explainShovelFailure} from './limitations.js'
+import type {ClusterClients, ClusterSide} from './sides.js'
 
 /**
- * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to its home cluster.
+ * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to its active cluster.
  */
 export interface MigrationLink extends ResourceRef {
-  home: HomeCluster
+  active: ClusterSide
   shovel: string
   value: JsonObject
 }
 
-const oldClusterUriKey = ({home}: MigrationLink) => (home === 'new' ? 'src-uri' : 'dest-uri')
+const oldClusterUriKey = ({active}: MigrationLink) => (active === 'new' ? 'src-uri' : 'dest-uri')
 
 /** Returns the URI, including credentials, with which the shovel of a link connects to the old cluster. */
 const getOldClusterUri = (link: MigrationLink): string => String(link.value[oldClusterUriKey(link)])
@@ -54,13 +54,13 @@ function toLinkName(queue: string): string {
 export async function listLinks(client: HttpClient): Promise<MigrationLink[]> {
   return (await parameters.list(client)).flatMap(({vhost, component, name: shovel, value}) => {
     if (component !== 'shovel' || !shovel.startsWith(migrationPrefix) || !isObject(value)) return []
-    const home = value['dest-uri'] === shovels.toLocalUri(vhost) ? 'new' : 'old'
-    return [{vhost, name: String(value['src-queue']), home, shovel, value}]
+    const active = value['dest-uri'] === shovels.toLocalUri(vhost) ? 'new' : 'old'
+    return [{vhost, name: String(value['src-queue']), active, shovel, value}]
   })
 }
 
 /**
- * Links queues that exist on both clusters. The home of a new link is the old cluster. An existing link keeps its home,
+ * Links queues that exist on both clusters. A new link is active on the old cluster. An existing link keeps its direction,
  * gets the current address and credentials of the old cluster, and has any missing parts recreated.
  */
 export async function createLinks(
@@ -121,7 +121,7 @@ export async function fetchStartedPredicate(client: HttpClient): Promise<(link: 
     const status = findStatus(link)
     if (status?.dest_uri === undefined) return status !== undefined
     const isDestinationLocal = new URL(status.dest_uri).host === ''
-    return isDestinationLocal === (link.home === 'new')
+    return isDestinationLocal === (link.active === 'new')
   }
 }
 
@@ -137,25 +137,25 @@ const withForcedRestart = (value: JsonObject): JsonObject => ({
 })
 
 /**
- * Changes the home cluster of linked queues. The broker replaces each shovel in one step, so a killed run leaves no
+ * Changes the active cluster of linked queues. The broker replaces each shovel in one step, so a killed run leaves no
  * queue without one. Messages in flight may be duplicated.
  *
- * @param isGentle whether the shovels consume at a low priority, taking only what the consumers on the old cluster
+ * @param isGradual whether the shovels consume at a low priority, taking only what the consumers on the old cluster
  *   leave
  */
 export async function switchLinks(
   client: HttpClient,
   links: readonly MigrationLink[],
-  home: HomeCluster,
-  isGentle: boolean,
+  active: ClusterSide,
+  isGradual: boolean,
 ): Promise<void> {
-  const switchedShovels = links.map(({vhost, shovel: name, value, home: previousHome}) => {
+  const switchedShovels = links.map(({vhost, shovel: name, value, active: previous}) => {
     const {'src-uri': sourceUri, 'dest-uri': destinationUri, 'src-consumer-args': _, ...otherSettings} = value
     const uris =
-      previousHome === home
+      previous === active
         ? {'src-uri': sourceUri, 'dest-uri': destinationUri}
         : {'src-uri': destinationUri, 'dest-uri': sourceUri}
-    const consumerSettings = isGentle ? {'src-consumer-args': {'x-priority': -5}} : {}
+    const consumerSettings = isGradual ? {'src-consumer-args': {'x-priority': -5}} : {}
     const settings = {...otherSettings, ...consumerSettings, ...uris} as JsonObject
     return {vhost, component: 'shovel', name, value: withForcedRestart(settings)}
   })
@@ -199,7 +199,7 @@ async function listFailures(clusters: ClusterClients, links: readonly MigrationL
   for (const link of links) {
     const {state = 'not started', reason = ''} = findStatus(link) ?? {}
     if (['running', 'blocked', 'flow'].includes(state)) continue
-    failures.push({link, reason: await explainShovelFailure(clusters[link.home], reason || state)})
+    failures.push({link, reason: await explainShovelFailure(clusters[link.active], reason || state)})
   }
   return failures
 }

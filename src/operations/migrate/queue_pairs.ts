@@ -10,7 +10,7 @@ import {type QueueState, withoutMigration} from '../behaviour/settings.js'
 import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from '../messages/move/capacity.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {isRmqctlObject} from '../messages/move/temporary.js'
-import type {ClusterClients} from './home.js'
+import type {ClusterClients} from './sides.js'
 
 /** A queue on one of the two clusters. */
 interface PairedQueue extends QueueLimits {
@@ -109,9 +109,9 @@ export const findFloodReason = ({retention, deadLetterQueues: [deadLetterQueue]}
  * Returns, as a clause, why the target would lose messages that the source keeps, or `undefined` if it would not.
  * Current message counts are irrelevant, because all future messages take the same path.
  *
- * @param isGentle whether the consumers of the source keep running, so that the target may not get a consumer soon
+ * @param isGradual whether the consumers of the source keep running, so that the target may not get a consumer soon
  */
-export function findSwitchBlocker(source: PairedQueue, target: PairedQueue, isGentle: boolean): string | undefined {
+export function findSwitchBlocker(source: PairedQueue, target: PairedQueue, isGradual: boolean): string | undefined {
   if (target.isDown) return 'is not running'
   const deadLetterQueue = source.deadLetterQueues.find((name) => !target.deadLetterQueues.includes(name))
   if (deadLetterQueue !== undefined) return `does not send its dead letters to '${deadLetterQueue}'`
@@ -124,7 +124,7 @@ export function findSwitchBlocker(source: PairedQueue, target: PairedQueue, isGe
     ({feature, impact}) => impact === 'loss' && !/^dead-letter-(exchange|routing-key)$/.test(feature),
   )
   if (loss) return `may lose messages: ${loss.message}`
-  const [limit] = isGentle && source.hasConsumer && !target.hasConsumer ? target.retention.listDroppingLimits() : []
+  const [limit] = isGradual && source.hasConsumer && !target.hasConsumer ? target.retention.listDroppingLimits() : []
   return limit
     ? `has no consumer yet, and drops messages with ${limit} ${target.retention.limit(limit)}`
     : findFloodReason(target)

@@ -3,17 +3,17 @@ import type {HttpClient} from '../../client/http/client.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import {preflight, type Requirements} from '../preflight.js'
 import {assertDistinctClusters, assertMarkerMatches, type OldCluster} from './clusters.js'
-import type {HomeCluster} from './home.js'
+import type {ClusterSide} from './sides.js'
 
 /** What every step needs from both clusters: it reads all definitions, and has to see who uses the queues. */
 const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true} as const satisfies Requirements
 
 export interface MigrationStep {
   /** The clusters to which the shovels publish after the step. Empty for a step that starts no shovel. */
-  destinations: readonly HomeCluster[]
+  destinations: readonly ClusterSide[]
   createsQueues?: boolean
   /** Whether the shovels consume at a low priority. */
-  isGentle?: boolean
+  isGradual?: boolean
 }
 
 /**
@@ -23,9 +23,9 @@ export interface MigrationStep {
  * @throws ToolError (64) if both are the same cluster, or the new one is migrating from another
  */
 export async function preflightMigration(old: OldCluster, newClient: HttpClient, step: MigrationStep): Promise<void> {
-  const {destinations, isGentle, createsQueues = false} = step
+  const {destinations, isGradual, createsQueues = false} = step
   const startsShovels = destinations.length > 0
-  const stepRequirements = (cluster: HomeCluster): Requirements => ({
+  const stepRequirements = (cluster: ClusterSide): Requirements => ({
     ...common,
     needsOneVersion: startsShovels,
     publishes: destinations.includes(cluster),
@@ -34,7 +34,7 @@ export async function preflightMigration(old: OldCluster, newClient: HttpClient,
   const newRequirements: Requirements = {
     ...stepRequirements('new'),
     needsMajority: createsQueues,
-    features: isGentle ? ['currentCounts', 'shovelConsumerArguments'] : ['currentCounts'],
+    features: isGradual ? ['currentCounts', 'shovelConsumerArguments'] : ['currentCounts'],
     plugins: startsShovels ? ['rabbitmq_shovel_management'] : [],
   }
   await preflight(newClient, newRequirements, 'the new cluster')
@@ -54,5 +54,5 @@ export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string
   const allQueues = await queues.listAll(old.client)
   const vhostNames = new Set(allQueues.map(({vhost}) => vhost).filter((vhost) => (onlyVhost ?? vhost) === vhost))
   const permissions = [...vhostNames].map((vhost) => ({vhost, access: 'write', name: migrationPrefix}) as const)
-  await preflight(old.client, {purpose: 'run shovels without --make-user', permissions}, old.name)
+  await preflight(old.client, {purpose: 'run shovels without --create-user', permissions}, old.name)
 }

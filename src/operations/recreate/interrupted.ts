@@ -17,7 +17,7 @@ import {isLeaseHeld} from './lease.js'
 
 const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
   name: 'interrupted-replacement',
-  level: 'stuck',
+  category: 'stuck',
   find: (journals) =>
     journals.map(({vhost, items, keptOut}) => {
       const names = items.map(({name}) => JSON.stringify(name))
@@ -38,8 +38,8 @@ interface LeftoverMessages {
 }
 
 const leftoverMessagesRule: DiagnosticRule<readonly LeftoverMessages[]> = {
-  name: 'messages-left-behind',
-  level: 'stuck',
+  name: 'messages-in-temporary-queue',
+  category: 'stuck',
   find: (leftovers) =>
     leftovers.map(({queue: {vhost, name}, tempQueue}) => ({
       objects: [{kind: 'queue', vhost, name}],
@@ -50,7 +50,7 @@ const leftoverMessagesRule: DiagnosticRule<readonly LeftoverMessages[]> = {
 
 const interruptedDeletionRule: DiagnosticRule<readonly deletionMarks.DeletionMark[]> = {
   name: 'interrupted-deletion',
-  level: 'stuck',
+  category: 'stuck',
   find: (marks) =>
     marks.map(({vhost, name}) => ({
       objects: [{kind: 'exchange', vhost, name}],

@@ -15,8 +15,8 @@ describe('check_upgrade for 3.13.7 with Khepri', {timeout: 300_000}, () => {
     await upgrade.addUser('shop', '%2F')
     await upgrade.request('PUT', '/queues/%2F/orders', {durable: true})
     await upgrade.predict('4.2')
-    upgrade.predicted('early-khepri')
-    expect(await upgrade.followAdvice('early-khepri')).toContain('migrate')
+    upgrade.predicted('experimental-khepri')
+    expect(await upgrade.followAdvice('experimental-khepri')).toContain('migrate')
 
     await upgrade.upgrade('4.2.5', upgrade.node)
     expect(await upgrade.request('GET', '/users?columns=name')).toEqual([{name: 'guest'}])

@@ -13,7 +13,7 @@ import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 import {clusterPollOptions, runCtl} from '../../safety/nodes.js'
 
 export interface Finding {
-  level: string
+  category: string
   rule: string
   message: string
   objects: {vhost?: string; name: string}[]

@@ -119,7 +119,9 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
         .map(({message}) => /setting (.*), with which/.exec(message)?.[1])
       expect(keys).toEqual([classicQueuesV1, ...Object.keys(visibleSettings)])
       expect(stdout).not.toMatch(/s3cret|sensor/)
-      expect(upgrade.predicted('settings')[0].message).toContain('randomized_startup_delay_range.*, mqtt.default_pass')
+      expect(upgrade.predicted('unchecked-settings')[0].message).toContain(
+        'randomized_startup_delay_range.*, mqtt.default_pass',
+      )
     })
 
     it('does not boot with any of these settings', async () => {
@@ -210,7 +212,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
       await declare('broken', 'jobs')
       expect(await countDeliveries()).toBe(30)
       expect(await countDeaths()).toBe(2)
-      await upgrade.predict('4.2', 'small-frames')
+      await upgrade.predict('4.2', 'frame-max')
       await upgrade.followAdvice('delivery-limit')
       await upgrade.closeConnections()
     })
@@ -232,7 +234,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
     })
 
     it('refuses small frames', async () => {
-      expect(upgrade.predicted('small-frames')[0].clients).toHaveLength(1)
+      expect(upgrade.predicted('frame-max')[0].clients).toHaveLength(1)
       await expect(upgrade.openChannel('shop', {query: '?frameMax=4096'})).rejects.toThrow()
     })
 
@@ -389,7 +391,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
 
     it('keeps a queue with x-queue-master-locator, but creates none', async () => {
       expect(listNames(upgrade.predicted('outdated-arguments'))).toEqual(['located'])
-      expect(listNames(upgrade.predicted('refused-arguments'))).toEqual(['session'])
+      expect(listNames(upgrade.predicted('rejected-arguments'))).toEqual(['session'])
       await expectDenied('queue_master_locator', declare('shop', 'session', {...locator, exclusive: true}))
       await (await declare('shop', 'located', locator)).deleteQueue('located')
       await expectDenied('queue_master_locator', declare('shop', 'located', locator))

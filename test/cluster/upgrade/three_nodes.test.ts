@@ -80,12 +80,12 @@ describe('check_upgrade for three nodes, from 3.13.7 to 4.3', {timeout: 400_000}
   })
 
   it('converts mirrored queues that have a consumer with the suggested command, and keeps their policy', async () => {
-    expect(upgrade.predicted('ending-policies')).toMatchObject([{objects: [{vhost: 'shop', name: 'ha'}]}])
-    expect(await upgrade.followAdvice('ending-policies')).toContain('ha-quorum')
+    expect(upgrade.predicted('inapplicable-policies')).toMatchObject([{objects: [{vhost: 'shop', name: 'ha'}]}])
+    expect(await upgrade.followAdvice('inapplicable-policies')).toContain('ha-quorum')
     expect(listNames(upgrade.predicted('mirrored-queues'))).toEqual(['tasks', 'reports', 'emails', 'invoices'])
     await upgrade.followAdvice('mirrored-queues', 'shop')
     expect(listNames(await upgrade.find('mirrored-queues'))).toEqual(['tasks', 'reports'])
-    expect(await upgrade.find('ending-policies')).toEqual([])
+    expect(await upgrade.find('inapplicable-policies')).toEqual([])
     await eventually(async () =>
       expect(await upgrade.request('GET', '/queues/shop/emails')).toMatchObject({policy: 'ha-quorum'}),
     )
@@ -103,8 +103,8 @@ describe('check_upgrade for three nodes, from 3.13.7 to 4.3', {timeout: 400_000}
   it('loses access to an unsynchronised queue and to small quorum queues while a node is down', async () => {
     await upgrade.predict('4.2')
     expect(listNames(upgrade.predicted('unsynchronised-mirrors'))).toEqual(['reports'])
-    expect(listNames(upgrade.predicted('single-member')).sort()).toEqual(['one', 'two'])
-    expect(await upgrade.followAdvice('single-member')).toContain('Add a replica')
+    expect(listNames(upgrade.predicted('too-few-members')).sort()).toEqual(['one', 'two'])
+    expect(await upgrade.followAdvice('too-few-members')).toContain('Add a replica')
     await upgrade.stop(mq1)
     await eventually(async () =>
       expect([mq2.node, mq3.node]).toContain((await upgrade.request('GET', '/queues/%2F/three')).leader),

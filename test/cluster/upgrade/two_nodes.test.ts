@@ -58,8 +58,8 @@ describe('check_upgrade for two nodes, from 4.1.3 to 4.3', {timeout: 400_000}, (
 
   it('keeps serving clients in the minority, but creates no queue', async () => {
     upgrade.predicted('partition-handling')
-    upgrade.predicted('majority')
-    await upgrade.followAdvice('majority')
+    upgrade.predicted('two-node-cluster')
+    await upgrade.followAdvice('two-node-cluster')
     await upgrade.stop(mq2)
     const {status} = await callApi(mq1, 'PUT', '/queues/%2F/new', {durable: true})
     expect(status).toBeGreaterThanOrEqual(400)

@@ -68,7 +68,7 @@ describe('config add', () => {
 
   it('reads a secret from a pipe', () => {
     const env = {...process.env, RMQCTL_CONFIG: config.file}
-    const argv = [program, 'config', 'add', 'prod', 'username=alice', '--ask', 'password', '--formatter', 'json']
+    const argv = [program, 'config', 'add', 'prod', 'username=alice', '--prompt', 'password', '--formatter', 'json']
     const stdout = execFileSync(process.execPath, argv, {input: 'hunter2\nnot this\n', env, encoding: 'utf8'})
     expect(JSON.parse(stdout)).toEqual({result: 'ok', profile: 'prod', file: config.file})
     expect(config.read()).toBe('[prod]\nusername = "alice"\npassword = "hunter2"\n')
@@ -103,8 +103,8 @@ describe('config add', () => {
     [['prod', 'endpoint_order=any'], 64, /must be given, random or round-robin/],
     [['prod', 'username=a:b'], 64, /user name with a colon/],
     [['prod', 'node=a@b@c'], 64, /node name "a@b@c" is invalid/],
-    [['prod', '--ask', 'vhost'], 64, /--ask reads one of password, token, key_passphrase/],
-    [['prod', 'password=s3cret', '--ask', 'password'], 64, /password is given twice/],
+    [['prod', '--prompt', 'vhost'], 64, /--prompt reads one of password, token, key_passphrase/],
+    [['prod', 'password=s3cret', '--prompt', 'password'], 64, /password is given twice/],
     [['prod', 'vhost=a', '--profile', 'prod'], 64, /--profile has no meaning here/],
   ]
   it.each(refused)('refuses %j with %i', async (words, exitCode, message) => {

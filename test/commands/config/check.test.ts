@@ -19,7 +19,7 @@ async function check(text: string, mode = 0o600, ...words: string[]) {
   return {
     exitCode,
     stderr,
-    rows: rows.map(({profile, setting, verdict, message}) => [profile, setting, verdict, message]),
+    rows: rows.map(({profile, setting, status, message}) => [profile, setting, status, message]),
   }
 }
 
@@ -44,7 +44,7 @@ via = "sh -c {command}"
 url = "http://localhost"
 token_command = ["sh", "-c", "false"]`
     const {exitCode, stderr, rows} = await check(text)
-    expect(rows.filter(([, , verdict]) => verdict !== 'ok')).toEqual([])
+    expect(rows.filter(([, , status]) => status !== 'ok')).toEqual([])
     expect({exitCode, stderr, count: rows.length}).toEqual({exitCode: 0, stderr: '', count: 15})
   })
 
@@ -92,7 +92,7 @@ token_command = ["sh", "-c", "false"]`
   it.each(worries)('warns of %s', async (text, setting, mode, message) => {
     const {exitCode, rows} = await check(`[a]\n${text}\n`, mode)
     expect(exitCode).toBe(0)
-    expect(rows.filter(([, , verdict]) => verdict !== 'ok')).toEqual([
+    expect(rows.filter(([, , status]) => status !== 'ok')).toEqual([
       [setting === '' && mode !== 0o600 ? '' : 'a', setting, 'warning', expect.stringMatching(message)],
     ])
   })

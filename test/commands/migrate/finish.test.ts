@@ -14,7 +14,7 @@ const connection = {
 describe('migrate finish', () => {
   it.each([
     [
-      'a queue at home there',
+      'a queue that is active there',
       [createMigrationShovel('a', 'old')],
       {},
       "the home of 'a' in vhost '/' is still http://blue:15672: run migrate switch",

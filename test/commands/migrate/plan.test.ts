@@ -94,7 +94,7 @@ describe('migrate plan', () => {
     const {stdout} = await runMigrate('plan', '--queue-type', 'quorum')
     expect(stdout).toMatch(/\* queue +jobs +max-priority changes from 5 to none; quorum queues have two priorities/)
     expect(stdout).toMatch(/! queue +jobs +may break clients: declarations with x-max-priority fail with 406.* shop/)
-    expect(await runMigrate('start', '--queue-type', 'quorum', '--make-user')).toMatchObject({
+    expect(await runMigrate('start', '--queue-type', 'quorum', '--create-user')).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining('it needs --ignore-clients'),
     })

@@ -47,7 +47,7 @@ describe('migrate start', () => {
     expect(sent.flatMap(({parameters = []}) => parameters)).toMatchObject([{value: {'ack-mode': 'on-confirm'}}])
   })
 
-  it('gives the shovels a user of their own with --make-user, which may write only to the exchanges of the migration', async () => {
+  it('gives the shovels a user of their own with --create-user, which may write only to the exchanges of the migration', async () => {
     const queue = {vhost: '/', name: 'a', type: 'classic', durable: true, arguments: {}, messages: 0}
     const bound = {'/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}]}
     const common = {...bound, '/api/vhosts': [{name: '/'}], '/api/queues/%2F': [queue]}
@@ -67,7 +67,7 @@ describe('migrate start', () => {
       .reply(201)
       .put(/^\/api\/permissions\/%2F\/rmqctl-migrate/, {configure: '^$', write: '^rmqctl-migrate-', read: '.*'})
       .reply(201)
-    expect(await runMigrate('start', '--make-user')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('start', '--create-user')).toMatchObject({exitCode: 0})
     const [shovel] = imports.flatMap(({parameters = []}) => parameters)
     expect(shovel?.value['dest-uri']).toMatch(/^amqp:\/\/rmqctl-migrate[^:]*:[0-9a-f]{48}@blue:5672\/%2F$/)
   })

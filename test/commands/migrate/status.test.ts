@@ -10,7 +10,7 @@ const createStatus = (queue: string, state: object) => ({
 })
 
 describe('migrate status', () => {
-  it('shows the home of each queue, its messages, and who is still on the old cluster', async () => {
+  it('shows the active cluster of each queue, its messages, and who is still on the old cluster', async () => {
     const connection = {type: 'network', vhost: '/', user: 'web', peer_host: '10.0.0.1'}
     mockClusters({
       blue: {
@@ -28,7 +28,7 @@ describe('migrate status', () => {
     })
     expect(await runMigrate('status')).toEqual({
       exitCode: 0,
-      stdout: 'vhost\tname\thome\told\tnew\n/\ta\tnew\t3\t\n/\tb\told\t\t7\n',
+      stdout: 'vhost\tname\tactive\told\tnew\n/\ta\tnew\t3\t\n/\tb\told\t\t7\n',
       stderr:
         '1 of 2 queues have their home on the new cluster.\nStill on http://blue:15672: shop (user web, 10.0.0.1:5)\n',
     })

@@ -83,35 +83,35 @@ describe('migrate switch', () => {
         '/api/shovels': [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}],
       },
     })
-    expect(await runMigrate('switch', '--gently', 'a')).toMatchObject({
+    expect(await runMigrate('switch', '--gradual', 'a')).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining(reason),
     })
     const request = nock('http://green:15672').post('/api/definitions').reply(204, '', {vary: 'origin'})
-    expect(await runMigrate('switch', '--gently', '--allow-data-loss', 'a')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '--gradual', '--allow-data-loss', 'a')).toMatchObject({exitCode: 0})
     request.done()
   })
 
   it.each([
     ['a single active consumer', {'x-single-active-consumer': true}, false],
     ['an exclusive consumer', {}, true],
-  ])('refuses --gently for a queue with %s, whatever else is allowed', async (_, args, exclusive) => {
+  ])('refuses --gradual for a queue with %s, whatever else is allowed', async (_, args, exclusive) => {
     const queues = {'/api/queues/%2F': [{vhost: '/', name: 'a', type: 'classic', arguments: args, messages: 0}]}
     mockClusters({
       blue: {...queues, '/api/consumers/%2F': [{queue: {name: 'a'}, channel_details: {user: 'web'}, exclusive}]},
       green: {...queues, '/api/parameters': [createMigrationShovel('a', 'old')]},
     })
-    expect(await runMigrate('switch', '--gently', '--allow-data-loss', 'a')).toMatchObject({
+    expect(await runMigrate('switch', '--gradual', '--allow-data-loss', 'a')).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('with --gently each cluster would have one'),
+      stderr: expect.stringContaining('with --gradual each cluster would have one'),
     })
   })
 
-  it('takes all messages again after --gently', async () => {
+  it('takes all messages again after --gradual', async () => {
     const shovels = [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}]
     const {value, ...shovel} = createMigrationShovel('a', 'new')
-    const gentle = {...shovel, value: {...value, 'src-consumer-args': {'x-priority': -5}}}
-    mockClusters({blue: {}, green: {'/api/parameters': [gentle], '/api/shovels': shovels}})
+    const gradual = {...shovel, value: {...value, 'src-consumer-args': {'x-priority': -5}}}
+    mockClusters({blue: {}, green: {'/api/parameters': [gradual], '/api/shovels': shovels}})
     const request = nock('http://green:15672')
       .post('/api/definitions', {parameters: [{...shovel, value: {...value, 'reconnect-delay': 2}}]})
       .reply(204, '', {vary: 'origin'})
@@ -141,7 +141,7 @@ describe('migrate switch', () => {
   it.each([
     [[], 64, 'name queues, or use either --match or --all'],
     [['a', '--all'], 64, 'name queues, or use either --match or --all'],
-    [['--all', '--back', '--gently'], 64, '--back and --gently exclude each other'],
+    [['--all', '--rollback', '--gradual'], 64, '--rollback and --gradual exclude each other'],
     [['--match', '^'], 64, "--match '^' matches every name"],
     [['--all', '-p', 'typo'], 65, "no queue in vhost 'typo' is connected"],
     [['nosuch'], 65, "'nosuch' in vhost '/' is not connected: run migrate start."],

@@ -233,9 +233,9 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
     expect(JSON.parse(stdout).checks[0]).toEqual({
       endpoint: '',
       check: 'config',
-      verdict: 'warning',
+      status: 'warning',
       detail: `Others can write to ${file}, so its commands are not run`,
-      next: `run chmod go-w ${file}.`,
+      advice: `run chmod go-w ${file}.`,
     })
   })
 

@@ -190,7 +190,7 @@ export function toPlanJson(cluster: string, plan: Plan): JsonObject {
       file,
       kind: kind.name,
       ...pickIdentityFields(kind, item),
-      members: fields,
+      fields,
     })),
     changes: plan.changes.map(toChangeJson),
     losses: plan.losses.map((loss) => ({...loss, fields: loss.fields.map((field) => ({...field}))})),

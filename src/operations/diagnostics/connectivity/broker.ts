@@ -57,7 +57,7 @@ export async function checkBroker(
   const clockResult = checkClock(response, sentAt)
   const versionResult = checkVersion(response)
   if (versionResult) {
-    const userResults = pathResult.verdict === 'ok' ? await checkUser(io, target, settings) : []
+    const userResults = pathResult.status === 'ok' ? await checkUser(io, target, settings) : []
     return [httpResult, versionResult, clockResult, pathResult, ...userResults]
   }
   const error = toResponseError(request, response)
@@ -94,9 +94,9 @@ function checkVersion(response: HttpResponse): CheckResult | undefined {
   const nodeSuffix = typeof node === 'string' ? ` of ${node}` : ''
   const erlangSuffix = typeof erlang === 'string' ? ` on Erlang ${erlang}` : ''
   const detail = `RabbitMQ ${version}${nodeSuffix}${erlangSuffix}`
-  if (isTested(version)) return okResult('release', detail)
+  if (isTested(version)) return okResult('version', detail)
   return warningResult(
-    'release',
+    'version',
     `${detail} is untested`,
     `rmqctl is tested with ${formatList(testedVersions.map(seriesOf))}`,
   )

@@ -41,8 +41,8 @@ export async function checkTls(target: Target, timeoutMs: number, tunnel?: Duple
 
 /** With `--insecure`, an invalid certificate does not stop any command. */
 const downgradeToWarning = (result: CheckResult): CheckResult =>
-  result.verdict === 'failed'
-    ? warningResult(result.check, `${result.detail}; accepted because of --insecure`, result.next)
+  result.status === 'failed'
+    ? warningResult(result.check, `${result.detail}; accepted because of --insecure`, result.advice)
     : result
 
 /** Accepts any certificate, so that all problems can be reported instead of only the first. */
@@ -100,10 +100,10 @@ function hasTrustedRoot(leaf: DetailedPeerCertificate, {ca = '', getSystemCa}: T
 function checkNames(certificate: DetailedPeerCertificate, {tls, url}: Target): CheckResult {
   const {host} = toSocketAddress(url)
   const names = certificate.subjectaltname ?? `CN:${formatName(certificate.subject)}`
-  if (!checkServerIdentity(host, certificate)) return okResult('names', `for ${names}`)
+  if (!checkServerIdentity(host, certificate)) return okResult('hostname', `for ${names}`)
   const detail = `for ${names} and not for ${host}`
-  if (tls.checkServerIdentity) return warningResult('names', `${detail}, which the profile allows`)
-  return failedResult('names', detail, 'connect to one of those names, or get a certificate for this one')
+  if (tls.checkServerIdentity) return warningResult('hostname', `${detail}, which the profile allows`)
+  return failedResult('hostname', detail, 'connect to one of those names, or get a certificate for this one')
 }
 
 /** Checks the whole chain, because one expired certificate invalidates it. */

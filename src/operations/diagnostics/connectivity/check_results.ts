@@ -4,33 +4,33 @@ import {isAccessDenied, ToolError} from '../../../lib/errors.js'
 export interface CheckResult {
   check:
     | 'config'
-    | 'name'
+    | 'dns'
     | 'tcp'
     | 'tls'
     | 'chain'
-    | 'names'
+    | 'hostname'
     | 'expiry'
     | 'http'
-    | 'release'
+    | 'version'
     | 'clock'
     | 'path'
     | 'user'
     | 'vhost'
     | 'statistics'
     | 'node'
-  verdict: 'ok' | 'warning' | 'failed'
+  status: 'ok' | 'warning' | 'failed'
   /** What the check found. */
   detail: string
   /** The suggested action; empty if none is needed. */
-  next: string
+  advice: string
   /** Whether the check failed because the broker denied the user access. */
   isAccessDenied?: boolean
 }
 
 type CheckName = CheckResult['check']
 
-function createFactory(verdict: CheckResult['verdict']) {
-  return (check: CheckName, detail: string, next = ''): CheckResult => ({check, verdict, detail, next})
+function createFactory(status: CheckResult['status']) {
+  return (check: CheckName, detail: string, advice = ''): CheckResult => ({check, status, detail, advice})
 }
 
 /** Creates the result of a check that passed. */
@@ -44,8 +44,8 @@ export const failedResult = createFactory('failed')
 
 /** Converts a message of the form `problem: suggested action` to a result, by default a warning. */
 export function messageToResult(check: CheckName, message: string, createResult = warningResult): CheckResult {
-  const [, detail = message, next = ''] = /^(.*?): (.*)$/s.exec(message) ?? []
-  return createResult(check, detail, next)
+  const [, detail = message, advice = ''] = /^(.*?): (.*)$/s.exec(message) ?? []
+  return createResult(check, detail, advice)
 }
 
 /** Converts a `ToolError` to a failed result. Rethrows any other error. */

@@ -20,13 +20,13 @@ export async function checkEndpoint(io: Io, target: Target, settings: Settings):
   // With an HTTP proxy, this machine connects to the proxy instead of the broker.
   const address = toSocketAddress(proxy?.url ?? url)
   const {result: dnsResult, addresses} = await checkDns(address.host)
-  if (dnsResult.verdict === 'failed') return [dnsResult]
+  if (dnsResult.status === 'failed') return [dnsResult]
   const tcpResult = await checkTcp(address.port, addresses, timeoutMs)
   const networkResults = [dnsResult, tcpResult]
-  if (tcpResult.verdict === 'failed') return networkResults
+  if (tcpResult.status === 'failed') return networkResults
 
   const tlsResults = await checkTransport(target, timeoutMs)
-  if (tlsResults.some(({verdict}) => verdict === 'failed')) return [...networkResults, ...tlsResults]
+  if (tlsResults.some(({status}) => status === 'failed')) return [...networkResults, ...tlsResults]
   return [...networkResults, ...tlsResults, ...(await checkBroker(io, target, settings, timeoutMs))]
 }
 

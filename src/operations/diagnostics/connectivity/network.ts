@@ -16,15 +16,15 @@ export function toSocketAddress({hostname, port, protocol}: URL): SocketAddress 
 
 /** Resolves a host, and returns the check result with the addresses. There are no addresses if the check fails. */
 export async function checkDns(host: string): Promise<{result: CheckResult; addresses: string[]}> {
-  if (isIP(host)) return {result: okResult('name', `${host} is an address`), addresses: [host]}
+  if (isIP(host)) return {result: okResult('dns', `${host} is an address`), addresses: [host]}
   try {
     const records = await lookup(host, {all: true})
     const addresses = [...new Set(records.map(({address}) => address))]
-    return {result: okResult('name', `${host} resolves to ${addresses.join(', ')}`), addresses}
+    return {result: okResult('dns', `${host} resolves to ${addresses.join(', ')}`), addresses}
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException
     const advice = 'check the name and the DNS settings of this machine'
-    return {result: failedResult('name', `${host} cannot be resolved (${code})`, advice), addresses: []}
+    return {result: failedResult('dns', `${host} cannot be resolved (${code})`, advice), addresses: []}
   }
 }
 

@@ -31,7 +31,7 @@ const maxBacklogSeconds = 300
  */
 export const growingQueueRule: DiagnosticRule<ClusterView> = {
   name: 'growing-queue',
-  level: 'grows',
+  category: 'backlog',
   find: (cluster) =>
     cluster.queues.flatMap((queue) => {
       const samples = lengthSamples(queue)
@@ -64,7 +64,7 @@ const countBacklog = ({messages, messages_dlx: deadLetters = 0}: QueueSnapshot) 
 
 export const noConsumerRule: DiagnosticRule<ClusterView> = {
   name: 'no-consumer',
-  level: 'idle',
+  category: 'backlog',
   find(cluster) {
     // What a delay queue forwards is work, not a failure.
     const workQueues = cluster.snapshot.queues.filter(

@@ -51,7 +51,7 @@ const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
  */
 export const stuckConsumerRule: DiagnosticRule<ClusterView> = {
   name: 'stuck-consumer',
-  level: 'stuck',
+  category: 'stuck',
   find: (cluster) => cluster.snapshot.channels.flatMap((channel) => findStuckConsumer(cluster, channel) ?? []),
 }
 
@@ -89,7 +89,7 @@ function findStuckConsumer(cluster: ClusterView, channel: ChannelSnapshot): Rule
 /** Channels get their counts a few seconds after they were opened. Those without consumers come and go all the time. */
 export const uncheckedConsumersRule: DiagnosticRule<ClusterView> = {
   name: 'unchecked-consumers',
-  level: 'unknown',
+  category: 'unknown',
   find(cluster) {
     const {channels, consumers} = cluster.snapshot
     const consuming = new Set(consumers.map(({channel_details: {name}}) => name))
@@ -111,8 +111,8 @@ const leakThreshold = 200
 const toFilter = ({name, host}: ClientApplication) => (name === '' ? `peer_host=${host}` : `user_provided_name=${name}`)
 
 export const manyConnectionsRule: DiagnosticRule<ClusterView> = {
-  name: 'many-connections',
-  level: 'many',
+  name: 'connection-leak',
+  category: 'leak',
   find: ({snapshot}) =>
     [...groupBy(snapshot.connections, ({vhost}) => vhost)].flatMap(([vhost, vhostConnections]) =>
       groupByApplication(vhostConnections)
@@ -127,8 +127,8 @@ export const manyConnectionsRule: DiagnosticRule<ClusterView> = {
 }
 
 export const manyChannelsRule: DiagnosticRule<ClusterView> = {
-  name: 'many-channels',
-  level: 'many',
+  name: 'channel-leak',
+  category: 'leak',
   find: (cluster) =>
     cluster.snapshot.connections
       .filter(({channels = 0, channel_max: limit}) => channels >= leakThreshold && channels !== limit)

@@ -22,8 +22,8 @@ interface DeadEnd {
  * queue.
  */
 export const deadLettersRule: DiagnosticRule<ClusterView> = {
-  name: 'dead-letters',
-  level: 'lost',
+  name: 'unroutable-dead-letters',
+  category: 'data-loss',
   find(cluster) {
     const deadEnds = cluster.queues.flatMap((queue) => {
       // Those that a queue still holds are not lost. See `stuckDeadLettersRule`.
@@ -52,7 +52,7 @@ export const deadLettersRule: DiagnosticRule<ClusterView> = {
  */
 export const stuckDeadLettersRule: DiagnosticRule<ClusterView> = {
   name: 'stuck-dead-letters',
-  level: 'stuck',
+  category: 'stuck',
   find: (cluster) =>
     cluster.queues.flatMap((queue) => {
       if (!queue.messages_dlx) return []

@@ -29,7 +29,7 @@ export function findReachedLimit(
 
 export const queueFullRule: DiagnosticRule<ClusterView> = {
   name: 'queue-full',
-  level: 'full',
+  category: 'limit',
   find: (cluster) =>
     cluster.queues.flatMap((queue) => {
       const reached = findReachedLimit(cluster, queue)
@@ -51,7 +51,7 @@ export const queueFullRule: DiagnosticRule<ClusterView> = {
 /** The limits of virtual hosts and users. */
 export const limitReachedRule: DiagnosticRule<ClusterView> = {
   name: 'limit-reached',
-  level: 'full',
+  category: 'limit',
   find: (cluster) =>
     (cluster.snapshot.limits ?? [])
       .filter(({used, limit}) => used >= limit)
@@ -76,7 +76,7 @@ const toListCommand = ({owner: {kind, name}, resource}: LimitUsage) =>
 /** `channel_max` is negotiated for each connection. 0 means unlimited. */
 export const channelLimitRule: DiagnosticRule<ClusterView> = {
   name: 'channel-limit',
-  level: 'full',
+  category: 'limit',
   find: (cluster) =>
     cluster.snapshot.connections
       .filter(({channels = 0, channel_max: limit = 0}) => limit > 1 && channels >= limit)

@@ -10,7 +10,7 @@ const describeState = (state: string, reason?: string) =>
 /** Static shovels are defined in the configuration file of a node, and have no virtual host. */
 export const shovelDownRule: DiagnosticRule<ClusterView> = {
   name: 'shovel-down',
-  level: 'down',
+  category: 'down',
   find: ({snapshot}) =>
     snapshot.shovels
       .filter(({state}) => failedStates.has(state))
@@ -24,7 +24,7 @@ export const shovelDownRule: DiagnosticRule<ClusterView> = {
 
 export const federationLinkDownRule: DiagnosticRule<ClusterView> = {
   name: 'federation-link-down',
-  level: 'down',
+  category: 'down',
   find: ({snapshot}) =>
     snapshot.links
       .filter(({status}) => failedStates.has(status))

@@ -9,7 +9,7 @@ import {isBlocked} from './clients.js'
 
 export const alarmRule: DiagnosticRule<ClusterView> = {
   name: 'alarm',
-  level: 'blocked',
+  category: 'blocked',
   find: (cluster) =>
     cluster.snapshot.alarms.map(({node, resource}) => {
       const nodeStats = cluster.snapshot.nodes.find(({name}) => name === node)
@@ -38,7 +38,7 @@ function formatResourceUsage(resource: Alarm['resource'], node?: MonitoredNode):
 
 export const nodeDownRule: DiagnosticRule<ClusterView> = {
   name: 'node-down',
-  level: 'down',
+  category: 'down',
   find: ({snapshot}) =>
     snapshot.nodes
       .filter(({running}) => running === false)
@@ -47,7 +47,7 @@ export const nodeDownRule: DiagnosticRule<ClusterView> = {
 
 export const maintenanceRule: DiagnosticRule<ClusterView> = {
   name: 'maintenance',
-  level: 'down',
+  category: 'down',
   find: ({snapshot}) =>
     snapshot.nodes
       .filter(({running, being_drained: isDrained}) => running && isDrained)
@@ -60,7 +60,7 @@ export const maintenanceRule: DiagnosticRule<ClusterView> = {
 
 export const mixedVersionsRule: DiagnosticRule<ClusterView> = {
   name: 'mixed-versions',
-  level: 'mixed',
+  category: 'version',
   find({nodeVersions, hasMixedVersions}) {
     if (!hasMixedVersions) return []
     const versions = nodeVersions.map(({name, version}) => `${version} on ${name}`).join(', ')
@@ -71,7 +71,7 @@ export const mixedVersionsRule: DiagnosticRule<ClusterView> = {
 
 export const noStatisticsRule: DiagnosticRule<ClusterView> = {
   name: 'no-statistics',
-  level: 'unknown',
+  category: 'unknown',
   find({snapshot}) {
     if (snapshot.lacksStatistics) {
       const message = `Consumers, clients, rates and network partitions were not checked: ${statisticsDisabledReason}`
@@ -86,8 +86,8 @@ export const noStatisticsRule: DiagnosticRule<ClusterView> = {
 }
 
 export const partitionRule: DiagnosticRule<ClusterView> = {
-  name: 'partition',
-  level: 'down',
+  name: 'network-partition',
+  category: 'down',
   find: ({snapshot}) =>
     snapshot.nodes
       .filter(({partitions}) => partitions && partitions.length > 0)
@@ -104,7 +104,7 @@ const usageThreshold = 0.9
 /** Each connection takes a file descriptor and several Erlang processes. */
 const createNodeLimitRule = (name: string, field: 'fd' | 'proc', noun: string): DiagnosticRule<ClusterView> => ({
   name,
-  level: 'full',
+  category: 'limit',
   find: ({snapshot}) =>
     snapshot.nodes.flatMap((node) => {
       const [used = 0, total = 0] = [node[`${field}_used`], node[`${field}_total`]]

@@ -7,8 +7,8 @@ import {type DiagnosticRule, queueCommandArgs, type RuleFinding} from '../findin
 
 /** Reports policies that match a queue but apply to none. Only one policy applies to each queue. */
 export const ineffectivePolicyRule: DiagnosticRule<ClusterView> = {
-  name: 'policy-without-effect',
-  level: 'unused',
+  name: 'ineffective-policy',
+  category: 'unused',
   find(cluster) {
     const {policies} = cluster.snapshot
     if (policies.length === 0) return []

@@ -17,7 +17,7 @@ const queueSubjects = ({vhost, name}: QueueSnapshot): Finding['objects'] => [{ki
 
 export const queueDownRule: DiagnosticRule<ClusterView> = {
   name: 'queue-down',
-  level: 'down',
+  category: 'down',
   find: ({queues}) =>
     queues
       .filter((queue) => !isAvailable(queue))
@@ -26,7 +26,7 @@ export const queueDownRule: DiagnosticRule<ClusterView> = {
 
 export const unsynchronisedMirrorRule: DiagnosticRule<ClusterView> = {
   name: 'unsynchronised-mirror',
-  level: 'behind',
+  category: 'replication',
   find: ({snapshot}) =>
     (snapshot.unsynchronisedQueues ?? []).map((queue) => ({
       objects: queueSubjects(queue),
@@ -44,7 +44,7 @@ const minRedeliveryIntervals = 3
  */
 export const redeliveryLoopRule: DiagnosticRule<ClusterView> = {
   name: 'redelivery-loop',
-  level: 'stuck',
+  category: 'stuck',
   find: (cluster) =>
     cluster.queues.flatMap((queue) => {
       const {message_stats: stats} = queue
@@ -69,7 +69,7 @@ export const redeliveryLoopRule: DiagnosticRule<ClusterView> = {
 /** New queues have no statistics for a few seconds. Exclusive ones come and go all the time. */
 export const uncheckedQueuesRule: DiagnosticRule<ClusterView> = {
   name: 'unchecked-queues',
-  level: 'unknown',
+  category: 'unknown',
   find({queues, snapshot}) {
     if (snapshot.lacksStatistics) return []
     const unchecked = queues.filter(

@@ -19,7 +19,7 @@ const minDropRatio = 0.8
  */
 export const unroutableRule: DiagnosticRule<ClusterView> = {
   name: 'unroutable',
-  level: 'lost',
+  category: 'data-loss',
   find(cluster) {
     const droppingChannels = cluster.snapshot.channels.filter(
       (channel) =>

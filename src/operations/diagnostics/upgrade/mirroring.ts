@@ -16,7 +16,7 @@ const bootFailure = 'a node of 4.0 or later does not start in this cluster'
 /** The old nodes reject the upgraded one, even for an operator policy or a policy that matches no queue. */
 export const mirroringPoliciesRule: UpgradeRule = {
   name: 'mirroring-policies',
-  level: 'stops',
+  category: 'blocker',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/deprecated-features, seen from 3.13.7 to 4.2.5',
   find: (upgrade) => (isSingleNode(upgrade) ? [] : toMirroringFindings(upgrade, bootFailure)),
@@ -25,7 +25,7 @@ export const mirroringPoliciesRule: UpgradeRule = {
 /** A single node does start, because no old node remains to reject it. */
 export const ignoredMirroringPoliciesRule: UpgradeRule = {
   name: 'ignored-mirroring-policies',
-  level: 'changes',
+  category: 'change',
   since: '4.0',
   source: 'release notes of 4.0.1, seen on 4.0.5',
   find: (upgrade) =>

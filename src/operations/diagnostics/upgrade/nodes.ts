@@ -6,8 +6,8 @@ import {clusterFinding, crossesVersion, findingsByVhost, type UpgradeRule} from 
 import {minErlangVersion, oldestSeries} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {
-  name: 'no-way',
-  level: 'stops',
+  name: 'no-upgrade-path',
+  category: 'blocker',
   source: 'https://www.rabbitmq.com/docs/upgrade#rabbitmq-version-upgradability',
   find({from, to, path}) {
     if (path) return []
@@ -19,8 +19,8 @@ export const noUpgradePathRule: UpgradeRule = {
 
 /** Khepri was experimental in 3.13, and no later version can read its data. 4.2.5 boots all the same. */
 export const earlyKhepriRule: UpgradeRule = {
-  name: 'early-khepri',
-  level: 'stops',
+  name: 'experimental-khepri',
+  category: 'blocker',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/metadata-store/khepri-faq, release notes of 4.0.1',
   find: ({featureFlags = []}) =>
@@ -36,7 +36,7 @@ const seriesRequiringFlags = ['3.11', '3.12', '4.0']
 
 export const featureFlagsRule: UpgradeRule = {
   name: 'feature-flags',
-  level: 'stops',
+  category: 'blocker',
   source: 'https://www.rabbitmq.com/docs/feature-flags, seen on 4.0.5 and 4.3.6',
   find({cluster, from, to, featureFlags = []}) {
     // An upgraded node lists its own flags, which must not be enabled until all nodes have its version.
@@ -54,8 +54,8 @@ const isErlangTooOld = (erlangVersion: string | undefined, version: string) =>
   erlangVersion !== undefined && !isAtLeast(erlangVersion, minErlangVersion(version))
 
 export const erlangFirstStepRule: UpgradeRule = {
-  name: 'erlang',
-  level: 'stops',
+  name: 'erlang-version',
+  category: 'blocker',
   source: 'https://www.rabbitmq.com/docs/which-erlang',
   find({erlangVersion, path}) {
     const [nextVersion] = path ?? []
@@ -68,8 +68,8 @@ export const erlangFirstStepRule: UpgradeRule = {
 }
 
 export const erlangLaterStepsRule: UpgradeRule = {
-  name: 'erlang-on-the-way',
-  level: 'changes',
+  name: 'intermediate-erlang-versions',
+  category: 'change',
   source: 'https://www.rabbitmq.com/docs/which-erlang',
   find({erlangVersion, path = []}) {
     const [, ...laterVersions] = path
@@ -84,8 +84,8 @@ export const erlangLaterStepsRule: UpgradeRule = {
 }
 
 export const majorityRule: UpgradeRule = {
-  name: 'majority',
-  level: 'changes',
+  name: 'two-node-cluster',
+  category: 'change',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store, seen on 4.3.6',
   find({cluster}) {
@@ -99,7 +99,7 @@ export const majorityRule: UpgradeRule = {
 
 export const khepriRule: UpgradeRule = {
   name: 'khepri',
-  level: 'changes',
+  category: 'change',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store/how-to-enable-khepri, seen on 4.3.6',
   find(upgrade) {
@@ -115,8 +115,8 @@ export const khepriRule: UpgradeRule = {
 
 /** Not one of `upgradeRules`: it applies only if all feature flags are to be enabled right after the upgrade. */
 export const prematureKhepriRule: UpgradeRule = {
-  name: 'premature-khepri',
-  level: 'stops',
+  name: 'khepri-with-transient-queues',
+  category: 'blocker',
   source: khepriRule.source,
   find(upgrade) {
     if (seriesOf(upgrade.to) !== '4.2' || upgrade.featureFlags?.some(isKhepriEnabled)) return []
@@ -128,7 +128,7 @@ export const prematureKhepriRule: UpgradeRule = {
 
 export const ramNodesRule: UpgradeRule = {
   name: 'ram-nodes',
-  level: 'stops',
+  category: 'blocker',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/deprecated-features, seen from 4.2.5 to 4.3.6',
   find({cluster}) {
@@ -142,7 +142,7 @@ export const ramNodesRule: UpgradeRule = {
 
 export const delayedMessagesRule: UpgradeRule = {
   name: 'delayed-messages',
-  level: 'breaks',
+  category: 'breaking',
   since: '4.3',
   source: 'https://github.com/rabbitmq/rabbitmq-delayed-message-exchange',
   find({cluster}) {
@@ -169,8 +169,8 @@ const bundledPlugins = new Set(
 )
 
 export const thirdPartyPluginsRule: UpgradeRule = {
-  name: 'other-plugins',
-  level: 'unknown',
+  name: 'third-party-plugins',
+  category: 'unknown',
   source: 'https://www.rabbitmq.com/docs/plugins#plugin-list',
   find({cluster, to}) {
     const enabled = new Set(cluster.snapshot.nodes.flatMap(({enabled_plugins: plugins = []}) => plugins))

@@ -121,7 +121,7 @@ function toFindings(
 
 export const passiveDeclaresRule: UpgradeRule = {
   name: 'passive-declares',
-  level: 'breaks',
+  category: 'breaking',
   source,
   find: (upgrade) =>
     toFindings(
@@ -136,7 +136,7 @@ export const passiveDeclaresRule: UpgradeRule = {
 
 export const possiblePassiveDeclaresRule: UpgradeRule = {
   name: 'possible-passive-declares',
-  level: 'unknown',
+  category: 'unknown',
   source,
   find: (upgrade) =>
     toFindings(

@@ -6,7 +6,7 @@ import {crossesVersion, findingsByVhost, type UpgradeRule} from './rule.js'
 
 export const locatorPoliciesRule: UpgradeRule = {
   name: 'locator-policies',
-  level: 'changes',
+  category: 'change',
   since: '4.3',
   source: 'seen on 4.3.6',
   find({cluster, permittedFeatures}) {
@@ -24,8 +24,8 @@ export const locatorPoliciesRule: UpgradeRule = {
  * vary by version, and a mirrored queue changes type when it is converted to a quorum queue.
  */
 export const inapplicablePoliciesRule: UpgradeRule = {
-  name: 'ending-policies',
-  level: 'changes',
+  name: 'inapplicable-policies',
+  category: 'change',
   source: 'seen on 3.10.8, 4.0.5 and 4.3.6',
   find({cluster, from, to}) {
     const converted = new Set(crossesVersion({from, to}, '4.0') ? listMirroredQueues(cluster) : [])

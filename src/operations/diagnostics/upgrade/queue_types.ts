@@ -14,7 +14,7 @@ const source = 'rabbit_amqqueue.erl of 4.2.3, seen from 3.13.7 to 4.2.5'
  */
 export const undefinedQueueTypeRule: UpgradeRule = {
   name: 'undefined-queue-type',
-  level: 'breaks',
+  category: 'breaking',
   source,
   find(upgrade) {
     if (!gainsCapability(upgrade, 'ignoredUndefinedQueueType')) return []
@@ -34,7 +34,7 @@ export const undefinedQueueTypeRule: UpgradeRule = {
 
 export const undefinedDefaultTypeRule: UpgradeRule = {
   name: 'undefined-default-queue-type',
-  level: 'changes',
+  category: 'change',
   source,
   find(upgrade) {
     // Other series report the same for a virtual host without a default type.

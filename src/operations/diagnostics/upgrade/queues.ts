@@ -52,7 +52,7 @@ const transientSource = 'https://www.rabbitmq.com/docs/deprecated-features, rele
 
 export const transientQueuesRule: UpgradeRule = {
   name: 'transient-queues',
-  level: 'stops',
+  category: 'blocker',
   since: '4.3',
   source: transientSource,
   find(upgrade) {
@@ -88,7 +88,7 @@ function buildCleanupCommand(cluster: ClusterView, queues: readonly [Queue, ...Q
 
 export const celeryQueuesRule: UpgradeRule = {
   name: 'celery-queues',
-  level: 'stops',
+  category: 'blocker',
   since: '4.3',
   source: `${transientSource}, https://github.com/celery/celery/pull/10290`,
   find: (upgrade) =>
@@ -110,7 +110,7 @@ export function listMirroredQueues(cluster: ClusterView): Queue[] {
 
 export const mirroredQueuesRule: UpgradeRule = {
   name: 'mirrored-queues',
-  level: 'breaks',
+  category: 'breaking',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/3.13/ha, release notes of 4.0.1',
   find: (upgrade) =>
@@ -126,7 +126,7 @@ export const mirroredQueuesRule: UpgradeRule = {
 /** `sync_queue` takes one queue, so each has a finding of its own. */
 export const unsynchronisedMirrorsRule: UpgradeRule = {
   name: 'unsynchronised-mirrors',
-  level: 'breaks',
+  category: 'breaking',
   source: 'https://www.rabbitmq.com/docs/3.13/ha#unsynchronised-mirrors',
   find: ({cluster, unsynchronisedQueues = []}) =>
     unsynchronisedQueues.toSorted(compareQueues).flatMap((queue) =>
@@ -168,8 +168,8 @@ function findRejectedArguments(
 const rejectedArgumentsSource = 'release notes of 4.3.0, seen on 4.3.6'
 
 export const rejectedArgumentsRule: UpgradeRule = {
-  name: 'refused-arguments',
-  level: 'breaks',
+  name: 'rejected-arguments',
+  category: 'breaking',
   since: '4.3',
   source: rejectedArgumentsSource,
   find: (upgrade) =>
@@ -178,7 +178,7 @@ export const rejectedArgumentsRule: UpgradeRule = {
 
 export const outdatedArgumentsRule: UpgradeRule = {
   name: 'outdated-arguments',
-  level: 'changes',
+  category: 'change',
   since: '4.3',
   source: rejectedArgumentsSource,
   find: (upgrade) =>
@@ -192,7 +192,7 @@ export const outdatedArgumentsRule: UpgradeRule = {
 
 export const deliveryLimitRule: UpgradeRule = {
   name: 'delivery-limit',
-  level: 'changes',
+  category: 'change',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling, release notes of 4.0.1',
   find({cluster}) {
@@ -207,7 +207,7 @@ export const deliveryLimitRule: UpgradeRule = {
 
 export const consumerTimeoutRule: UpgradeRule = {
   name: 'consumer-timeout',
-  level: 'changes',
+  category: 'change',
   since: '4.3',
   source: 'release notes of 4.3.0, seen on 4.3.6',
   find({cluster}) {

@@ -6,21 +6,21 @@ const source = 'https://www.rabbitmq.com/docs/rolling-upgrade'
 
 /** The findings of `doctor` under which no node should be stopped. They apply whatever the target version is. */
 export const readinessRules: readonly UpgradeRule[] = [nodeDownRule, maintenanceRule, partitionRule, alarmRule].map(
-  ({name, find}) => ({name, level: 'stops', source, find: ({cluster}) => find(cluster)}),
+  ({name, find}) => ({name, category: 'blocker', source, find: ({cluster}) => find(cluster)}),
 )
 
 /** An upgrade that has begun. It does not block, since the way out is to upgrade the other nodes. */
 export const unfinishedUpgradeRule: UpgradeRule = {
   name: mixedVersionsRule.name,
-  level: 'changes',
+  category: 'change',
   source,
   find: ({cluster}) => mixedVersionsRule.find(cluster),
 }
 
 /** A quorum queue needs three members to keep its majority while one node restarts. */
 export const singleMemberRule: UpgradeRule = {
-  name: 'single-member',
-  level: 'changes',
+  name: 'too-few-members',
+  category: 'change',
   source,
   find({cluster}) {
     if (cluster.snapshot.nodes.length < 2) return []

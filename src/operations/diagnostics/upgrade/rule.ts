@@ -36,7 +36,7 @@ export interface UpgradeContext {
 
 /** Detects one effect of an upgrade on a cluster. */
 export interface UpgradeRule extends DiagnosticRule<UpgradeContext> {
-  level: 'stops' | 'breaks' | 'changes' | 'unknown'
+  category: 'blocker' | 'breaking' | 'change' | 'unknown'
   /** The version that introduces the change; `undefined` if the rule applies to every upgrade. */
   since?: string
   /** Where the change is documented, or the versions on which it was observed. */

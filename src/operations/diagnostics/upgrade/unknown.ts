@@ -2,7 +2,7 @@ import {clusterFinding, type UpgradeRule} from './rule.js'
 
 export const xDeathRule: UpgradeRule = {
   name: 'x-death',
-  level: 'unknown',
+  category: 'unknown',
   since: '4.0',
   source: 'release notes of 4.0.1',
   find({cluster}) {
@@ -15,8 +15,8 @@ export const xDeathRule: UpgradeRule = {
 }
 
 export const skippedChecksRule: UpgradeRule = {
-  name: 'not-looked-at',
-  level: 'unknown',
+  name: 'skipped-checks',
+  category: 'unknown',
   source: '',
   find: ({skippedChecks: messages}) => messages.map((message) => ({objects: [], message})),
 }

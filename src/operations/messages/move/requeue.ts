@@ -89,7 +89,7 @@ export function formatRequeueResult(
   const lines = requeuedCounts.map(([name, count]) => `${pluralize(count, 'message')} went back to '${name}'\n`)
   return {
     text: `${lines.join('')}${stayedText} stayed in '${source.name}'\n`,
-    object: fromJson({queues: Object.fromEntries(requeuedCounts), stayed}),
+    object: fromJson({queues: Object.fromEntries(requeuedCounts), remaining: stayed}),
     rows: [...requeuedCounts, [source.name, stayed] as const].map(([queue, count]) => [
       ['queue', queue] as const,
       ['messages', count] as const,

@@ -15,7 +15,7 @@ const testFiles: Record<string, string> = {
   'unsynchronised-mirror': 'test/cluster/doctor.test.ts',
   'limit-reached': 'test/safety/doctor.test.ts',
   'interrupted-replacement': 'test/safety/doctor.test.ts',
-  'messages-left-behind': 'test/safety/interrupted_conversions.test.ts',
+  'messages-in-temporary-queue': 'test/safety/interrupted_conversions.test.ts',
   'interrupted-deletion': 'test/safety/interrupted_requests.test.ts',
 }
 
@@ -26,7 +26,7 @@ const exemptions: Record<string, string> = {
 }
 
 it('every rule of doctor has a test that runs its command on a broker, or a reason why not', () => {
-  const interruptedRules = read('src/operations/recreate/interrupted.ts').match(/(?<=name: ')[\w-]+(?=',\s+level:)/g)
+  const interruptedRules = read('src/operations/recreate/interrupted.ts').match(/(?<=name: ')[\w-]+(?=',\s+category:)/g)
   const rules = [...healthRules.map(({name}) => name), ...(interruptedRules ?? [])]
   const covered = [
     ...failureScenarios.map(({rule}) => rule),

@@ -106,7 +106,7 @@ const found: Record<string, Case[]> = {
     says: /^node n1 is drained/,
     command: 'upgrade revive -n n1',
   }),
-  partition: inAnyUpgrade({
+  'network-partition': inAnyUpgrade({
     now: {nodes: [{name: 'n1', running: true, partitions: ['n2']}]},
     says: /^node n1 has lost contact with n2$/,
     command: 'cluster_status',
@@ -127,7 +127,7 @@ const found: Record<string, Case[]> = {
     says: /different versions \(4\.2\.5 on n1, 4\.3\.6 on n2\)/,
     command: 'cluster_status',
   }),
-  'single-member': [
+  'too-few-members': [
     {
       from: '4.1.3',
       to: '4.2',
@@ -144,11 +144,11 @@ const found: Record<string, Case[]> = {
       command: 'help queues grow',
     },
   ],
-  'no-way': [
+  'no-upgrade-path': [
     {from: '4.0.5', to: '3.13', says: /^RabbitMQ cannot go back from 4\.0\.5 to 3\.13$/},
     {from: '3.8.9', to: '4.0', says: /with rmqctl migrate, or .* up to 3\.10 and check again$/},
   ],
-  'early-khepri': [
+  'experimental-khepri': [
     {
       from: '3.13.7',
       to: '4.2',
@@ -173,7 +173,7 @@ const found: Record<string, Case[]> = {
       command: 'enable_feature_flag all',
     },
   ],
-  erlang: [
+  'erlang-version': [
     {
       from: '3.12.14',
       to: '3.13',
@@ -182,7 +182,7 @@ const found: Record<string, Case[]> = {
       command: 'diagnostics erlang_version',
     },
   ],
-  'erlang-on-the-way': [
+  'intermediate-erlang-versions': [
     {
       from: '3.10.8',
       to: '4.3',
@@ -279,7 +279,7 @@ const found: Record<string, Case[]> = {
       command: 'sync_queue -p / a',
     },
   ],
-  'small-frames': [
+  'frame-max': [
     {
       from: '4.0.5',
       to: '4.1',
@@ -309,7 +309,7 @@ const found: Record<string, Case[]> = {
       command: 'list_bindings -p /',
     },
   ],
-  'refused-arguments': [
+  'rejected-arguments': [
     {
       from: '4.2.1',
       to: '4.3',
@@ -396,7 +396,7 @@ const found: Record<string, Case[]> = {
       command: 'remove_classic_queue_mirroring_from_policies',
     },
   ],
-  'ending-policies': [
+  'inapplicable-policies': [
     {
       from: '3.13.7',
       to: '4.0',
@@ -464,7 +464,7 @@ const found: Record<string, Case[]> = {
       command: 'help change_cluster_node_type',
     },
   ],
-  majority: [
+  'two-node-cluster': [
     {
       from: '4.2.1',
       to: '4.3',
@@ -514,7 +514,7 @@ const found: Record<string, Case[]> = {
       clients: ['app of one'],
     },
   ],
-  settings: [
+  'unchecked-settings': [
     {from: '4.0.5', to: '4.1', says: /starts?: cluster_formation\.etcd[^ ]+dh\* and cluster_formation\.etcd[^ ]+cert$/},
   ],
   'rejected-settings': [
@@ -620,7 +620,7 @@ const found: Record<string, Case[]> = {
       clients: ['app of one'],
     },
   ],
-  'other-plugins': [
+  'third-party-plugins': [
     {
       from: '4.2.1',
       to: '4.3',
@@ -629,7 +629,7 @@ const found: Record<string, Case[]> = {
       command: 'plugins list --enabled',
     },
   ],
-  'not-looked-at': [
+  'skipped-checks': [
     {from: '4.2.1', to: '4.3', more: {skippedChecks: ['something is hidden']}, says: /^something is hidden$/},
   ],
 }
@@ -655,8 +655,8 @@ describe('what an upgrade does', () => {
       queues: [queue('t', {durable: false}), queue('q'), queue('quorum', {type: 'quorum'})],
     }
     expect(examine('3.10.8', '3.11', now)).toEqual([])
-    expect(examine('3.11.28', '3.12', now).map(({rule}) => rule)).toEqual(['settings'])
-    expect(examine('4.1.1', '4.2', now).map(({rule}) => rule)).toEqual(['settings'])
+    expect(examine('3.11.28', '3.12', now).map(({rule}) => rule)).toEqual(['unchecked-settings'])
+    expect(examine('4.1.1', '4.2', now).map(({rule}) => rule)).toEqual(['unchecked-settings'])
     expect(examine('4.3.1', '4.3.6', now)).toEqual([])
     expect(examine('4.3.6', '4.3', now, {featureFlags: [flag('new', 'disabled')]})).toEqual([])
   })
@@ -675,8 +675,8 @@ describe('what an upgrade does', () => {
     const next = {...policy({'message-ttl': 5}), name: 'p-quorum', priority: -1}
     const now = {nodes: threeNodes, queues: [queue('q')]}
     const rules = (policies: NamedPolicy[]) => examine('3.13.7', '4.0', {...now, policies}).map(({rule}) => rule)
-    expect(rules([first])).toContain('ending-policies')
-    expect(rules([first, next])).not.toContain('ending-policies')
+    expect(rules([first])).toContain('inapplicable-policies')
+    expect(rules([first, next])).not.toContain('inapplicable-policies')
   })
 
   it('believes the settings of the node', () => {
@@ -689,7 +689,9 @@ describe('what an upgrade does', () => {
     }
     expect(examine('4.2.1', '4.3', now, more)).toEqual([])
     for (const bytes of [16_777_216, 67_108_864])
-      expect(listRules('3.13.7', '4.0', {}, settings(`[{rabbit,[{max_message_size,${bytes}}]}]`))).toEqual(['settings'])
+      expect(listRules('3.13.7', '4.0', {}, settings(`[{rabbit,[{max_message_size,${bytes}}]}]`))).toEqual([
+        'unchecked-settings',
+      ])
   })
 
   it('does not block for a setting that has its default value, or one that remains valid', () => {
@@ -698,7 +700,7 @@ describe('what an upgrade does', () => {
       {rabbitmq_amqp1_0,[{default_user,"guest"},{default_vhost,<<"/">>},{protocol_strict_mode,false}]},
       {rabbitmq_mqtt,[{default_user,<<"guest">>},{subscription_ttl,86400000}]}]`)
     const findings = examine('3.12.13', '4.3', {nodes: threeNodes}, defaults)
-    expect(findings.map(({rule}) => rule)).toEqual(['khepri', 'message-size', 'settings'])
+    expect(findings.map(({rule}) => rule)).toEqual(['khepri', 'message-size', 'unchecked-settings'])
     expect(findings.at(-1)?.message).toMatch(
       /mqtt\.subscription_ttl.* n1 shows none of them, .* nor the settings of the other nodes$/,
     )
@@ -746,7 +748,9 @@ describe('what an upgrade does', () => {
   it('makes one finding of a thousand queues', () => {
     const queues = Array.from({length: 1000}, (_, i) => queue(`t${i}`, {durable: false}))
     const other = queue('x', {durable: false, vhost: 'web'})
-    const findings = examine('4.2.1', '4.3', {queues: [...queues, other]}).filter(({level}) => level === 'stops')
+    const findings = examine('4.2.1', '4.3', {queues: [...queues, other]}).filter(
+      ({category}) => category === 'blocker',
+    )
     expect(findings.map(({objects}) => objects.length)).toEqual([1000, 1])
     expect(formatFindingSentence(findings[0] as (typeof findings)[0])).toMatch(
       /^queues "t0", "t1", "t10", "t100", "t101" and 995 more are/,
@@ -769,14 +773,14 @@ describe('the tests that really upgrade', () => {
   /** Why no upgrade can prove a rule, nor run its advice. */
   const exemptions: Record<string, string> = {
     maintenance: sharedWithDoctor,
-    partition: sharedWithDoctor,
+    'network-partition': sharedWithDoctor,
     alarm: sharedWithDoctor,
-    'no-way': '4.2.5 hangs on the data of 4.3 instead of failing, which only elapsed time would show',
-    erlang: erlangIsBundled,
-    'erlang-on-the-way': erlangIsBundled,
+    'no-upgrade-path': '4.2.5 hangs on the data of 4.3 instead of failing, which only elapsed time would show',
+    'erlang-version': erlangIsBundled,
+    'intermediate-erlang-versions': erlangIsBundled,
     'delayed-messages': 'neither Debian nor conda-forge has the plugin',
-    'other-plugins': 'neither Debian nor conda-forge has a third-party plugin',
-    'not-looked-at': 'it predicts nothing',
+    'third-party-plugins': 'neither Debian nor conda-forge has a third-party plugin',
+    'skipped-checks': 'it predicts nothing',
   }
 
   it('prove every rule that is not exempt', () => {
