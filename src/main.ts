@@ -106,7 +106,7 @@ async function printUsage(context: Context, invocation: Invocation): Promise<num
     const {describeUnknownCommand} = await import('./cli/parser/usage_errors.js')
     throw ToolError.bare(await describeUnknownCommand(invocation, name, redactedName), 'usage')
   }
-  if (isNagiosMode(invocation.tokens)) throw new ToolError('the command line names no health check', 'usage')
+  if (isNagiosMode(invocation.tokens)) throw new ToolError('the command line does not specify a health check', 'usage')
   const pages = await (await import('./cli/help/index.js')).loadHelpPages(tool)
   if (name !== '') {
     const {findClosestMatch} = await import('./lib/suggestion.js')

@@ -24,7 +24,7 @@ const pictures = [
     title: 'rmqctl top: totals, rates, nodes and the longest queues, with their messages in the last five minutes',
     words: 'top',
     size: {columns: 112, rows: 19},
-    donePattern: /q end/,
+    donePattern: /q quit/,
   },
 ]
 

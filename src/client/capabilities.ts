@@ -147,7 +147,7 @@ export const features = {
     source: 'rabbit_exchange_type_headers.erl',
   },
   policyMatching: {
-    description: 'the present rules for matching policies',
+    description: 'the current rules for matching policies',
     since: '3.10',
     source: 'rabbit_quorum_queue.erl',
   },
@@ -413,8 +413,8 @@ export function describeMissing(versions: Versions, name: FeatureName): string |
   if (version === undefined) return undefined
   const {description, since = [], before}: Feature = features[name]
   const nextVersion = [since].flat().find((first) => !isAtLeast(version, first))
-  const history = nextVersion === undefined ? `${before} removed` : `came with ${nextVersion}`
-  return `RabbitMQ ${version} does not have ${description}, which ${history}`
+  const history = nextVersion === undefined ? `removed in ${before}` : `added in ${nextVersion}`
+  return `RabbitMQ ${version} does not have ${description}, ${history}`
 }
 
 /** Returns the error (69) for the first of the features that one of the versions lacks, or `undefined`. */

@@ -7,7 +7,7 @@ import * as vhosts from '../client/api/vhosts.js'
 
 export default class AddVhost extends ActionCommand<typeof AddVhost> {
   static override summary = 'Create a virtual host'
-  static override description = 'Create a virtual host; one that exists is left unchanged'
+  static override description = 'Create a virtual host. An existing one is left unchanged'
   static override usage =
     'add_vhost <vhost> [--description <description> --tags "<tag1>,<tag2>,<...>" --default-queue-type <quorum|classic|stream>]'
   static override examples = [

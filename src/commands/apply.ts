@@ -14,9 +14,9 @@ import {concernsRun} from '../operations/definitions/plan/unfinished_runs.js'
 import type {Journal} from '../operations/recreate/journal.js'
 
 export default class Apply extends ApiCommand<typeof Apply> {
-  static override summary = 'Make the broker match definitions files'
+  static override summary = 'Apply definitions files to the broker'
   static override description =
-    'Make the broker match definitions files. Objects that the files do not list stay, unless --prune is given. A change that could lose something needs an option of its own: without it nothing at all is changed'
+    'Apply definitions files to the broker. Objects that the files do not list are kept unless --prune is set. A destructive change requires an explicit option; without it, nothing is changed'
   static override usage =
     'apply <file> [<file> ...] [--override <file>] [--prune] [--replace] [--disconnect] [--allow-data-loss] [--undo-file <file>] [--abort]'
   static override examples = [
@@ -35,13 +35,13 @@ export default class Apply extends ApiCommand<typeof Apply> {
     ...vhost,
     ...scopeFlags,
     replace: Flags.boolean({
-      summary: 'Replace queues and exchanges that the broker cannot change in place, with their messages and bindings',
+      summary: 'Recreate queues and exchanges that cannot be changed in place, preserving their messages and bindings',
     }),
     ...planFlags,
     ...abortFlag,
     expect: Flags.string({
       helpValue: '<plan.json>',
-      summary: 'Change nothing if the plan differs from this one, as printed by diff --formatter json',
+      summary: 'Apply only if the plan matches this file, the output of diff --formatter json',
     }),
   }
   static override verifyWith = 'diff'

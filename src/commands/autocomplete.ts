@@ -23,7 +23,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
     prefix: Args.string({
       required: true,
       multiple: true,
-      description: 'Start of a command or option name; rmqctl also takes a topic before it',
+      description: 'Prefix of a command or option name, optionally preceded by a topic',
     }),
   }
   static override flags = timeout

@@ -17,9 +17,9 @@ const defaultTimeout = 300
 export default class Await extends BaseCommand<typeof Await> {
   static override isExtension = true
   static override wrapsCommand = true
-  static override summary = 'Repeat a check until it passes'
+  static override summary = 'Retry a check until it passes'
   static override description =
-    'Repeat a check until it passes, for at most 300 seconds or those of --timeout. Commands that change something are refused'
+    'Retry a check until it passes or --timeout expires (default: 300 seconds). Only read-only commands are accepted'
   static override usage = 'await [--timeout <seconds>] <command> [<arguments>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --timeout 60 check_queue orders messages=0',
@@ -27,7 +27,7 @@ export default class Await extends BaseCommand<typeof Await> {
   ]
   static override access = 'the permissions that the check needs'
   static override section = 'Monitoring, observability and health checks'
-  static override exits = {temporary: 'The check did not pass in time'}
+  static override exits = {temporary: 'Timed out before the check passed'}
   static override args = {
     command: Args.string({multiple: true, required: true, description: 'Check with its arguments and options'}),
   }
@@ -37,13 +37,13 @@ export default class Await extends BaseCommand<typeof Await> {
     const {context} = this
     const wrapped = await findWrappedCommand(context, this.invocation)
     const {command, name} = wrapped
-    if (!command) throw new UsageError(`there is no command '${redactCommandName(name, wrapped.rawArgv)}'`)
+    if (!command) throw new UsageError(`unknown command '${redactCommandName(name, wrapped.rawArgv)}'`)
     const Class = await loadCommand(wrapped.manifest, command.id)
     try {
       const invocation = await parseCommandFlags(wrapped, Class, context.env)
       if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
-      if (!isRepeatable(command.id, Class)) throw new UsageError(`await repeats only checks and lists, not ${name}`)
-      if (invocation.options.has('watch')) throw new UsageError('--watch has no end, so await cannot repeat it')
+      if (!isRepeatable(command.id, Class)) throw new UsageError(`await supports only checks and lists, not ${name}`)
+      if (invocation.options.has('watch')) throw new UsageError('--watch cannot be used with await')
       const {flags} = await parseValues(invocation, Class)
       const {timeout = defaultTimeout} = await resolveSettings(flags, this.context)
       let blocker = ''

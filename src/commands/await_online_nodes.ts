@@ -10,7 +10,7 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
   static override section = 'Cluster'
   static override guides = ['clustering']
   static override limitation =
-    'counting starts when the management API answers, and shows the cluster as the node that answers sees it'
+    'counting starts once the management API responds, and reflects the view of the serving node'
   static override access = 'the monitoring tag'
   static override args = {count: Args.string({required: true, description: 'Number of running nodes to wait for'})}
   static override flags = timeout

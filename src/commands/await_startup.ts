@@ -5,14 +5,14 @@ import * as startup from '../client/api/startup.js'
 export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override summary = 'Wait until a node has started and accepts clients'
   static override description =
-    'Wait until the management API answers and the node accepts clients; refused connections are retried until the timeout'
+    'Wait until the management API responds and the node accepts clients; refused connections are retried until the timeout'
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 60']
   static override section = 'Nodes'
   static override guides = ['monitoring']
   static override limitation =
-    'up to 4.1.0 a node counts as started when it listens for clients, so a node that never does is waited for until the timeout'
+    'up to 4.1.0, a node counts as started once it has client listeners, so the command times out on a node without any'
   static override access =
-    'the management tag; the monitoring tag to wait for another node than the one that answers and, up to 4.1.0, to see whether it accepts clients'
+    'the management tag; the monitoring tag to wait for a node other than the serving node and, up to 4.1.0, to see whether it accepts clients'
   static override defaultTimeout = 300
   static override effect = 'read' as const
 

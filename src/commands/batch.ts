@@ -11,13 +11,13 @@ export default class Batch extends ApiCommand<typeof Batch> {
   static override isExtension = true
   static override summary = 'Run the commands in a file, one per line, in one process'
   static override description =
-    'Run the commands in a file, one per line, over shared connections. Lines are split into words as in a shell. On a terminal, changes that succeed are only counted. All lines are checked first, and commands for the same object keep their order'
+    'Run the commands in a file, one per line, over shared connections. Lines use shell quoting. All lines are validated first, and commands for the same object run in order. In a terminal, successful changes are summarised'
   static override usage = 'batch <file | -> [--parallel <count>] [--keep-going]'
   static override examples = ['<%= config.bin %> <%= command.id %> --keep-going --formatter json grants.txt']
   static override access = 'the permissions that each command needs'
-  static override singleClusterReason = 'it may change anything'
+  static override singleClusterReason = 'it can contain any change'
   static override section = 'Operations'
-  static override exits = {partial: 'Some commands failed and some did not'}
+  static override exits = {partial: 'Some commands failed and others succeeded'}
   static override args = {
     file: Args.string({required: true, description: 'File with the commands, or - for standard input'}),
   }
@@ -27,7 +27,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
       min: 1,
       max: 100,
       helpValue: '<count>',
-      summary: 'How many commands to run at the same time (default: 8)',
+      summary: 'Number of commands to run concurrently (default: 8)',
     }),
     'keep-going': Flags.boolean({summary: 'Continue after a command has failed'}),
   }
@@ -61,7 +61,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
     const printer = new BatchPrinter(jobs, this.io, isBrief)
     const {shutdown, signal} = this.context
     const stopDeferring = shutdown.defer(() =>
-      this.io.warn('Waiting for the running commands. Interrupt again to stop at once.'),
+      this.io.warn('Waiting for the running commands. Interrupt again to exit immediately.'),
     )
     let hasFailed = false
     const mayStart = () => !signal.aborted && (flags['keep-going'] || !hasFailed)

@@ -15,9 +15,9 @@ const fail = (message: string) => ({passed: false, message: `Error: ${message}`,
 
 export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override isExtension = true
-  static override summary = 'Fail unless a queue is running and its columns have certain values'
+  static override summary = 'Fail unless a queue is running and meets the given conditions'
   static override description =
-    'Fail unless a queue exists and its columns have certain values. The columns are those of list_queues. Repeat it with await until it passes'
+    'Fail unless a queue is running and meets the given conditions on list_queues columns. Combine it with await to wait until it passes'
   static override usage =
     'check_queue <queue> [<condition> ...] [--min <column>=<number>] [--max <column>=<number>] [--vhost <vhost>]'
   static override examples = [
@@ -32,13 +32,13 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     queue: Args.string({required: true, description: 'Name of the queue'}),
     condition: Args.string({
       multiple: true,
-      description: "What must be true of a column, such as messages=0 or 'memory<100MB'",
+      description: "Condition on a column, such as messages=0 or 'memory<100MB'",
     }),
   }
   static override flags = {
     ...vhost,
-    min: limitFlag('Column and the least number it may have; can be repeated'),
-    max: limitFlag('Column and the greatest number it may have; can be repeated'),
+    min: limitFlag('Minimum value of a column; can be repeated'),
+    max: limitFlag('Maximum value of a column; can be repeated'),
     'warn-min': limitFlag('Like --min, but only warn'),
     'warn-max': limitFlag('Like --max, but only warn'),
     ...timeout,

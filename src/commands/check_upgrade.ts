@@ -32,9 +32,9 @@ import type {Context} from '../output/context.js'
 export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   static override isExtension = true
   static override isForAllVhosts = true
-  static override summary = 'Find out what an upgrade of RabbitMQ would stop, break or change'
+  static override summary = 'Check a cluster for RabbitMQ upgrade blockers and breaking changes'
   static override description =
-    'Find out what an upgrade of RabbitMQ would stop, break or change, and whose application it is. It only reads. Each finding says what to do'
+    'Check a cluster for RabbitMQ upgrade blockers and breaking changes. Findings name the affected objects and applications, and suggest a fix. This command is read-only'
   static override usage = 'check_upgrade [<version>] [--file <file>] [--verbose]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> 4.3',
@@ -43,11 +43,11 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   static override ignoresDryRun = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['upgrade']
-  static override access = 'the management tag; with the administrator tag, nothing is left out'
-  static override exits = {unavailable: 'Something must be repaired before the upgrade'}
+  static override access = 'the management tag; the administrator tag for a complete check'
+  static override exits = {unavailable: 'A blocker or a breaking change was found'}
   static override args = {
     version: Args.string({
-      description: `Release to upgrade to, such as ${knownSeries.at(-1)} (default: the next one on the way to ${knownSeries.at(-1)})`,
+      description: `Target version, such as ${knownSeries.at(-1)} (default: the next step on the upgrade path to ${knownSeries.at(-1)})`,
     }),
   }
   static override flags = {
@@ -55,7 +55,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
       helpValue: '<file>',
       summary: 'Check an export or another definitions file instead of a broker',
     }),
-    verbose: Flags.boolean({summary: 'Show all findings of the same kind'}),
+    verbose: Flags.boolean({summary: 'Show all findings instead of collapsing similar ones'}),
     ...timeout,
   }
   static override effect = 'read' as const
@@ -63,7 +63,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   protected override validate() {
     const {version} = this.args
     if (version !== undefined && !isKnownVersion(version))
-      throw new UsageError(`rmqctl does not know RabbitMQ ${version}, but ${formatList(knownSeries)}.`)
+      throw new UsageError(`unknown RabbitMQ version ${version}. Known series: ${formatList(knownSeries)}.`)
   }
 
   /** A file needs no broker. */
@@ -91,8 +91,8 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
       object: fromJson({cluster, from, to, path: upgrade.path ?? null, findings: findings.map(findingToJson)}),
       rows: findings.map((finding) => Object.entries(toFindingRow(finding))),
     })
-    const subject = blockerCount === 1 ? 'One thing' : `${blockerCount} things`
-    if (blockerCount > 0) throw ToolError.bare(`${subject} must be repaired before the upgrade.`, 'unavailable')
+    const subject = blockerCount === 1 ? '1 problem' : `${blockerCount} problems`
+    if (blockerCount > 0) throw ToolError.bare(`${subject} must be fixed before the upgrade.`, 'unavailable')
   }
 
   /** How to check the whole upgrade path, if only its first version was checked. */
@@ -102,7 +102,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     if (isFullPath) return ''
     const {file} = this.flags
     const argv = [...toConnectionArgs(this.invocation.options), 'check_upgrade', newest]
-    return `For the whole way: ${formatCommand(file === undefined ? argv : [...argv, '--file', file])}\n`
+    return `To check the full upgrade path: ${formatCommand(file === undefined ? argv : [...argv, '--file', file])}\n`
   }
 }
 
@@ -114,7 +114,7 @@ async function readFile(context: Context, file: string): Promise<PreUpgradeState
     grants,
     vhosts,
     skippedChecks: [
-      'a file tells nothing about feature flags, Erlang, plugins and applications: check the running cluster too',
+      'feature flags, Erlang, plugins and applications cannot be checked from a file: also check the running cluster',
     ],
   }
 }
@@ -123,7 +123,7 @@ async function readFile(context: Context, file: string): Promise<PreUpgradeState
 function formatHeading(cluster: string, {from, to, path}: UpgradeContext): string {
   const between = path?.slice(0, -1) ?? []
   const versions = path?.length === 0 ? from : `${from} → ${to}`
-  const detour = between.length > 0 ? ` · by way of ${formatList(between)}` : ''
+  const detour = between.length > 0 ? ` · via ${formatList(between)}` : ''
   return `${cluster} · RabbitMQ ${versions}${detour}`
 }
 
@@ -131,8 +131,8 @@ function formatConclusion({path}: UpgradeContext, findings: readonly Finding[]):
   if (path?.length === 0) return findings.length === 0 ? 'There is nothing to upgrade.\n' : ''
   const hasUnknown = findings.some(({category}) => category === 'unknown')
   return hasUnknown
-    ? 'Find out what is unknown. Nothing else has to be repaired before the upgrade.\n'
-    : 'Nothing has to be repaired before the upgrade.\n'
+    ? 'No blockers found. Verify the unknown items manually before you upgrade.\n'
+    : 'No blockers found.\n'
 }
 
 const toFindingRow = (finding: Finding): Record<'category' | 'rule' | 'detail' | 'advice', string> => ({

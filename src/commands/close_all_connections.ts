@@ -26,7 +26,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
     'per-connection-delay': Flags.integer({
       default: 0,
       helpValue: '<milliseconds>',
-      summary: 'Pause between two connections',
+      summary: 'Delay between closing connections',
     }),
     limit: Flags.integer({
       default: 0,

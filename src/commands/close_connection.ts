@@ -29,13 +29,13 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   static override section = 'Operations'
   static override guides = ['connections']
   static override limitation =
-    'process ids from rabbitmqctl are not accepted; use the pid or the name that list_connections of rmqctl prints'
+    'process IDs from rabbitmqctl are not accepted; use the pid or the name that rmqctl list_connections prints'
   static override access = "the management tag; the administrator tag to close other users' connections"
   static override verifyWith = 'list_connections'
   static override args = {
     name: Args.string({
       required: true,
-      description: 'Connection, as list_connections prints it in pid or name; or the address or the name of its client',
+      description: 'Connection name or pid from list_connections, or the client address or client-provided name',
     }),
     explanation: Args.string({required: true, description: 'Reason to send to the client'}),
   }
@@ -44,7 +44,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   static override errorTexts: ErrorTexts = {
     ConnectionNotFound: (name) => ({
       text: pidPattern.test(name)
-        ? `there is no connection '${name}', and the management API does not accept process ids: use the pid that list_connections of rmqctl prints.`
+        ? `there is no connection '${name}', and the management API does not accept process IDs: use the pid that rmqctl list_connections prints.`
         : `there is no connection '${name}': run list_connections name to see all connections.`,
       exit: 'dataError',
     }),
@@ -76,7 +76,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
       await connections.close(this.client, decodeConnectionName(name), reason)
     } catch (error) {
       if (!(error instanceof ConnectionNotFound)) throw error
-      if (pidPattern.test(name)) await this.preferVia('does not accept process ids')
+      if (pidPattern.test(name)) await this.preferVia('does not accept process IDs')
       const resolvedName = fullNamePattern.test(name) ? undefined : await this.findByClient()
       if (resolvedName === undefined) throw error
       await connections.close(this.client, resolvedName, reason)
@@ -93,9 +93,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
         'dataError',
       )
     if (first !== undefined && truncationPattern.test(this.args.name))
-      this.io.warn(
-        'Note: your shell took the > in the name for a redirection, and made a file. Put the name in quotes.',
-      )
+      this.io.warn('Note: your shell treated the > in the name as a redirection and created a file. Quote the name.')
     return first
   }
 }

@@ -5,7 +5,7 @@ import {ClusterReport} from '../cli/views/cluster_status.js'
 import * as cluster from '../client/api/cluster.js'
 
 export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
-  static override summary = 'Show cluster members, versions, alarms, partitions, listeners and feature flags'
+  static override summary = 'Show cluster members, alarms and network partitions'
   static override description =
     'Show cluster members, versions, alarms, partitions, listeners and feature flags, as one node sees them'
   static override aliases = ['diagnostics:cluster_status']
@@ -13,7 +13,7 @@ export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
   static override section = 'Cluster'
   static override guides = ['clustering', 'cluster-formation']
   static override limitation =
-    'the Erlang version is shown only for the node that answers, and so is the maintenance status up to 3.x'
+    'the Erlang version is shown only for the serving node, and so is the maintenance status up to 3.x'
   static override access = 'the monitoring tag; on 3.10 the administrator tag to see feature flags'
   static override flags = {...timeout, ...watchFlag}
   static override defaultTimeout = 60

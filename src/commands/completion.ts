@@ -8,9 +8,9 @@ import {UsageError} from '../lib/errors.js'
 
 export default class Completion extends BaseCommand<typeof Completion> {
   static override isExtension = true
-  static override summary = 'Print a script that lets the Tab key complete commands and names'
+  static override summary = 'Print a shell completion script'
   static override description =
-    'Print a script that lets the Tab key of a shell complete commands, options and the names of queues, users and other objects on the broker'
+    'Print a shell completion script for commands, options and the names of queues, users and other broker objects'
   static override usage = 'completion <shell>'
   static override examples = [
     '<%= config.bin %> <%= command.id %> bash > ~/.local/share/bash-completion/completions/rmqctl',
@@ -21,7 +21,7 @@ export default class Completion extends BaseCommand<typeof Completion> {
     shell: Args.string({required: true, description: 'Shell: bash, zsh, fish or powershell'}),
   }
   static override flags = {
-    for: Flags.string({helpValue: '<tool>', summary: 'Link to rmqctl that the script is for, such as rabbitmqctl'}),
+    for: Flags.string({helpValue: '<tool>', summary: 'Name of the rmqctl symlink to complete, such as rabbitmqctl'}),
   }
   static override effect = 'read' as const
 
@@ -31,7 +31,7 @@ export default class Completion extends BaseCommand<typeof Completion> {
       throw new UsageError(`unknown shell '${shell}', use one of ${Object.keys(completionScripts).join(', ')}`)
     const {for: link = 'rmqctl'} = this.flags
     if (identifyTool(link).name !== link)
-      throw new UsageError(`'${link}' is none of the names that a link to rmqctl can have, such as rabbitmqctl`)
+      throw new UsageError(`'${link}' is not a supported symlink name, such as rabbitmqctl`)
   }
 
   protected override async work() {

@@ -14,9 +14,9 @@ import type {Requirements} from '../operations/preflight.js'
 import type {Journal} from '../operations/recreate/journal.js'
 
 export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
-  static override summary = 'Turn classic queues into quorum queues, with their messages'
+  static override summary = 'Convert classic queues to quorum queues, preserving their messages'
   static override description =
-    'Turn classic queues, mirrored ones too, into quorum queues of the same name, with their messages, bindings and arguments. Without names, this means all queues of the virtual host that can be converted, except those whose consumers could not use a quorum queue. Whatever ends in the middle, nothing is lost: run the command again to go on, or with --abort to roll back. Messages that are published through an exchange meanwhile may be delivered twice, and so may some if rmqctl or the broker is killed'
+    'Convert classic queues, including mirrored ones, to quorum queues with the same names, messages, bindings and supported arguments. Without names, convert all eligible queues in the virtual host, except those with incompatible consumers. After an interruption, run the command again to resume, or with --abort to roll back. Messages can be duplicated if they are published through an exchange during the conversion, or if rmqctl or the broker is killed'
   static override usage =
     'convert_queues [<queue> ...] [--match <regexp>] [--dry-run] [--disconnect] [--undo-file <file>] [--abort]'
   static override examples = [
@@ -64,9 +64,9 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     parseMatchFlag(this.flags.match)
     if (this.flags.abort) assertAbortIsAlone(this, Object.keys(planFlags))
     if (this.flags['all-vhosts'] && this.explicitVhost !== undefined)
-      throw new UsageError('--vhost and --all-vhosts exclude each other')
+      throw new UsageError('--vhost and --all-vhosts are mutually exclusive')
     if (this.flags['all-vhosts'] && this.args.queue)
-      throw new UsageError('--all-vhosts takes no names of queues: use --match')
+      throw new UsageError('--all-vhosts does not accept queue names: use --match')
   }
 
   /** A replacement has further requirements, which the plan declares. Without these, there can be no plan. */

@@ -25,6 +25,6 @@ export default class DeclareBinding extends ActionCommand<typeof DeclareBinding>
     await bindings.assertSourceAndDestinationExist(this.client, binding)
     const isNew = !(await bindings.listBetween(this.client, binding)).some((each) => bindings.isSame(each, binding))
     if (isNew) await bindings.create(this.client, binding)
-    return isNew ? 'The binding was created' : 'The binding was already there'
+    return isNew ? 'The binding was created' : 'The binding already exists'
   }
 }

@@ -10,7 +10,7 @@ export default class DeclareExchange extends ActionCommand<typeof DeclareExchang
   static override isExtension = true
   static override summary = 'Create an exchange'
   static override description =
-    'Create an exchange. If there is already one with the same properties, nothing is changed; if its properties differ, the command fails and names them'
+    'Create an exchange. If it exists with the same properties, nothing is changed. If the properties differ, the command fails and lists them'
   static override usage = 'declare_exchange <exchange> [--type <type>] [--argument <name=value> ...]'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders --type topic events']
   static override section = 'Exchanges and bindings'
@@ -23,10 +23,10 @@ export default class DeclareExchange extends ActionCommand<typeof DeclareExchang
     type: Flags.string({
       default: 'direct',
       helpValue: '<type>',
-      summary: 'Type of the exchange: direct, fanout, topic, headers or the type of a plugin (default: direct)',
+      summary: 'Exchange type: direct, fanout, topic, headers or a plugin type (default: direct)',
     }),
     ...declarationFlags,
-    internal: Flags.boolean({summary: 'Take messages only from other exchanges'}),
+    internal: Flags.boolean({summary: 'Accept messages only from other exchanges'}),
     ...timeout,
   }
 
@@ -45,8 +45,6 @@ export default class DeclareExchange extends ActionCommand<typeof DeclareExchang
       internal,
       arguments: await parsePairs('argument', argument),
     })
-    return (await declare(this.client, exchange, desired))
-      ? 'The exchange was created'
-      : 'The exchange was already there'
+    return (await declare(this.client, exchange, desired)) ? 'The exchange was created' : 'The exchange already exists'
   }
 }

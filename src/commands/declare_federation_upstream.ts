@@ -10,7 +10,7 @@ export default class DeclareFederationUpstream extends ActionCommand<typeof Decl
   static override isExtension = true
   static override summary = 'Create a federation upstream'
   static override description =
-    'Create a federation upstream. If there is already one with the same settings, nothing is changed. Links start when a policy selects the upstream, for example with the key federation-upstream: see federation_status'
+    'Create a federation upstream. If it exists with the same settings, nothing is changed. Links start when a policy selects the upstream, for example with the key federation-upstream: see federation_status'
   static override usage = 'declare_federation_upstream <name> --uri <uri> [--uri <uri> ...]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders eu --uri amqps://eu.example.com/orders',

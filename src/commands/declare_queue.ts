@@ -10,7 +10,7 @@ export default class DeclareQueue extends ActionCommand<typeof DeclareQueue> {
   static override isExtension = true
   static override summary = 'Create a queue'
   static override description =
-    'Create a queue. If there is already one with the same properties, nothing is changed; if its properties differ, the command fails and names them'
+    'Create a queue. If it exists with the same properties, nothing is changed. If the properties differ, the command fails and lists them'
   static override usage = 'declare_queue <queue> [--type <type>] [--argument <name=value> ...]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --type quorum invoices',
@@ -25,7 +25,7 @@ export default class DeclareQueue extends ActionCommand<typeof DeclareQueue> {
     ...vhost,
     type: Flags.string({
       helpValue: '<type>',
-      summary: 'Type of the queue: classic, quorum or stream (default: that of the virtual host)',
+      summary: "Queue type: classic, quorum or stream (default: the virtual host's default queue type)",
     }),
     ...declarationFlags,
     ...timeout,
@@ -45,6 +45,6 @@ export default class DeclareQueue extends ActionCommand<typeof DeclareQueue> {
       auto_delete: autoDelete,
       arguments: await parsePairs('argument', argument),
     })
-    return (await declare(this.client, queue, desired)) ? 'The queue was created' : 'The queue was already there'
+    return (await declare(this.client, queue, desired)) ? 'The queue was created' : 'The queue already exists'
   }
 }

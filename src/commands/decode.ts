@@ -8,7 +8,7 @@ const decryption = createDecryption((value) => extractCiphertext(parseLiteralTer
 
 export default class Decode extends BaseCommand<typeof Decode> {
   static override summary = 'Decrypt a value from advanced.config'
-  static override description = 'Decrypt an Erlang term that was encrypted with encode; contacts no broker'
+  static override description = 'Decrypt an Erlang term that was encrypted with encode; does not contact a broker'
   static override usage = 'decode value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = [`<%= config.bin %> <%= command.id %> '{encrypted, <<"...">>}' < passphrase.txt`]
   static override section = 'Configuration and Environment'

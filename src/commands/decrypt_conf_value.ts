@@ -13,7 +13,8 @@ const decryption = createDecryption((value) => {
 
 export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {
   static override summary = 'Decrypt a value from rabbitmq.conf'
-  static override description = 'Decrypt an Erlang term that was encrypted with encrypt_conf_value; contacts no broker'
+  static override description =
+    'Decrypt an Erlang term that was encrypted with encrypt_conf_value; does not contact a broker'
   static override usage =
     'decrypt_conf_value value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = ['<%= config.bin %> <%= command.id %> encrypted:... < passphrase.txt']

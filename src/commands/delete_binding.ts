@@ -58,7 +58,7 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
     const remaining = this.recording ? [] : await bindings.listBetween(this.client, binding).catch(() => [])
     if (remaining.some((each) => bindings.isSame(each, first)))
       throw new ToolError(
-        `the broker says that the binding is deleted, but still has it: delete the exchange '${binding.source}' and declare it again.`,
+        `the broker reported success, but the binding still exists: delete the exchange '${binding.source}' and declare it again.`,
         'unavailable',
       )
   }

@@ -33,7 +33,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   static override extensionFlags = {
     ...queueRemovalFlags,
     'allow-data-loss': Flags.boolean({
-      summary: 'Delete also if a condition cannot be checked, since a count is unknown or can be seconds old',
+      summary: 'Delete even if a condition cannot be verified because a count is unknown or stale',
     }),
   }
   static override columns = queueColumns
@@ -45,7 +45,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   protected override validate() {
-    if (this.selection && this.flags.force) throw new UsageError('--force is for a single queue: give its name')
+    if (this.selection && this.flags.force) throw new UsageError('--force applies to a single queue: specify its name')
     if (this.args.queue_name === '') throw UsageError.badArgument('queue name cannot be an empty string')
   }
 
@@ -102,7 +102,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
       // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
       if (error instanceof QueueNotFound) throw await queues.explainNotFound(this.client, this.flags.vhost, name)
       if (!(error instanceof AmqpError) || error.code !== 'precondition_failed') throw error
-      throw new RemovalSkipped(error.subject.endsWith('in use') ? 'it has a consumer by now' : 'it has messages by now')
+      throw new RemovalSkipped(error.subject.endsWith('in use') ? 'it now has a consumer' : 'it now has messages')
     })
   }
 

@@ -27,7 +27,7 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
       const lost = (await queues.listAll(this.client)).filter(({vhost}) => names.has(vhost))
       const total = sumOf(lost.map((queue) => countOf(queue)))
       const messages = total === 'unknown' ? 'an unknown number of' : formatCount(total)
-      return lost.length > 0 ? `Queues in them: ${formatCount(lost.length)}, with ${messages} messages.` : undefined
+      return lost.length > 0 ? `Affected queues: ${formatCount(lost.length)}, with ${messages} messages.` : undefined
     },
     remove: ({name}: vhosts.Vhost) => vhosts.remove(this.client, name),
   }

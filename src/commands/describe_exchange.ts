@@ -27,7 +27,9 @@ export default class DescribeExchange extends ApiCommand<typeof DescribeExchange
   static override flags = {
     ...vhost,
     'routing-key': Flags.string({helpValue: '<key>', summary: 'Routing key of the message (default: any)'}),
-    header: pairsFlag('Header of the message, such as region=eu; JSON if it parses, else text; may be repeated'),
+    header: pairsFlag(
+      'Header of the message, such as region=eu; parsed as JSON if valid, otherwise a string; can be repeated',
+    ),
     ...timeout,
   }
   static override effect = 'read' as const

@@ -14,9 +14,9 @@ import {bold} from '../output/io.js'
 
 export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
   static override isExtension = true
-  static override summary = 'Show all about one queue: its policies, bindings, consumers and problems'
+  static override summary = "Show a queue's policies, bindings, consumers and problems"
   static override description =
-    'Show all about one queue: its state, replicas, messages and limits, which policy is in effect and why others are not, its bindings, the application behind each consumer, where dead letters go, and what doctor finds about it'
+    "Show a queue's state, replicas, messages, limits, effective and overridden policies, bindings, consuming applications, dead-letter route and doctor findings"
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
@@ -41,6 +41,6 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
       rows: [Object.entries(object).map(([name, value]) => [name, fromJson(value)])],
     })
     if (snapshot.hidden.length > 0)
-      this.io.warn(`\nNot looked at, since the user may not see them: ${snapshot.hidden.join(', ')}.`)
+      this.io.warn(`\nNot checked (insufficient permissions): ${snapshot.hidden.join(', ')}.`)
   }
 }

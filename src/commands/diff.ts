@@ -17,9 +17,9 @@ import {describeJournal, listJournals} from '../operations/recreate/journal.js'
 
 export default class Diff extends ApiCommand<typeof Diff> {
   static override isExtension = true
-  static override summary = 'Show what apply would change'
+  static override summary = 'Show configuration drift: the changes that apply would make'
   static override description =
-    'Compare definitions files with the broker and show what apply would change. With --from, compare two brokers in place of files. Nothing is changed'
+    'Compare definitions files with the broker and show the changes that apply would make. With --from, compare two clusters. This command is read-only'
   static override usage = 'diff <file> [<file> ...] [--override <file>] [--prune] [--exit-code]'
   static override aliases = ['plan']
   static override examples = [
@@ -39,9 +39,9 @@ export default class Diff extends ApiCommand<typeof Diff> {
     ...scopeFlags,
     from: Flags.string({
       helpValue: '<cluster>',
-      summary: 'Compare with what another cluster has: a profile or a URL',
+      summary: 'Source cluster to use instead of files: a profile or a URL',
     }),
-    to: Flags.string({helpValue: '<cluster>', summary: 'Cluster that would change: a profile or a URL'}),
+    to: Flags.string({helpValue: '<cluster>', summary: 'Target cluster: a profile or a URL'}),
     'exit-code': Flags.boolean({summary: 'Exit with 2 if there are differences'}),
   }
   static override limits = {idleMs: 0}
@@ -50,7 +50,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
   protected override validate() {
     const {from} = this.flags
     if (from === undefined && !this.args.file) throw UsageError.notEnoughArguments()
-    if (from !== undefined && this.args.file) throw new UsageError('give either files or --from')
+    if (from !== undefined && this.args.file) throw new UsageError('specify either files or --from')
   }
 
   protected override resolveSettings() {
@@ -87,13 +87,11 @@ export default class Diff extends ApiCommand<typeof Diff> {
     for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
     for (const {journal} of await listJournals(client))
       if (comparison.dependsOn(journal))
-        this.io.warn(
-          `Note: ${describeJournal(journal)} is unfinished. Nothing is lost: the next apply finishes it first.`,
-        )
+        this.io.warn(`Note: ${describeJournal(journal)} is unfinished. The next apply resumes it first.`)
     const requiredFlags = flags.from === undefined ? listRequiredFlags(comparison.plan) : []
     await this.printResultAs(renderPlan(this.io.stdout, comparison, requiredFlags, this.isQuiet))
     if (isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
-      this.io.warn('Note: add --prune to see what is on the broker and not in the files.')
+      this.io.warn('Note: add --prune to show objects that exist only on the broker.')
     if (changes.length > 0 && !this.isObjectFormat)
       await preflightPlan(client, changes).catch((error: Error) =>
         this.io.warn(`Note: apply would fail: ${error instanceof NothingChanged ? error.reason : error.message}`),

@@ -38,9 +38,9 @@ interface Check extends CheckResult {
 }
 
 export default class Doctor extends ConfigCommand<typeof Doctor> {
-  static override summary = 'Find out what is wrong with the broker or the connection'
+  static override summary = 'Diagnose connectivity and cluster problems'
   static override description =
-    'First check the configuration file and each endpoint step by step: name, TCP, TLS certificates, HTTP, release, clock, encoded slashes, user, tags and permissions. If the management API can be used, then look for what is wrong in the cluster: alarms, nodes and links that are down, consumers that have stopped working, redelivery loops, limits that are reached, messages that are lost or that nobody consumes. Each finding is an error or a warning, and comes with the applications concerned and a suggested command'
+    'Check the configuration file and each endpoint: DNS, TCP, TLS certificates, HTTP, version, clock skew, encoded slashes, user, tags and permissions. Then check the cluster for alarms, network partitions, nodes and links that are down, stuck consumers, redelivery loops, reached limits, backlogs and unroutable messages. Each finding is an error or a warning, with the affected applications and a suggested command'
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --profile prod --vhost orders',
@@ -50,19 +50,19 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   static override ignoresDryRun = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['management', 'troubleshooting-networking']
-  static override access = 'the management tag; with the administrator tag, nothing is left out'
+  static override access = 'the management tag; the administrator tag for a complete check'
   static override exits = {
     unavailable: 'A check failed, or an error was found; warnings do not count',
-    noPermission: 'The broker refuses the user',
+    noPermission: 'The broker denied access',
   }
   static override flags = {
-    verbose: Flags.boolean({summary: 'Show also the checks that passed, and all problems of the same kind'}),
+    verbose: Flags.boolean({summary: 'Also show passed checks, and do not collapse similar findings'}),
   }
   static override defaultFormatter = 'string' as const
   static override effect = 'read' as const
 
   protected override banner() {
-    return 'Looking for problems ...'
+    return 'Running diagnostics ...'
   }
 
   protected override async work() {
@@ -77,9 +77,9 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       object: fromJson({checks: results, findings: findings.map(findingToJson), hidden}),
       rows: [...results.map(toCheckRow), ...findings.map(toFindingRow)].map((row) => Object.entries(row)),
     })
-    if (hidden.length > 0) this.io.warn(`Not looked at, since the user may not see them: ${hidden.join(', ')}.`)
+    if (hidden.length > 0) this.io.warn(`Not checked (insufficient permissions): ${hidden.join(', ')}.`)
     if (failures.length > 0) {
-      const count = failures.length === 1 ? 'One check' : `${failures.length} checks`
+      const count = failures.length === 1 ? '1 check' : `${failures.length} checks`
       const isRefused = failures.every(({isAccessDenied}) => isAccessDenied)
       throw new ToolError(`${count} failed.`, isRefused ? 'noPermission' : 'unavailable')
     }

@@ -14,9 +14,9 @@ import {describeItem} from '../operations/definitions/load/naming.js'
 
 export default class Dump extends ApiCommand<typeof Dump> {
   static override isExtension = true
-  static override summary = 'Write a clean definitions file to start from'
+  static override summary = 'Export an editable definitions file for apply'
   static override description =
-    'Write the definitions of the broker to a file that people can edit: without built-in objects and defaults, and with references instead of passwords. For a backup, use export_definitions'
+    "Export the broker's definitions as an editable file for apply, without built-in objects or default values, and with variable references instead of passwords. For a backup, use export_definitions"
   static override usage = 'dump [<file>] [--vhost <vhost>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> definitions.yaml',
@@ -28,7 +28,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     file: Args.string({description: 'File to write, as JSON if its name ends in .json (default: standard output)'}),
   }
   static override flags = {
-    vhost: {...vhost.vhost, summary: 'Write only what is in this virtual host (default: everything)'},
+    vhost: {...vhost.vhost, summary: 'Export only this virtual host (default: all)'},
     force: Flags.boolean({summary: 'Replace the file if it exists'}),
   }
   static override writesFile = true
@@ -38,7 +38,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
   protected override validate() {
     const {file = '-'} = this.args
     if (file !== '-' && !this.flags.force && existsSync(file))
-      throw new ToolError(`${file} exists: name another file, or add --force to replace it.`, 'dataError')
+      throw new ToolError(`${file} already exists: choose another file, or add --force to overwrite it.`, 'dataError')
   }
 
   protected override banner() {
@@ -59,12 +59,12 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const more = omitted.length > names.length ? [`${omitted.length - names.length} more`] : []
     if (names.length > 0)
       this.io.warn(
-        `Note: the file lacks what deletes itself, and the bindings to it, since clients create it: ${[...names, ...more].join(', ')}.`,
+        `Note: temporary objects and their bindings were omitted, because clients declare them: ${[...names, ...more].join(', ')}.`,
       )
     const variables = [...text.matchAll(/(?<!\$)\$\{env:(\w+)\}/g)].map(([, name]) => name)
     if (variables.length > 0)
       this.io.warn(
-        `Note: the file has variables in place of passwords. Set them before you use it: ${variables.join(', ')}. If you delete the password of a user from the file, the user keeps the present one.`,
+        `Note: passwords were replaced with environment variables. Set them before you apply the file: ${variables.join(', ')}. To keep the current password of a user, remove it from the file.`,
       )
   }
 }

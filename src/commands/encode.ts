@@ -5,7 +5,7 @@ import {atom, Tuple} from '../lib/erlang/term.js'
 
 export default class Encode extends BaseCommand<typeof Encode> {
   static override summary = 'Encrypt a value for advanced.config'
-  static override description = 'Encrypt an Erlang term for advanced.config; contacts no broker'
+  static override description = 'Encrypt an Erlang term for advanced.config; does not contact a broker'
   static override usage = 'encode value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = [`<%= config.bin %> <%= command.id %> '<<"bunny">>' < passphrase.txt`]
   static override section = 'Configuration and Environment'

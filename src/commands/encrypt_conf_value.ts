@@ -5,7 +5,7 @@ import {printLocalResult} from '../cli/base/print.js'
 export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValue> {
   static override summary = 'Encrypt a value for rabbitmq.conf'
   static override description =
-    'Encrypt an Erlang term for rabbitmq.conf and print it after `encrypted:`; contacts no broker'
+    'Encrypt an Erlang term for rabbitmq.conf and print it after `encrypted:`; does not contact a broker'
   static override usage =
     'encrypt_conf_value value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = [`<%= config.bin %> <%= command.id %> '"bunny"' < passphrase.txt`]

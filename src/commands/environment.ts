@@ -8,7 +8,7 @@ export default class Environment extends ApiCommand<typeof Environment> {
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet']
   static override section = 'Configuration and Environment'
   static override guides = ['configure', 'monitoring']
-  static override limitation = 'works only for the node that answers, and only from 3.9.27, 3.10.13 and 3.11.5 on'
+  static override limitation = 'works only for the serving node, and only from 3.9.27, 3.10.13 and 3.11.5 on'
   static override access = 'the administrator tag'
   static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const

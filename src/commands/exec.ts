@@ -3,7 +3,7 @@ import {ViaCommand} from '../cli/base/via.js'
 import {offlineFlag} from '../cli/flags/node_flags.js'
 
 export default class Exec extends ViaCommand<typeof Exec> {
-  static override summary = "Evaluate an Elixir expression in the node's own tool"
+  static override summary = "Evaluate an Elixir expression in the node's CLI tool"
   static override usage = 'exec <expression> [--offline]'
   static override examples = ["<%= config.bin %> <%= command.id %> '1 + 1' --offline"]
   static override section = 'Operations'

@@ -14,9 +14,9 @@ import {AlreadyReported, ToolError} from '../lib/errors.js'
 export default class Explain extends BaseCommand<typeof Explain> {
   static override isExtension = true
   static override wrapsCommand = true
-  static override summary = 'Show what a command would do, and change nothing'
+  static override summary = 'Show what a command would do without changing anything'
   static override description =
-    "Show what a command would do: its requests to the management API, or the command line for the node's own tool. Requests that only read are sent, since later requests depend on the answers. Nothing is changed, and secrets are masked"
+    'Show the management API requests or the node CLI command that a command would run. Read-only requests are sent, because later requests depend on their responses. Nothing is changed, and secrets are redacted'
   static override usage = 'explain <command> [<arguments>]'
   static override examples = ["<%= config.bin %> <%= command.id %> set_permissions -p orders alice '^orders' '.*' '.*'"]
   static override access = 'the permissions that the command needs'
@@ -30,7 +30,7 @@ export default class Explain extends BaseCommand<typeof Explain> {
     const {context} = this
     const wrapped = await findWrappedCommand(context, this.invocation)
     const {command, name} = wrapped
-    if (!command) throw new ToolError(`there is no command '${redactCommandName(name, wrapped.rawArgv)}'.`, 'usage')
+    if (!command) throw new ToolError(`unknown command '${redactCommandName(name, wrapped.rawArgv)}'.`, 'usage')
     try {
       const Class = await loadCommand(wrapped.manifest, command.id)
       const invocation = await parseCommandFlags(wrapped, Class, context.env)

@@ -10,5 +10,5 @@ export default class ForgetClusterNode extends ViaCommand<typeof ForgetClusterNo
   static override guides = ['clustering']
   static override viaReason = clusterMembershipReason
   static override args = {node: Args.string({required: true, description: 'Node to remove'})}
-  static override flags = {offline: Flags.boolean({summary: 'Change the files of a --node that is stopped too'})}
+  static override flags = {offline: Flags.boolean({summary: 'Update the cluster state of a stopped --node'})}
 }

@@ -16,9 +16,9 @@ import {assertUnbuffered} from '../output/delivery.js'
 
 export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
-  static override summary = 'Show messages of a queue'
+  static override summary = 'Inspect messages in a queue, or back them up'
   static override description =
-    'Show messages of a queue and put them back, unless --remove or --reject is given. Messages are removed only after they were printed, some at a time. In a quorum queue this can change their order, and on RabbitMQ 4.0 to 4.2 each look counts as a delivery: a warning says when a message has few left before the broker drops it'
+    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. On RabbitMQ 4.0 to 4.2, each get counts toward the delivery limit; a warning is printed when a message approaches it'
   static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
@@ -31,20 +31,25 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override args = {queue: Args.string({required: true, description: 'Name of the queue to read'})}
   static override flags = {
     ...vhost,
-    count: Flags.integer({min: 1, default: 1, helpValue: '<count>', summary: 'How many messages to get (default: 1)'}),
+    count: Flags.integer({
+      min: 1,
+      default: 1,
+      helpValue: '<count>',
+      summary: 'Maximum number of messages (default: 1)',
+    }),
     remove: Flags.boolean({summary: 'Remove the messages from the queue when they have been printed'}),
     reject: Flags.boolean({
-      summary: 'Reject the messages: they are dead-lettered if the queue says where to, else dropped',
+      summary: 'Reject the messages: they are dead-lettered if the queue has a dead-letter exchange, otherwise dropped',
     }),
     'allow-data-loss': Flags.boolean({
       summary:
-        'Also remove messages that cannot be published again as they were (with JSON), take them from a quorum queue without a delivery limit, or reject them while their dead-letter queue is down',
+        'Allow removing messages that cannot be restored exactly from JSON, removing from a quorum queue without a delivery limit, or rejecting while the dead-letter queue is down',
     }),
     'output-file': Flags.string({
       helpValue: '<file>',
       summary: 'Write the messages to a new file for publish_message --from, instead of printing them',
     }),
-    raw: Flags.boolean({summary: 'Print the payloads alone, byte for byte'}),
+    raw: Flags.boolean({summary: 'Print only the payloads, byte for byte'}),
     truncate: Flags.integer({min: 0, helpValue: '<bytes>', summary: 'Show only the first bytes of each payload'}),
     ...timeout,
   }
@@ -56,15 +61,15 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
 
   protected override validate() {
     const {remove, reject, truncate} = this.flags
-    if (remove && reject) throw new UsageError('--remove and --reject exclude each other')
+    if (remove && reject) throw new UsageError('--remove and --reject are mutually exclusive')
     if ((remove || reject) && truncate !== undefined)
-      throw new UsageError('--truncate would lose the rest of messages that are removed')
+      throw new UsageError('--truncate would discard part of each removed message')
     if ((remove || reject) && !this.recording) assertUnbuffered(this.io)
     const path = this.flags['output-file']
-    if (path === '' || path === '-') throw new UsageError('--output-file needs the name of a file')
+    if (path === '' || path === '-') throw new UsageError('--output-file requires a file name')
     const conflicts = ['raw', 'truncate', ...(this.formatterName === 'json_stream' ? [] : ['formatter'])]
     const conflict = conflicts.find((name) => this.hasFlag(name))
-    if (path && conflict) throw new UsageError(`--output-file writes whole messages as JSON: leave out --${conflict}`)
+    if (path && conflict) throw new UsageError(`--output-file writes whole messages as JSON: omit --${conflict}`)
     if (path) BackupFile.assertCreatable(path)
   }
 
@@ -113,7 +118,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       ackMode === 'keep' ? await countRemainingRequeues(this.client, queue, received) : undefined
     if (remainingRequeues !== undefined && remainingRequeues < 6)
       this.io.warn(
-        `Warning: each look counts as a delivery. After ${remainingRequeues} more the broker drops a message of '${name}'.`,
+        `Warning: each get counts toward the delivery limit. After ${remainingRequeues} more, the broker drops a message from '${name}'.`,
       )
   }
 

@@ -19,7 +19,7 @@ const algorithms = new Map([
 export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override summary = 'Print the salted hash of a password'
   static override description =
-    'Print the salted hash of a password in Base64, for add_user --pre-hashed-password and definition files; contacts no broker'
+    'Print the salted hash of a password in Base64, for add_user --pre-hashed-password and definition files; does not contact a broker'
   static override usage = 'hash_password <cleartext_password> [--hashing-algorithm <algorithm>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet < password.txt']
   static override guides = ['passwords']

@@ -41,7 +41,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
       displayAs('rate', paths('message_stats.publish_details.rate', 'message_stats.deliver_get_details.rate')),
     ),
     connection: substituteFor(
-      'process ids',
+      'process IDs',
       column<Channel>(['connection_details.name', 'node'], ({connection_details: {name} = {name: ''}, isShared}) =>
         isShared ? null : encodeConnectionName(name),
       ),

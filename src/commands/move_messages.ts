@@ -20,7 +20,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isExtension = true
   static override summary = 'Move messages from one queue to another'
   static override description =
-    'Move the messages that are ready in a queue to another queue, or to an exchange. The broker moves them itself, with a temporary shovel: no message is lost or doubled if the command is interrupted. Each message keeps its routing key, headers and properties. Messages that no binding of an exchange matches stay in the source'
+    'Move ready messages from a queue to another queue or an exchange, preserving routing keys, headers and properties. A temporary shovel with publisher confirms moves them, so interrupting rmqctl does not lose messages. A broker failure can duplicate those in flight. Unroutable messages remain in the source queue'
   static override usage = 'move_messages <source> <destination> [--count <count>] [--to-exchange] [--to-vhost <vhost>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders invoices.failed invoices',
@@ -31,19 +31,26 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override access = 'the policymaker tag and permissions in both virtual hosts, or the administrator tag'
   static override exits = {
     differs: 'Nothing was moved, because the destination would drop messages',
-    partial: 'Some messages were not moved, or the broker was away during the move',
+    partial: 'Some messages were not moved, or the broker was unavailable during the move',
   }
   static override verifyWith = 'list_queues'
   static override args = {
-    source: Args.string({required: true, description: 'Queue to take the messages from'}),
-    destination: Args.string({required: true, description: 'Queue that they go to, or with --to-exchange an exchange'}),
+    source: Args.string({required: true, description: 'Source queue'}),
+    destination: Args.string({required: true, description: 'Destination queue, or exchange with --to-exchange'}),
   }
   static override flags = {
     ...vhost,
-    count: Flags.integer({min: 1, helpValue: '<count>', summary: 'How many to move (default: all that are there now)'}),
+    count: Flags.integer({
+      min: 1,
+      helpValue: '<count>',
+      summary: 'Number of messages to move (default: all that are currently ready)',
+    }),
     'to-exchange': Flags.boolean({summary: 'Publish the messages to an exchange, with their routing keys'}),
-    'allow-data-loss': Flags.boolean({summary: 'Move messages although some of them will be dropped'}),
-    'to-vhost': Flags.string({helpValue: '<vhost>', summary: 'Virtual host of the destination (default: the same)'}),
+    'allow-data-loss': Flags.boolean({summary: 'Move messages even if some will be dropped'}),
+    'to-vhost': Flags.string({
+      helpValue: '<vhost>',
+      summary: 'Destination virtual host (default: the source virtual host)',
+    }),
     ...timeout,
   }
 
@@ -68,7 +75,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     const total = Math.min(ready, count)
     if (source.mayDropOnRequeue && total < ready && !isLossAllowed)
       throw new ToolError(
-        `nothing was moved: messages of '${name}' have been delivered so often that the broker may drop those behind the first ${total}${source.dropNote ?? ''}. Move all, without --count, or add --allow-data-loss.`,
+        `nothing was moved: messages of '${name}' are near the delivery limit, so the broker may drop those behind the first ${total}${source.dropNote ?? ''}. Move all, without --count, or add --allow-data-loss.`,
         'differs',
       )
     const destinationRef = {vhost: toVhost, name: to}

@@ -12,7 +12,7 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
   static override aliases = ['diagnostics:node_health_check']
   static override section = 'Deprecated'
   static override guides = ['monitoring']
-  static override limitation = 'the API has this check up to 3.12; from 3.13 on it does nothing, as in the original'
+  static override limitation = 'the API has this check up to 3.12; from 3.13 on it does nothing, as in rabbitmqctl'
   static override access = 'the management tag'
   static override flags = timeout
   static override defaultTimeout = 70

@@ -6,9 +6,9 @@ import {isTransient, ToolError} from '../lib/errors.js'
 import {finishCheck} from '../output/nagios.js'
 
 export default class Ping extends ApiCommand<typeof Ping> {
-  static override summary = 'Check that a node answers and accepts the credentials'
+  static override summary = 'Check that a node responds and accepts the credentials'
   static override description =
-    'Check that the management API answers and accepts the credentials. For any other node of the cluster, check that it is running'
+    'Check that the management API responds and accepts the credentials. For any other node of the cluster, check that it is running'
   static override aliases = ['diagnostics:ping']
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 5']
   static override section = 'Monitoring, observability and health checks'

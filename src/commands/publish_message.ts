@@ -10,7 +10,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   static override isExtension = true
   static override summary = 'Publish a message'
   static override description =
-    'Publish a message and wait until the broker has confirmed it. A publish is never repeated automatically. With --from it publishes what get_messages --formatter json_stream has printed: each message goes back to the queue that it comes from, and to no other, unless --exchange or --routing-key says where'
+    'Publish a message and wait for the publisher confirm. A publish is never retried. With --from, restore messages saved by get_messages: each goes only to its original queue, unless --exchange or --routing-key is set'
   static override usage = 'publish_message [<payload>] [--exchange <exchange>] [--routing-key <key>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --exchange events --routing-key invoice.created \'{"id": 7}\'',
@@ -21,12 +21,12 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   static override guides = ['publishers']
   static override access = 'the management tag and permission to write to the exchange'
   static override exits = {
-    differs: 'With --from: a full queue would drop a message for the first one',
-    partial: 'Only some of the messages were published or reached a queue',
-    unavailable: 'No message reached a queue',
+    differs: 'With --from: nothing was published, because a full queue would drop messages',
+    partial: 'Only some messages were published or routed',
+    unavailable: 'All messages were unroutable',
   }
   static override verifyWith = 'list_queues'
-  static override args = {payload: Args.string({description: 'Text of the message, or - for standard input'})}
+  static override args = {payload: Args.string({description: 'Message payload, or - for standard input'})}
   static override flags = publishFlags
 
   private publishedCount = 0
@@ -37,11 +37,11 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     const {args, flags} = this
     const sources = [args.payload, flags.file, flags.from].filter((source) => source !== undefined)
     if (sources.length === 0) throw UsageError.notEnoughArguments()
-    if (sources.length > 1) throw new UsageError('give one of <payload>, --file and --from')
+    if (sources.length > 1) throw new UsageError('specify exactly one of <payload>, --file and --from')
     if (flags.from !== undefined && flags['each-line'])
-      throw new UsageError('--from has a message on each line already')
+      throw new UsageError('--from and --each-line are mutually exclusive')
     if (flags.from === undefined && !flags.exchange && flags['routing-key'] === undefined)
-      throw new UsageError('the default exchange needs the name of a queue: give --routing-key, or another --exchange')
+      throw new UsageError('the default exchange requires a queue name: set --routing-key or --exchange')
   }
 
   protected override progress() {
@@ -85,7 +85,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
       return publishedCount === 1 ? 'Message published' : `${publishedCount} messages published`
     const subject = publishedCount === 1 ? 'the message' : `${unroutableCount} of ${publishedCount} messages`
     throw new ToolError(
-      `no queue took ${subject}: look with list_bindings where the exchange sends this routing key.`,
+      `unroutable: no queue received ${subject}. Check the bindings with describe_exchange.`,
       unroutableCount === publishedCount ? 'unavailable' : 'partial',
     )
   }

@@ -18,7 +18,7 @@ export default class Report extends ApiCommand<typeof Report> {
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation =
-    'the report lacks the command-line arguments and environment variables of the node, and whatever the help of the included commands says is missing; if a part fails, its error goes to stderr'
+    "the report omits the node's command-line arguments and environment variables, and has the limitations of the included commands; errors in individual sections go to stderr"
   static override access = 'the monitoring tag; the administrator tag to see all parts'
   static override exits = {partial: 'Some parts of the report are missing'}
   static override effect = 'read' as const

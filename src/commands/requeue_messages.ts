@@ -11,20 +11,24 @@ import {fetchMoveSource} from '../operations/messages/move/source_destination.js
 
 export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> {
   static override isExtension = true
-  static override summary = 'Send dead letters back to the queues that they come from'
+  static override summary = 'Return dead-lettered messages to their original queues'
   static override description =
-    'Send dead letters back to the queues in which they last became dead letters. Messages that come from no queue of the virtual host, or from one that no longer dead-letters, stay where they are. Each message keeps its routing key as a dead letter, and its header x-death has the original one'
+    'Return dead-lettered messages to the queues that last dead-lettered them. A message remains in place if that queue no longer exists or no longer dead-letters. Each message keeps its dead-letter routing key; the original key is in its x-death header'
   static override usage = 'requeue_messages <queue> [--count <count>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders failed']
   static override section = 'Messages'
   static override guides = ['dlx', 'shovel-dynamic']
   static override access = 'the policymaker tag, and permissions for all queues in the virtual host'
-  static override exits = {partial: 'Some messages were not moved, or the broker was away during the move'}
+  static override exits = {partial: 'Some messages were not moved, or the broker was unavailable during the move'}
   static override verifyWith = 'list_queues'
-  static override args = {queue: Args.string({required: true, description: 'Queue that holds the dead letters'})}
+  static override args = {queue: Args.string({required: true, description: 'Dead-letter queue'})}
   static override flags = {
     ...vhost,
-    count: Flags.integer({min: 1, helpValue: '<count>', summary: 'How many to take (default: all that are there now)'}),
+    count: Flags.integer({
+      min: 1,
+      helpValue: '<count>',
+      summary: 'Number of messages to process (default: all that are currently ready)',
+    }),
     ...timeout,
   }
   static override effect = 'write' as const
@@ -34,7 +38,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   }
 
   protected override banner() {
-    return `Sending dead letters of queue '${this.args.queue}' in vhost '${this.flags.vhost}' back ...`
+    return `Requeueing dead-lettered messages from queue '${this.args.queue}' in vhost '${this.flags.vhost}' ...`
   }
 
   protected override async work() {
@@ -44,9 +48,10 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     await withCancellation(this.context, this.settings, async (client, cancellation) => {
       const {result, given} = await requeueDeadLetters(client, this.io, source, {total, signal: cancellation.signal})
       if (given) await this.printResultAs(formatRequeueResult(source, given, this.flags.count && total))
-      if (given?.get(source.name)) this.io.warn('What stayed comes from no queue that sends its dead letters here.')
+      if (given?.get(source.name))
+        this.io.warn('The remaining messages did not come from a queue that dead-letters to this one.')
       if (!given && !result.wasDisrupted)
-        this.io.warn('The broker does not tell where they went: list_queues shows it.')
+        this.io.warn('The broker does not report counts per destination: check with list_queues.')
       await summarizeMove(client, {result, source, total, cancellation})
     })
   }

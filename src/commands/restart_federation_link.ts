@@ -11,7 +11,7 @@ export default class RestartFederationLink extends ApiCommand<typeof RestartFede
     'the monitoring tag, from 4.2.6 on the policymaker tag too, and access to the virtual host of the link'
   static override verifyWith = 'federation_status'
   static override args = {
-    link_id: Args.string({required: true, description: 'Id of the link, as federation_status prints it'}),
+    link_id: Args.string({required: true, description: 'Link ID, as shown by federation_status'}),
   }
   static override effect = 'write' as const
   static override actsOnNode = true

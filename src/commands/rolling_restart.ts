@@ -29,7 +29,7 @@ const defaultTimeoutSeconds = 600
 export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   static override summary = 'Restart or upgrade the nodes of a cluster, one at a time'
   static override description =
-    'Restart or upgrade the nodes of a cluster, one at a time. rmqctl decides when a node may go down, and the command of --exec restarts it. With --via, each node is drained first. It stops at the first failure: run the same command again, from any machine, to resume'
+    'Restart or upgrade the nodes of a cluster, one at a time. rmqctl waits until a node is safe to stop, then runs the --exec command to restart it. With --via, each node is drained first. It stops at the first failure: run the same command again, from any machine, to resume'
   static override usage =
     'rolling_restart --exec <command> [--upgrade-to <version>] [--enable-feature-flags] [--allow-data-loss] [--timeout <seconds>] [--dry-run] [--yes]'
   static override examples = [
@@ -52,7 +52,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       summary: 'After the upgrade, enable all stable feature flags, which cannot be undone',
     }),
     'allow-data-loss': Flags.boolean({
-      summary: 'Restart nodes although transient messages and non-durable queues are lost',
+      summary: 'Restart nodes even if transient messages and non-durable queues are lost',
     }),
     timeout: Flags.integer({
       char: 't',
@@ -67,10 +67,10 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   static override verifyWith = 'cluster_status'
   static override isExtension = true
   static override isForAllVhosts = true
-  static override singleClusterReason = 'each cluster needs a plan and a command of its own'
+  static override singleClusterReason = 'each cluster needs its own plan and restart command'
   static override exits = {
     differs: 'No node was restarted, because it is not safe or was not confirmed',
-    partial: 'The restart has stopped after it had begun: run the same command again to resume',
+    partial: 'The restart stopped partway: run the same command again to resume',
   }
 
   private options!: RestartOptions
@@ -82,9 +82,9 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
         `--exec is required, for example --exec ${shellQuote('ssh {host} sudo systemctl restart rabbitmq-server')}.`,
       )
     if (this.invocation.options.has('node'))
-      throw new UsageError('rolling_restart restarts all nodes: leave out --node, and choose the cluster with --url.')
+      throw new UsageError('rolling_restart restarts all nodes: omit --node, and choose the cluster with --url.')
     if (targetVersion !== undefined && !isKnownVersion(targetVersion))
-      throw new UsageError(`rmqctl does not know RabbitMQ ${targetVersion}, but ${formatList(knownSeries)}.`)
+      throw new UsageError(`unknown RabbitMQ version ${targetVersion}. Known series: ${formatList(knownSeries)}.`)
     if (this.flags['enable-feature-flags'] && targetVersion === undefined)
       throw new UsageError('--enable-feature-flags needs --upgrade-to.')
     if (timeout === 0) throw new UsageError('--timeout must be at least 1 second.')
@@ -122,7 +122,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     const plan = await this.plan()
     await this.assertConfirmed(plan)
     const stopDeferring = context.shutdown.defer(() =>
-      io.warn('Stopping the rolling restart. Interrupt again to exit at once, which may leave a node drained.'),
+      io.warn('Stopping the rolling restart. Interrupt again to exit immediately, which may leave a node drained.'),
     )
     const result = await new RestartRun(client, plan, this.options, {
       io,
@@ -143,7 +143,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   private async plan(): Promise<RestartPlan> {
     const plan = await planRestart(this.client, this.options).catch((error) => {
       if (error instanceof RivalRun) throw new NothingChanged(`${error.message}.`)
-      if (error instanceof TimedOut) throw new NothingChanged(`a node may be frozen, since ${error.message}`)
+      if (error instanceof TimedOut) throw new NothingChanged(`a node may be frozen, because ${error.message}`)
       throw error
     })
     plan.upgradeBlockers = prependCommandFlags(plan.upgradeBlockers, toConnectionArgs(this.invocation.options))

@@ -16,21 +16,21 @@ const frameQueueCount = 20
 
 export default class Top extends ApiCommand<typeof Top> {
   static override isExtension = true
-  static override summary = 'Watch the busiest queues, the nodes and their alarms'
+  static override summary = 'Monitor queues, nodes and alarms interactively'
   static override description =
-    'Watch the busiest queues, the nodes and their alarms on the whole screen. It only reads. In a pipe it prints one frame and ends'
+    'Monitor the busiest queues, the nodes and their alarms in a read-only, full-screen view. If stdout is not a terminal, print one snapshot and exit'
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --formatter json_stream --count 12',
   ]
-  static override singleClusterReason = 'it fills the screen'
+  static override singleClusterReason = 'it is a full-screen view'
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override access = 'the management tag; the monitoring tag to see the nodes'
   static override limits = {maxSockets: 8}
   static override flags = {
     ...vhost,
-    count: Flags.integer({min: 1, helpValue: '<number>', summary: 'Print this many times, and end'}),
+    count: Flags.integer({min: 1, helpValue: '<number>', summary: 'Exit after this many refreshes'}),
   }
   static override effect = 'read' as const
 

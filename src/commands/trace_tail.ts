@@ -30,18 +30,18 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   static override isExtension = true
   static override summary = 'Print messages as they pass through the broker'
   static override description =
-    'Print copies of messages while they are published and delivered, until you press Ctrl-C. This needs tracing, which slows the broker down, except with --exchange'
+    'Print copies of published and delivered messages until you press Ctrl-C. Except with --exchange, this requires firehose tracing, which reduces broker throughput'
   static override usage = 'trace_tail [--published [<exchange>]] [--delivered [<queue>]] [--exchange <exchange[:key]>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --exchange events:invoice.#',
     '<%= config.bin %> <%= command.id %> --vhost orders --enable --delivered invoices --count 10 --formatter json',
   ]
-  static override singleClusterReason = 'it prints messages as they come'
+  static override singleClusterReason = 'it streams its output'
   static override section = 'Messages'
   static override guides = ['firehose']
   static override access =
     'the management tag and all permissions for queues named rmqctl-trace-*; --enable needs the administrator tag'
-  static override exits = {temporary: 'Fewer messages than --count passed in time'}
+  static override exits = {temporary: 'Timed out before --count messages were received'}
   static override verifyWith = 'list_vhosts name tracing'
   static override flags = {
     ...vhost,
@@ -55,10 +55,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     }),
     exchange: Flags.string({
       helpValue: '<exchange[:key]>',
-      summary: 'Print what an exchange gets, with any routing key or with one; needs no tracing',
+      summary: 'Print messages sent to an exchange, optionally for one routing key; does not require tracing',
     }),
     count: Flags.integer({min: 1, helpValue: '<count>', summary: 'Stop after this many messages'}),
-    enable: Flags.boolean({summary: 'Turn tracing on, and off again at the end if it was off'}),
+    enable: Flags.boolean({summary: 'Enable tracing while the command runs'}),
     ...timeout,
   }
   static override effect = 'write' as const
@@ -66,7 +66,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   protected override validate() {
     const {exchange, published, delivered, enable, formatter} = this.flags
     if (exchange !== undefined && (published !== undefined || delivered !== undefined || enable))
-      throw new UsageError('--exchange needs no tracing: leave out --published, --delivered and --enable')
+      throw new UsageError('--exchange needs no tracing: omit --published, --delivered and --enable')
     if (formatter !== undefined && !/^(string|json|json_stream)$/i.test(formatter))
       throw new UsageError('trace_tail prints a line for each message, or with --formatter json an object')
   }
@@ -122,7 +122,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       remaining -= events.length
       if (messages.length === 0 && clock.now() > deadline) {
         if (remaining === Number.POSITIVE_INFINITY) return
-        throw new ToolError(`only ${count - remaining} of ${count} messages passed in ${timeout} seconds.`, 'temporary')
+        throw new ToolError(
+          `only ${count - remaining} of ${count} messages were received in ${timeout} seconds.`,
+          'temporary',
+        )
       }
       if (messages.length === 0) await clock.sleep(pollMs)
     }

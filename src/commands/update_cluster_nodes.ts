@@ -8,5 +8,5 @@ export default class UpdateClusterNodes extends ViaCommand<typeof UpdateClusterN
   static override section = 'Deprecated'
   static override guides = ['clustering']
   static override viaReason = clusterMembershipReason
-  static override args = {node: Args.string({required: true, description: 'Running member to ask'})}
+  static override args = {node: Args.string({required: true, description: 'Running cluster member to contact'})}
 }

@@ -12,9 +12,9 @@ import {planPolicyUpdate} from '../operations/definitions/plan/policy_update.js'
 
 export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
   static override isExtension = true
-  static override summary = 'Change some keys of a policy and keep the others'
+  static override summary = 'Update individual keys of a policy'
   static override description =
-    'Change some keys of a policy. Its other keys, pattern, priority and apply-to stay unless you name them. As with apply, a change that would make a queue lose messages needs --allow-data-loss'
+    'Update individual keys of a policy. Its other keys, pattern, priority and apply-to are preserved unless specified. As with apply, a change that would make a queue lose messages needs --allow-data-loss'
   static override usage = 'update_policy <name> [<key=value> ...] [--unset <key> ...]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders limit max-length=5000 --unset message-ttl',

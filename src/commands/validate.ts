@@ -7,9 +7,9 @@ import {describeMissingDependencies} from '../operations/definitions/plan/depend
 
 export default class Validate extends BaseCommand<typeof Validate> {
   static override isExtension = true
-  static override summary = 'Check definitions files without a broker'
+  static override summary = 'Validate definitions files offline'
   static override description =
-    'Check definitions files without a broker and without their secrets. References to missing objects are listed, but are not an error'
+    'Validate definitions files without contacting a broker or resolving secrets. References to missing objects are reported, but are not errors'
   static override usage = 'validate <file> [<file> ...] [--override <file>]'
   static override examples = ['<%= config.bin %> <%= command.id %> orders.yaml']
   static override ignoresDryRun = true

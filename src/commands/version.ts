@@ -4,7 +4,7 @@ import {termMap} from '../lib/erlang/term.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 
 export default class Version extends ApiCommand<typeof Version> {
-  static override summary = 'Print the version of the broker and, in rmqctl, of rmqctl itself'
+  static override summary = 'Print the rmqctl and RabbitMQ versions'
   static override aliases = ['diagnostics:version', 'plugins:version']
   static override section = 'Help'
   static override access = 'the management tag'

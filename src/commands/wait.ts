@@ -14,7 +14,7 @@ export default class Wait extends ViaCommand<typeof Wait> {
   static override viaReason = nodeFilesReason
   static override args = {pidfile: Args.string({description: "PID file of the node, on the node's machine"})}
   static override flags = {
-    pid: Flags.integer({char: 'P', helpValue: '<pid>', summary: 'Process id of the node'}),
+    pid: Flags.integer({char: 'P', helpValue: '<pid>', summary: 'Process ID of the node'}),
     ...timeout,
   }
 

@@ -27,7 +27,7 @@ export function parseProfileChanges(
   }
   const changes = new Map<string, ProfileValue | undefined>()
   const addChange = (key: SettingKey, value: ProfileValue | undefined) => {
-    if (changes.has(key)) throw new UsageError(`${key} is given twice.`)
+    if (changes.has(key)) throw new UsageError(`${key} is specified twice.`)
     changes.set(key, value)
   }
   for (const [key, rawValues] of valuesByKey) addChange(key, parseAssignment(key, rawValues))
@@ -45,7 +45,7 @@ export function parseSettingKey(key: string): SettingKey {
   if (isSettingKey(key)) return key
   const closestKey = findClosestMatch(key, settingKeys)
   const advice = closestKey ? `did you mean ${closestKey}?` : `use one of ${settingKeys.join(', ')}.`
-  throw new UsageError(`there is no setting '${key}': ${advice}`)
+  throw new UsageError(`unknown setting '${key}': ${advice}`)
 }
 
 function parseAssignment(key: SettingKey, rawValues: readonly string[]): ProfileValue {

@@ -42,7 +42,11 @@ export async function checkProfiles(context: Context, profiles: Profiles): Promi
   for (const [name, table] of tables) {
     if (isTable(table)) findings.push(...(await checkProfile(context, table, name, file)))
     else
-      findings.push({profile: name, status: 'failed', message: `${file} must hold only tables, one for each profile.`})
+      findings.push({
+        profile: name,
+        status: 'failed',
+        message: `${file} must contain only tables, one for each profile.`,
+      })
   }
   findings.push(...(await checkCurrentProfile(profiles)))
   findings.push(...(await checkRabbitmqadminProfiles(context, profiles)))
@@ -150,10 +154,10 @@ const errorChecks: {[K in SettingKey]?: SettingCheck} = {
 
 /** Each check returns a warning if the value is valid but insecure. */
 const warningChecks: {[K in SettingKey]?: (layer: SettingsLayer) => string | undefined} = {
-  insecure: ({values}) => (values.insecure ? 'Any server is trusted: cacert is safer.' : undefined),
+  insecure: ({values}) => (values.insecure ? 'Certificate verification is disabled: use cacert instead.' : undefined),
   url: (layer) => {
     const unencryptedUrl = layer.values.url?.map((url) => parseUrl(url, layer).url).find(isUnencrypted)
-    return unencryptedUrl && `Requests to ${unencryptedUrl.origin} are not encrypted: https is safer.`
+    return unencryptedUrl && `Requests to ${unencryptedUrl.origin} are not encrypted: use https.`
   },
 }
 
@@ -190,7 +194,7 @@ export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'ta
   }
   const {mode} = (process.platform !== 'win32' && (await stat(file).catch(() => undefined))) || {mode: 0}
   if ((mode & 0o044) === 0 || !usedKeys.some((key) => listSecretKeys().includes(key))) return []
-  return [{status: 'warning', message: `Others may read ${file}, which holds secrets: try chmod 600.`}]
+  return [{status: 'warning', message: `Other users can read ${file}, which contains secrets: run chmod 600.`}]
 }
 
 /** Returns the result of `action`, or the error message if it throws a ToolError. */

@@ -100,7 +100,7 @@ export class CredentialResolver {
     if (this.isUnattended || !this.context.io.canPrompt) throw missingPasswordError(username, origin)
     const getValue = this.#memoize(address.username === undefined ? username : `${username} at ${origin}`, async () => {
       const {promptForSecret} = await import('../output/prompt.js')
-      const password = await promptForSecret(this.context, `Password of ${username} at ${origin}: `)
+      const password = await promptForSecret(this.context, `Password for ${username} at ${origin}: `)
       if (password === undefined) throw missingPasswordError(username, origin)
       return password
     })
@@ -125,7 +125,7 @@ export class CredentialResolver {
     const isToken = key.startsWith('token')
     const source = layer.source(key)
     if (key === 'password_command' || key === 'token_command') {
-      if (this.isUnattended) throw new ConfigError(`The command of ${source} is not run to complete a name.`)
+      if (this.isUnattended) throw new ConfigError(`The command of ${source} is not run during shell completion.`)
       const {prepareSecretCommand} = await import('./secret_commands.js')
       const runCommand = await prepareSecretCommand(this.context, layer, key, this.commandTimeout)
       return {isToken, source, getValue: this.#memoize(layer, runCommand)}
@@ -169,7 +169,7 @@ export function validateToken(text: string): string {
 
 const missingPasswordError = (username: string, origin: string) =>
   new ConfigError(
-    `There is no password for the user ${JSON.stringify(username)} at ${origin}: give --password-file, RMQCTL_PASSWORD or a profile.`,
+    `There is no password for the user ${JSON.stringify(username)} at ${origin}: use --password-file, RMQCTL_PASSWORD or a profile.`,
   )
 
 function readFirstLine(file: string, source: string): string {

@@ -88,7 +88,7 @@ const omitSecretValue = ({source}: {source: string}): ResolvedValue => ({value: 
 
 function describePassword(username: string, secret: {source: string} | undefined): ResolvedValue {
   if (secret) return omitSecretValue(secret)
-  return username === 'guest' ? {value: ''} : {value: '', source: 'asked for at a terminal'}
+  return username === 'guest' ? {value: ''} : {value: '', source: 'interactive prompt'}
 }
 
 function describeTraceHttp(flags: ConnectionFlags, env: NodeJS.ProcessEnv): EffectiveSetting {

@@ -17,8 +17,7 @@ export const isProgramPath = (program: string): boolean => (process.platform ===
  * @throws ConfigError (78)
  */
 export function checkExecutable(env: NodeJS.ProcessEnv, program: string, path: string, source: string): void {
-  if (!findExecutable(env, path))
-    throw new ConfigError(`${program} of ${source} is not a program that this machine can run.`)
+  if (!findExecutable(env, path)) throw new ConfigError(`${program} of ${source} was not found or is not executable.`)
 }
 
 /**

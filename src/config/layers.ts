@@ -121,7 +121,7 @@ export function createProfileLayer(table: TomlTable, name: string, file: string)
   const source = (key: string) => `${key} of ${location}`
   const values: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(table)) {
-    if (!Object.hasOwn(settingKinds, key)) throw new ConfigError(`There is no setting ${source(JSON.stringify(key))}.`)
+    if (!Object.hasOwn(settingKinds, key)) throw new ConfigError(`Unknown setting ${source(JSON.stringify(key))}.`)
     const validated = validateTomlValue(key as SettingKey, source(key), value)
     values[key] = pathKeys.has(key as SettingKey) ? resolve(dirname(file), validated as string) : validated
   }
@@ -137,7 +137,7 @@ export function parseSettingArgs(key: SettingKey, args: readonly string[]): unkn
   const [text = '', ...extraArgs] = args
   if (extraArgs.length === 0) return settingKinds[key] === 'texts' ? text : parseSettingText(key, key, text)
   if (settingKinds[key] === 'texts' || settingKinds[key] === 'words') return args
-  throw new ConfigError(`${key} can be given once.`)
+  throw new ConfigError(`${key} can be specified only once.`)
 }
 
 function parseSettingText(key: SettingKey, source: string, text: string): unknown {
@@ -162,7 +162,7 @@ function splitUrls(text: string): string[] | undefined {
   return urls.length > 0 ? urls : undefined
 }
 
-const numberDescriptions = {seconds: 'a whole number of seconds', count: 'a whole number'} as const
+const numberDescriptions = {seconds: 'an integer number of seconds', count: 'an integer'} as const
 
 const isString = (value: unknown) => typeof value === 'string'
 

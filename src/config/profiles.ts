@@ -75,7 +75,8 @@ export class Profiles {
   #findNative(name: string): SettingsLayer | undefined {
     if (!this.tables.has(name)) return undefined
     const table = this.tables.get(name)
-    if (!isTable(table)) throw new ConfigError(`${this.file} must hold only tables, one for each profile, not ${name}.`)
+    if (!isTable(table))
+      throw new ConfigError(`${this.file} must contain only tables, one for each profile, not ${name}.`)
     return createProfileLayer(table, name, this.file)
   }
 }

@@ -78,7 +78,7 @@ export async function resolveSettings(
 function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}: Context): void {
   const [first, second] = layers.filter(({values}) => values.url)
   if (first?.kind === 'environment' && second && env.RMQCTL_PROFILE && io.stderr.isInteractive)
-    io.warn('Warning: RMQCTL_URL counts more than the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.')
+    io.warn('Warning: RMQCTL_URL takes precedence over the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.')
 }
 
 /**

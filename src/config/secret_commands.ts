@@ -50,7 +50,7 @@ export function splitCommand(command: string | readonly string[], source: string
   const argv = typeof command === 'string' ? shellSplit(command) : command
   if (!argv)
     throw new ConfigError(`${source} is run without a shell: put special characters in quotes, or run a script.`)
-  if (!argv[0]) throw new ConfigError(`${source} names no program.`)
+  if (!argv[0]) throw new ConfigError(`${source} does not specify a program.`)
   return argv
 }
 
@@ -84,7 +84,7 @@ async function runSecretCommand(
   try {
     const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null]
     if (isTimedOut)
-      throw new TimedOut('idle', `The command of ${source} did not end within ${pluralize(timeout, 'second')}.`)
+      throw new TimedOut('idle', `The command of ${source} did not exit within ${pluralize(timeout, 'second')}.`)
     if (code !== 0) throw new ConfigError(`The command of ${source} failed (${signal ?? `exit code ${code}`}).`)
   } finally {
     clearTimeout(timer)

@@ -30,7 +30,7 @@ export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOpt
     else validate(passphrase?.value)
     if (passphrase) tls.passphrase = passphrase.value
   } else if (key) {
-    throw new ConfigError(`${key.source} needs a certificate too: give it with --cert.`)
+    throw new ConfigError(`${key.source} requires a certificate: specify it with --cert.`)
   }
   return tls
 }
@@ -58,7 +58,7 @@ async function promptForPassphrase(
   validate: (secret: string) => void,
 ): Promise<string> {
   const {promptForSecret} = await import('../output/prompt.js')
-  const secret = (await promptForSecret(context, `Passphrase of ${value}: `)) ?? ''
+  const secret = (await promptForSecret(context, `Passphrase for ${value}: `)) ?? ''
   validate(secret)
   return secret
 }
@@ -78,7 +78,7 @@ function validateKeyPair(files: KeyPairFiles, certPem: string, keyPem: string, s
   }
   if (!isMatch) {
     throw new ConfigError(
-      `The key in ${key.value} of ${key.source} does not belong to the certificate in ${cert.value} of ${cert.source}.`,
+      `The key in ${key.value} of ${key.source} does not match the certificate in ${cert.value} of ${cert.source}.`,
     )
   }
 }
@@ -86,6 +86,6 @@ function validateKeyPair(files: KeyPairFiles, certPem: string, keyPem: string, s
 function describeUnusableKey({value, source}: TlsFile, pem: string, secretSource: string | undefined): string {
   if (!isEncrypted(pem)) return `The file ${value} of ${source} has no valid PEM private key.`
   return secretSource === undefined
-    ? `The key in ${value} of ${source} is encrypted: give its passphrase in RMQCTL_KEY_PASSPHRASE or as key_passphrase of a profile.`
-    : `The passphrase of ${secretSource} does not open the key in ${value} of ${source}.`
+    ? `The key in ${value} of ${source} is encrypted: set its passphrase in RMQCTL_KEY_PASSPHRASE or as key_passphrase of a profile.`
+    : `The passphrase of ${secretSource} does not decrypt the key in ${value} of ${source}.`
 }

@@ -28,7 +28,7 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
     throw createError('has an @ in its path (a user or password may need percent-encoding)')
   if (url.search || url.hash)
     throw createError(
-      `must not have a query or a fragment${url.hash.startsWith('#/') ? ': leave out /#/ and what follows' : ''}`,
+      `must not have a query or a fragment${url.hash.startsWith('#/') ? ': remove /#/ and everything after it' : ''}`,
     )
   if (url.hostname.includes(',')) throw createError('must be a single URL')
 

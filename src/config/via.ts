@@ -36,7 +36,7 @@ export async function resolveViaSettings(flags: ConnectionFlags, context: Contex
   if (via.layer.file !== undefined) await assertTrusted(via.layer.file, `${via.source} is not run`)
   const node = findNode(layers)
   if (!node && hasNodePlaceholder(template))
-    throw new UsageError(`${via.source} needs the name of a node: give it with --node.`, 'usage', 'Error')
+    throw new UsageError(`${via.source} requires a node name: specify it with --node.`, 'usage', 'Error')
   // Combined with a URL, a name without a host stands for the serving node, whose host is unknown.
   if (node && hasNodePlaceholder(template) && findSetting(layers, 'url') && !resolveNodeNameWithUrl(node.value))
     throw createViaError(

@@ -215,7 +215,7 @@ export class NoSuchObject extends ToolError {
 export class InvalidName extends ToolError {
   override name = 'InvalidName'
 
-  constructor(name: string, reason = 'the server would take it for a part of the path') {
+  constructor(name: string, reason = 'the server would interpret it as part of the path') {
     super(`${JSON.stringify(name)} cannot be addressed over the management API: ${reason}.`, 'dataError')
   }
 }

@@ -29,7 +29,7 @@ export async function findTrustProblem(file: string): Promise<TrustProblem | und
     const stats = await lstat(nextPath).catch(() => undefined)
     if (!stats) return undefined
     if (stats.uid !== uid && stats.uid !== 0)
-      return {reason: `${nextPath} belongs to another user`, remedy: 'use a file of your own'}
+      return {reason: `${nextPath} belongs to another user`, remedy: 'use a file that you own'}
     if (stats.isSymbolicLink()) {
       if (++linkCount > maxSymlinks) return undefined
       const target = await readlink(nextPath)
@@ -52,7 +52,7 @@ export async function findTrustProblem(file: string): Promise<TrustProblem | und
  */
 export async function assertTrusted(file: string, messagePrefix: string): Promise<void> {
   const problem = await findTrustProblem(file)
-  if (problem) throw new ConfigError(`${messagePrefix}, since ${problem.reason}: ${problem.remedy}.`)
+  if (problem) throw new ConfigError(`${messagePrefix}, because ${problem.reason}: ${problem.remedy}.`)
 }
 
 const splitPath = (path: string) => path.split('/').filter((name) => name !== '')

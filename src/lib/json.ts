@@ -71,8 +71,8 @@ export async function findSyntaxError(text: string): Promise<{position: string; 
   const offset = await findErrorOffset(text)
   const trailingComma = /,\s*$/.exec(text.slice(0, offset))
   return trailingComma && /^[\]}]/.test(text.slice(offset))
-    ? {position: formatPosition(text, trailingComma.index), reason: 'this comma is one too many'}
-    : {position: formatPosition(text, offset), reason: 'the JSON is broken here'}
+    ? {position: formatPosition(text, trailingComma.index), reason: 'unexpected comma'}
+    : {position: formatPosition(text, offset), reason: 'invalid JSON'}
 }
 
 async function findErrorOffset(text: string): Promise<number> {

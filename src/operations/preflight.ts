@@ -97,7 +97,7 @@ const checkTag: Check = async (client, {purpose, tag}) => {
   if (tag === undefined) return undefined
   const {name, tags} = await session.whoami(client)
   const hasTag = session.parseTags(tags).some((each) => tagsByAccessLevel[tag].includes(each))
-  return hasTag ? undefined : `user '${name}' needs the tag ${tag} to ${purpose}`
+  return hasTag ? undefined : `user '${name}' needs the ${tag} tag to ${purpose}`
 }
 
 const checkPermissions: Check = async (client, {purpose, permissions: required = [], plannedGrants = []}) => {
@@ -132,7 +132,7 @@ const checkPlugins: Check = async (client, {purpose, plugins: names = []}) => {
 
 const checkStatistics: Check = async (client, {purpose, needsStatistics}) =>
   needsStatistics && !(await hasStatistics(client))
-    ? `rmqctl has to see the clients to ${purpose}, but ${statisticsDisabledReason}`
+    ? `rmqctl must list clients to ${purpose}, but ${statisticsDisabledReason}`
     : undefined
 
 /** Only users with the monitoring tag see the nodes. For others, the broker rejects what it cannot do. */

@@ -65,7 +65,7 @@ describe('trace_on and trace_off', () => {
       const {exitCode, stderr} = await runRmqctl(one, [name, ...inVhost, '-n', two.node])
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
-        `Error: the management API switches tracing only for the node that answers (${one.node}): use the URL of ${two.node}.\n`,
+        `Error: the management API switches tracing only for the serving node (${one.node}): use the URL of ${two.node}.\n`,
       )
     }
     expect(await traced()).toEqual(before)

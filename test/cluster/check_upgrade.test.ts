@@ -150,8 +150,8 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
       await callApi(broker, 'PUT', '/users/watcher', {password: 's3cret', tags: 'monitoring'})
       const env = {RMQCTL_USERNAME: 'watcher', RMQCTL_PASSWORD: 's3cret'}
       const {stdout} = await runRmqctl(broker, ['check_upgrade', '4.3'], {...asRmqctl, env})
-      expect(stdout).toMatch(/^unknown +user 'watcher' may not see virtual hosts that it has no access to/m)
-      if (!isOld) expect(stdout).toMatch(/^blocker +some queues that this user may not see are neither durable nor/m)
+      expect(stdout).toMatch(/^unknown +user 'watcher' cannot see virtual hosts that it has no access to/m)
+      if (!isOld) expect(stdout).toMatch(/^blocker +some queues that this user cannot see are neither durable nor/m)
     })
   })
 })

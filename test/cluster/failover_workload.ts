@@ -21,7 +21,7 @@ export interface IterationResult {
 
 export const isWriteRequest = (request: string) => !request.startsWith('GET ')
 export const unknownOutcomePattern =
-  / was sent but not answered, so it may have taken effect\. Check list_\w+ before you retry\.$/
+  / was sent but got no response, so it may have taken effect\. Check list_\w+ before you retry\.$/
 
 /** Lists the users that the workload modifies or deletes. */
 export const listWorkloadUsers = (iterationCount: number) =>

@@ -98,7 +98,7 @@ describe('a cluster of three nodes', () => {
       expect({words, exitCode, stderr}).toEqual({
         words,
         exitCode: 69,
-        stderr: expect.stringMatching(/^Error: the management API reports .* only for the node that answers .*\n$/),
+        stderr: expect.stringMatching(/^Error: the management API reports .* only for the serving node .*\n$/),
       })
     }
     expect(await run('-n', 'nosuch@localhost', 'is_running')).toMatchObject({exitCode: 69, stdout: ''})

@@ -108,7 +108,7 @@ describe('a cluster of two nodes', () => {
   })
 
   it('cluster_status differs only in the Erlang versions of other nodes', async () => {
-    recordDifference('the API has the Erlang version only of the node that answers')
+    recordDifference('the API has the Erlang version only of the serving node')
     const other = RegExp(`^(${two.node}: RabbitMQ .* on Erlang|Node: ${two.node}, status:) .*$`, 'gm')
     const lines = (text: string) =>
       normalizeStderr(text)
@@ -123,7 +123,7 @@ describe('a cluster of two nodes', () => {
     expect(lines(own.stdout)).toEqual(lines(original.stdout))
     const maintenance = isVersionAtLeast('3.13') ? '' : `, nor whether ${two.node} is under maintenance`
     expect(own.stderr).toBe(
-      `Warning: the management API does not tell the Erlang version of ${two.node}${maintenance}.\n`,
+      `Warning: the management API does not report the Erlang version of ${two.node}${maintenance}.\n`,
     )
   })
 

@@ -298,7 +298,7 @@ describe('the replicas of quorum queues on one node', () => {
   afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
   describe.runIf(release === '3.10.8')('on a release that cannot change them over HTTP', () => {
-    const lacking = 'Error: RabbitMQ 3.10.8 does not have changes to replicas over HTTP, which came with 3.11.19.\n'
+    const lacking = 'Error: RabbitMQ 3.10.8 does not have changes to replicas over HTTP, added in 3.11.19.\n'
     for (const args of [
       ['add_member', '-q', ...p, 'qq', broker.node],
       ['delete_member', '-q', ...p, 'qq', broker.node],
@@ -361,7 +361,7 @@ describe('the replicas of quorum queues on one node', () => {
     ['rebalance', 'all', '--vhost-pattern', 'x'],
   ]) {
     it(`refuses ${args.join(' ')}`, async () => {
-      const stderr = 'Error: the management API can only rebalance all queues at once: leave out the patterns.\n'
+      const stderr = 'Error: the management API can only rebalance all queues at once: omit the patterns.\n'
       expect(await run(broker, ...args)).toEqual({exitCode: 69, stdout: '', stderr})
     })
   }
@@ -381,7 +381,7 @@ describe.skipIf(release === '3.10.8')('a broker that allows no changes of replic
         const {exitCode, stderr} = await run(broker, ...args)
         expect(exitCode).toBe(69)
         expect(stderr).toMatch(
-          /^Error: the configuration of the broker forbids changes to replicas over the management API: .*\n$/,
+          /^Error: the broker configuration forbids changes to replicas over the management API: .*\n$/,
         )
       }
     } finally {

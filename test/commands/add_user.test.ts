@@ -93,7 +93,7 @@ describe('add_user', () => {
       exitCode: 70,
       stdout: banner,
       stderr:
-        "Error: somebody else created user 'alice' at the same time: the user now has the password given here and no tags.\n",
+        "Error: another client created user 'alice' at the same time: the user now has the password given here and no tags.\n",
     })
   })
 

@@ -76,10 +76,10 @@ describe('add_vhost', () => {
 
   for (const [status, end] of [
     [401, /DELETE \/api\/permissions\/orders\/guest \(401\): No\.\n$/],
-    [500, /answered 500 to DELETE \/api\/permissions\/orders\/guest: No\.\n$/],
+    [500, /returned 500 for DELETE \/api\/permissions\/orders\/guest: No\.\n$/],
     [
       504,
-      /answered 504 to DELETE \/api\/permissions\/orders\/guest: No\. DELETE \S+ was sent but not answered, .* Check list_vhosts before you retry\.\n$/,
+      /returned 504 for DELETE \/api\/permissions\/orders\/guest: No\. DELETE \S+ was sent but got no response, .* Check list_vhosts before you retry\.\n$/,
     ],
   ] as const) {
     it(`says that its permissions stay if their removal is answered with ${status}`, async () => {
@@ -103,7 +103,8 @@ describe('add_vhost', () => {
     expect(await run('add_vhost', 'orders')).toEqual({
       exitCode: 65,
       stdout: banner,
-      stderr: 'Error: http://localhost:15672 answered 400 to PUT /api/vhosts/orders: Unsupported default queue type.\n',
+      stderr:
+        'Error: http://localhost:15672 returned 400 for PUT /api/vhosts/orders: Unsupported default queue type.\n',
     })
   })
 

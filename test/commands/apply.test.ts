@@ -98,7 +98,9 @@ describe('apply', () => {
       .times(4)
       .reply(404, notFound)
     const {exitCode, stdout} = await run('apply', file())
-    expect(stdout).toContain('failed: the broker has made none of the queues: it waits until as many nodes run as ')
+    expect(stdout).toContain(
+      'failed: the broker has created none of the queues: it defers them until the cluster reaches ',
+    )
     expect(exitCode).toBe(2)
   })
 
@@ -109,7 +111,7 @@ describe('apply', () => {
     )
     expect(await run('apply', old)).toMatchObject({
       exitCode: 2,
-      stdout: expect.stringContaining('cannot be applied: RabbitMQ 4.3.6 refuses x-queue-master-locator\n'),
+      stdout: expect.stringContaining('cannot be applied: RabbitMQ 4.3.6 rejects x-queue-master-locator\n'),
     })
   })
 
@@ -192,7 +194,7 @@ describe('apply on a broker that changes after the plan was made', () => {
 
   it('does not prune a queue that has messages now', async () => {
     const broker = brokerThatChanges((changed) => changed.addQueue('orders', createMessages(1)))
-    expect((await prune()).stdout).toContain('it is in use since the plan was made')
+    expect((await prune()).stdout).toContain('it has come into use since the plan was made')
     expect(broker.writes).toEqual([])
   })
 })
@@ -218,7 +220,7 @@ describe('apply with a policy that limits the length of a queue', () => {
       if (++counts === 2) queue.messages = createMessages(3)
     })
     const outcome = await limit()
-    expect(outcome.stdout).toContain('would lose messages by now')
+    expect(outcome.stdout).toContain('would now lose messages')
     expect(broker.writes).toEqual([])
   })
 })

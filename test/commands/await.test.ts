@@ -64,7 +64,7 @@ describe('await', () => {
       queueWith(() => 0)
       expect(await run('await', '-t', '3', 'check_queue', 'q', 'messages=0')).toMatchObject({
         exitCode: 75,
-        stderr: expect.stringContaining('it has passed only just now'),
+        stderr: expect.stringContaining('it has not passed for long enough'),
       })
     })
 
@@ -81,11 +81,11 @@ describe('await', () => {
   })
 
   for (const [words, reason] of [
-    [['delete_queue', 'q'], 'await repeats only checks and lists, not delete_queue'],
-    [['config', 'remove', 'prod'], 'await repeats only checks and lists'],
-    [['await', 'check_queue', 'q'], 'await repeats only checks and lists'],
+    [['delete_queue', 'q'], 'await supports only checks and lists, not delete_queue'],
+    [['config', 'remove', 'prod'], 'await supports only checks and lists'],
+    [['await', 'check_queue', 'q'], 'await supports only checks and lists'],
     [['check_queue'], 'not enough arguments.'],
-    [['check_queues', 'q'], "there is no command 'check_queues'"],
+    [['check_queues', 'q'], "unknown command 'check_queues'"],
     [[], 'not enough arguments.'],
   ] as const) {
     it(`refuses ${words.join(' ') || 'no command'}, without a request`, async () => {

@@ -168,14 +168,14 @@ describe('batch', () => {
       `Error: nothing was run: ${[
         'line 2: not enough arguments',
         'line 3: Info key(s) bogus are not supported',
-        "line 4: there is no command 'no_such_command'",
+        "line 4: unknown command 'no_such_command'",
         'line 5: a batch cannot contain another batch',
         'line 6: --url applies to the whole batch, not to one line',
         'line 7: the operator | works only in a shell: put it in single quotes',
         'line 8: unknown option --bogus',
         'line 9: Bad argument: password cannot be an empty string',
-        "line 10: there is no command 'no_such'",
-        "line 11: a batch cannot run commands that need the node's own tool",
+        "line 10: unknown command 'no_such'",
+        "line 11: a batch cannot run commands that need the node's CLI tool",
       ].join('; ')}.\n`,
     )
   })

@@ -26,7 +26,7 @@ describe('check_if_any_deprecated_features_are_used', () => {
     mockOverview('3.10.8')
     get().reply(404, notFound)
     const outcome = await run('diagnostics', 'check_if_any_deprecated_features_are_used', '-q')
-    const stderr = 'Error: RabbitMQ 3.10.8 does not have a list of deprecated features, which came with 3.13.\n'
+    const stderr = 'Error: RabbitMQ 3.10.8 does not have a list of deprecated features, added in 3.13.\n'
     expect(outcome).toEqual({exitCode: 69, stdout: '', stderr})
   })
 })

@@ -131,12 +131,12 @@ describe('check_queue', () => {
   })
 
   for (const [words, reason] of [
-    [['messages'], "'messages' is no condition: write it as column=value, such as messages=0"],
+    [['messages'], "'messages' is not a valid condition: write it as column=value, such as messages=0"],
     [['size=0'], 'Info key(s) size are not supported'],
     [['pid=0'], 'the management API has no pid'],
-    [['--min', 'messages=few'], "messages>=few: 'few' is no number, no size and no date"],
-    [['messages= 0'], "'messages= 0' has a space too many"],
-    [['state!=running '], "'state!=running ' has a space too many"],
+    [['--min', 'messages=few'], "messages>=few: 'few' is not a number, size or date"],
+    [['messages= 0'], "'messages= 0' has an extra space"],
+    [['state!=running '], "'state!=running ' has an extra space"],
     [['policy='], "'policy=' has no value: to find empty ones, write 'policy~^$'"],
     [['name~('], 'the pattern "(" cannot be used: Unterminated group'],
   ] as const) {

@@ -31,18 +31,18 @@ describe('check_upgrade', () => {
   it('exits with 64 for a release that it does not know', async () => {
     const {exitCode, stdout, stderr} = await run('check_upgrade', '5.0')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
-    expect(stderr).toContain('rmqctl does not know RabbitMQ 5.0, but 3.11, 3.12, 3.13, 4.0, 4.1, 4.2 and 4.3.\n')
+    expect(stderr).toContain('unknown RabbitMQ version 5.0. Known series: 3.11, 3.12, 3.13, 4.0, 4.1, 4.2 and 4.3.\n')
   })
 
   it('checks an export without a broker', async () => {
     const file = write('export.json', JSON.stringify(exported))
     const {exitCode, stdout, stderr} = await run('check_upgrade', '4.3', '--file', file)
-    expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: '3 things must be repaired before the upgrade.\n'})
+    expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: '3 problems must be fixed before the upgrade.\n'})
     const [heading, blank, ...lines] = stdout.split('\n')
-    expect([heading, blank]).toEqual([`${file} · RabbitMQ 3.10.8 → 4.3 · by way of 3.11, 3.12, 3.13 and 4.2`, ''])
+    expect([heading, blank]).toEqual([`${file} · RabbitMQ 3.10.8 → 4.3 · via 3.11, 3.12, 3.13 and 4.2`, ''])
     expect(lines[0]).toMatch(/^blocker +queue "tmp" is neither durable nor exclusive, /)
     expect(stdout).toMatch(/^breaking {2}queue "q1" is mirrored.*\n {12}rmqctl convert_queues -p \/ --dry-run\n/m)
-    expect(stdout).toMatch(/^unknown {3}a file tells nothing about .* check the running cluster too$/m)
+    expect(stdout).toMatch(/^unknown {3}feature flags, .* also check the running cluster$/m)
   })
 
   it('prints findings for programs', async () => {
@@ -73,7 +73,7 @@ describe('check_upgrade', () => {
       const lines = stdout.replaceAll(file, 'FILE').split('\n')
       return [exitCode, lines[0], lines.at(-2)]
     }
-    const wholeWay = 'For the whole way: rmqctl check_upgrade 4.3 --file FILE'
+    const wholeWay = 'To check the full upgrade path: rmqctl check_upgrade 4.3 --file FILE'
     expect(await advice('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2', wholeWay])
     expect(await advice('4.2.1')).toEqual([69, 'FILE · RabbitMQ 4.2.1 → 4.3', expect.not.stringContaining('way')])
     expect(await advice('4.3.6')).toEqual([
@@ -148,7 +148,7 @@ describe('check_upgrade on a degraded cluster', () => {
     createBroker('4.3.6').on(/^GET \/nodes$/, () => [200, [{name: 'rabbit@two', running: false}]])
     const {exitCode, stdout} = await run('check_upgrade')
     expect(exitCode).not.toBe(0)
-    expect(stdout).toContain('rabbit@two does not run')
+    expect(stdout).toContain('rabbit@two is down')
     expect(stdout).not.toContain('nothing to upgrade')
   })
 

@@ -39,7 +39,7 @@ describe('clear_operator_policy', () => {
     list().reply(200, [])
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
-    expect(stderr).toContain('answered 500')
+    expect(stderr).toContain('returned 500')
   })
 
   it('says that the administrator has turned off such changes', async () => {

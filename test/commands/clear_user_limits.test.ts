@@ -41,7 +41,7 @@ describe('clear_user_limits', () => {
   it('does not call the user unknown for every answer of 500', async () => {
     remove().reply(500, {error: 'Internal Server Error', reason: 'No'})
     management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
-    const stderr = 'Error: http://localhost:15672 answered 500 to DELETE /api/user-limits/alice/max-channels: No.\n'
+    const stderr = 'Error: http://localhost:15672 returned 500 for DELETE /api/user-limits/alice/max-channels: No.\n'
     expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 })

@@ -146,7 +146,7 @@ describe('close_all_connections', () => {
     expect(await run(...words)).toEqual({
       exitCode: 3,
       stdout: banner,
-      stderr: `Error: closed 2 of 3 connections. ${origin} answered 500 to DELETE /api/connections/c: noproc.\n`,
+      stderr: `Error: closed 2 of 3 connections. ${origin} returned 500 for DELETE /api/connections/c: noproc.\n`,
     })
   })
 

@@ -66,7 +66,7 @@ describe('close_connection', () => {
     ['10.0.0.5:50123', ''],
     ['billing', ''],
     // This is what a shell leaves of the word in the column pid.
-    ['10.0.0.5:50123-', expect.stringContaining('Put the name in quotes.')],
+    ['10.0.0.5:50123-', expect.stringContaining('Quote the name.')],
   ] as const) {
     it(`finds the connection of the client ${typed}`, async () => {
       remove(encodeURIComponent(typed)).reply(404, notFound)
@@ -91,7 +91,7 @@ describe('close_connection', () => {
       exitCode: 65,
       stdout: 'Closing connection <0.123.0>, reason: why...\n',
       stderr:
-        "Error:\nthere is no connection '<0.123.0>', and the management API does not accept process ids: use the pid that list_connections of rmqctl prints.\n",
+        "Error:\nthere is no connection '<0.123.0>', and the management API does not accept process IDs: use the pid that rmqctl list_connections prints.\n",
     })
   })
 

@@ -239,7 +239,7 @@ describe('cluster_status', () => {
       {name: three, type: 'disc', running: false},
       node(one, {partitions: [three, two], mem_alarm: true}),
     ]
-    const gaps = `Warning: the management API does not tell the Erlang version of ${two}, nor whether ${two} is under maintenance.\n`
+    const gaps = `Warning: the management API does not report the Erlang version of ${two}, nor whether ${two} is under maintenance.\n`
 
     it('prints what the API knows, and warns of what it lacks', async () => {
       mockOverview()
@@ -293,7 +293,7 @@ describe('cluster_status', () => {
         mockOverview()
         management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, trouble)
         const outcome = await run('--url', origin, '-n', name, 'cluster_status')
-        const stderr = `Error: unable to perform an operation on node '${name}': rabbit@one answers at ${origin}, and its cluster has no running node of that name. Set the URL of ${name}, or do without --node.\n`
+        const stderr = `Error: unable to perform an operation on node '${name}': rabbit@one responds at ${origin}, and its cluster has no running node of that name. Set the URL of ${name}, or remove --node.\n`
         expect(outcome).toEqual({exitCode: 69, stdout: '', stderr})
       })
     }
@@ -382,7 +382,7 @@ describe('cluster_status', () => {
     const {exitCode, stdout, stderr} = await run('cluster_status')
     expect(exitCode).toBe(0)
     expect(stdout).toMatch(/\n\nFeature flags\n\n?$/)
-    expect(stderr).toBe('Warning: the management API does not tell the feature flags.\n')
+    expect(stderr).toBe('Warning: the management API does not report the feature flags.\n')
   })
 
   it('exits with 77 if the user may not see the nodes', async () => {

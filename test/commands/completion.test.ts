@@ -37,7 +37,7 @@ describe('completion', () => {
     })
     expect(await run('completion', 'bash', '--for', '$(touch x)')).toMatchObject({
       exitCode: 64,
-      stderr: expect.stringContaining('is none of the names'),
+      stderr: expect.stringContaining('is not a supported symlink name'),
     })
   })
 })

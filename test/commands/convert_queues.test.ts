@@ -75,7 +75,7 @@ describe('convert_queues', () => {
     broker({queues})
     const {exitCode, stdout, stderr, lines} = await plan()
     expect(exitCode).toBe(0)
-    expect(stderr).toContain('Note: "b" stays classic, since it is not durable.')
+    expect(stderr).toContain('Note: "b" stays classic, because it is not durable.')
     expect(stdout).toMatch(/\* queue +d +declarations with x-max-priority fail with 406/)
     expect(stdout).toMatch(/\* queues +a and d +declarations with x-queue-type: classic fail with 406/)
     expect(lines).toEqual([
@@ -110,8 +110,8 @@ describe('convert_queues', () => {
     const channels = [{vhost: '/', name: 'c (1)', user: 'web', connection_details: {name: 'c'}, ...polled}]
     broker({queues: [createClassicQueue('polled', polled), createClassicQueue('idle')], channels})
     const {stdout} = await run('convert_queues', '--dry-run')
-    expect(stdout).toMatch(/± queue +polled .*\n +keeps out clients of web/)
-    expect(stdout.match(/keeps out/g)).toHaveLength(1)
+    expect(stdout).toMatch(/± queue +polled .*\n +temporarily blocks clients of web/)
+    expect(stdout.match(/temporarily blocks/g)).toHaveLength(1)
   })
 
   it('lists the changes of behaviour in JSON, and changes nothing if one loses messages', async () => {
@@ -132,7 +132,7 @@ describe('convert_queues', () => {
     })
     expect(await run('convert_queues', '--disconnect')).toMatchObject({
       exitCode: 2,
-      stdout: expect.stringContaining('it may expire with its messages and bindings while its clients are kept out'),
+      stdout: expect.stringContaining('it may expire with its messages and bindings while its clients are blocked'),
     })
   })
 

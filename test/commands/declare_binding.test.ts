@@ -21,7 +21,7 @@ describe('declare_binding', () => {
       stdout: expect.stringMatching(/\nThe binding was created\n$/),
       stderr: '',
     })
-    expect(await declare()).toMatchObject({exitCode: 0, stdout: expect.stringContaining('already there')})
+    expect(await declare()).toMatchObject({exitCode: 0, stdout: expect.stringContaining('already exists')})
     expect(broker.writes).toEqual(['POST /bindings/e/events/q/orders'])
     expect(broker.bindings).toMatchObject([{routing_key: 'paid'}])
   })

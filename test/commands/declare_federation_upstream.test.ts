@@ -32,7 +32,7 @@ describe('declare_federation_upstream', () => {
   it('creates an upstream once', async () => {
     const args = ['--uri', uri, '--max-hops', '2', '--message-ttl', '0', '--trust-user-id']
     expect(await declare(...args)).toEqual({exitCode: 0, stdout: 'The federation upstream was created\n', stderr: ''})
-    expect(await declare(...args)).toMatchObject({exitCode: 0, stdout: 'The federation upstream was already there\n'})
+    expect(await declare(...args)).toMatchObject({exitCode: 0, stdout: 'The federation upstream already exists\n'})
     expect(stored).toEqual({uri, 'max-hops': 2, 'message-ttl': 0, 'trust-user-id': true, 'ack-mode': 'on-confirm'})
     expect(broker.writes).toHaveLength(1)
   })
@@ -60,7 +60,7 @@ describe('declare_federation_upstream', () => {
 
   it.each([
     [`"${uri}" not a valid URI: {bad,["app","s3cret"]}`, '["app","****"]'],
-    [`not a valid URI: [${[...Buffer.from(uri)]}]`, 'it quotes a secret'],
+    [`not a valid URI: [${[...Buffer.from(uri)]}]`, 'it contains a secret'],
     ['component federation-upstream not found', 'rabbitmq-plugins enable rabbitmq_federation'],
   ])('explains the rejection %s', async (reason, message) => {
     rejection = reason

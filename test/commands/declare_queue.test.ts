@@ -26,7 +26,7 @@ describe('declare_queue', () => {
     broker.addQueue('orders')
     expect(await run('declare_queue', 'orders')).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringContaining('already there'),
+      stdout: expect.stringContaining('already exists'),
     })
     expect(await run('declare_queue', 'orders', '--transient')).toMatchObject({
       exitCode: 65,

@@ -41,7 +41,7 @@ describe('declare_shovel', () => {
   it('does not restart an equivalent shovel', async () => {
     broker.shovels.set('mover', {...value, 'src-uri': [local], 'src-protocol': 'amqp091', 'prefetch-count': 5})
     expect((await declare('-q --src-queue a --dest-queue b --src-prefetch-count 5')).stdout).toBe(
-      'The shovel was already there\n',
+      'The shovel already exists\n',
     )
     expect(broker.writes).toEqual([])
   })

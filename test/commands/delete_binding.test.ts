@@ -35,7 +35,7 @@ describe('delete_binding', () => {
     broker.on(/^DELETE /, () => [204])
     expect(await run('delete_binding', 'events', 'orders', '--routing-key', 'paid')).toMatchObject({
       exitCode: 69,
-      stderr: expect.stringContaining('still has it'),
+      stderr: expect.stringContaining('still exists'),
     })
   })
 

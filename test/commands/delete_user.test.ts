@@ -64,6 +64,6 @@ describe('delete_user', () => {
       .query(true)
       .reply(200, [{name: 'guest', tags: []}])
     const {exitCode, stdout} = await run('delete_user', '--match', '.*', '--yes')
-    expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('No users match.\nLeft out: 1 ')})
+    expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('No users match.\nExcluded: 1 ')})
   })
 })

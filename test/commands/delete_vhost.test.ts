@@ -88,6 +88,6 @@ describe('delete_vhost', () => {
     const queues = ['/', 'a', 'b'].map((vhost) => ({name: 'q', vhost, type: 'classic', messages: 600}))
     management().get('/api/queues').query(true).reply(200, queues)
     const {stderr} = await run('delete_vhost', '--match', '.*')
-    expect(stderr).toBe('Queues in them: 2, with 1,200 messages. Nothing was deleted. Add --yes to delete them.\n')
+    expect(stderr).toBe('Affected queues: 2, with 1,200 messages. Nothing was deleted. Add --yes to delete them.\n')
   })
 })

@@ -71,7 +71,7 @@ Some messages may be unroutable.
 
   it.each([
     ['event', 65, "there is no exchange 'event' in vhost '/': did you mean 'events'?"],
-    ['events --header region', 64, '--header takes name=value'],
+    ['events --header region', 64, '--header expects name=value'],
     ['events --header CC=["a"]', 64, 'CC and BCC'],
   ])('refuses %s with %i', async (line, exitCode, message) => {
     const outcome = await run('describe_exchange', ...line.split(' '))

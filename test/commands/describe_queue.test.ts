@@ -90,27 +90,27 @@ describe('describe_queue', () => {
       ...{exitCode: 0, stderr: ''},
       stdout: `Queue "invoices" in vhost "orders"
   type           quorum, durable
-  state          running on rabbit@one, with rabbit@two (offline), rabbit@zero
-  messages       1,250: 1,200 ready, 50 held by consumers
-  growth         1.0 a second in the last minute
-  per second     2.0 arrive, 1.0 are delivered, 1.0 are acknowledged
-  keeps          at most 10,000 messages, each message for up to 21 deliveries; when it is full, the oldest become dead letters
+  state          running on rabbit@one, replicas on rabbit@two (offline), rabbit@zero
+  messages       1,250: 1,200 ready, 50 unacknowledged
+  growth         1.0 per second in the last minute
+  per second     2.0 published, 1.0 delivered, 1.0 acknowledged
+  limits         at most 10,000 messages, delivery limit 20; when it is full, the oldest are dead-lettered
   policy         all
   not in effect  lazy: quorum queues do not support its queue-mode
-  not in effect  short: policy "all" goes before it
+  not in effect  short: policy "all" takes precedence
   arguments      x-queue-type=quorum x-dead-letter-exchange=failed
-  dead letters   to no queue by exchange failed
+  dead letters   unroutable via exchange failed
 
 Bindings
   events  invoice.*
 
 Consumers
-  worker (user billing, c)  holds 50 of at most 50, tag tag
+  worker (user billing, c)  50 unacknowledged, prefetch 50, tag tag
 
 Problems
   Errors:
-  data-loss  exchange "failed" in vhost "orders" does not exist, so the dead letters of queue "invoices" are lost
-  backlog    queue "invoices" in vhost "orders" has 1,235 messages and grows: 2.0 a second arrive, and its consumers take 1.0
+  data-loss  exchange "failed" in vhost "orders" does not exist, so dead-lettered messages from queue "invoices" are lost
+  backlog    queue "invoices" in vhost "orders" has 1,235 messages and is growing: 2.0 published and 1.0 consumed per second
                worker (user billing, c)
 `,
     })
@@ -124,7 +124,7 @@ Problems
       policy: 'all',
       policies_without_effect: [
         {name: 'lazy', reason: 'quorum queues do not support its queue-mode'},
-        {name: 'short', reason: 'policy "all" goes before it'},
+        {name: 'short', reason: 'policy "all" takes precedence'},
       ],
       bindings: [{source: 'events', routing_key: 'invoice.*'}],
       dead_letters: {exchange: 'failed', routing_key: '', queues: []},

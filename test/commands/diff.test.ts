@@ -58,7 +58,7 @@ ${production} overrides queue "a" (arguments.x-max-length, arguments.x-overflow)
 
 1 to create, 1 to replace, 1 to delete; 1 unchanged.
 
-**Deletes or may lose something**
+**Destructive changes**
 
 \`\`\`\`diff
 @@ / @@
@@ -106,7 +106,7 @@ To apply this, add --replace --allow-data-loss.
     const vhosts = [{name: '/'}, {name: 'legacy', metadata: {protected_from_deletion: true}}]
     mockBroker(undefined, 1, undefined, vhosts)
     const {stdout} = await run('diff', '--prune-vhosts', writeDefinitionsFile('vhosts: [{name: /}]'))
-    expect(stdout).toContain('The vhost "legacy" stays, although no file lists it: it is protected.\n')
+    expect(stdout).toContain('The vhost "legacy" is protected and was not pruned.\n')
   })
 
   for (const [queues, exitCode] of [

@@ -134,7 +134,7 @@ describe('doctor', () => {
     expect(of('http://nope.invalid:15672')).toEqual(['failed'])
     expect(rows.find(({endpoint, check}) => endpoint === closed && check === 'tcp')).toMatchObject({
       detail: expect.stringContaining('127.0.0.1 (ECONNREFUSED)'),
-      advice: expect.stringContaining('rabbitmq_management is enabled'),
+      advice: expect.stringContaining('rabbitmq_management plugin is enabled'),
     })
     expect(detail(rows.slice(-1), 'dns')).toMatch(/^nope\.invalid cannot be resolved \(E/)
   }, 60_000)
@@ -156,7 +156,7 @@ describe('doctor', () => {
     ],
     ['another server', {overview: '<html>'}, 69, 'http failed', /not a management API/],
     ['JSON of another server', {overview: {version: 1}}, 69, 'http failed', /not a management API/],
-    ['a server that is busy', {status: 503, overview: {error: 'x', reason: 'y'}}, 69, 'http failed', /answered 503/],
+    ['a server that is busy', {status: 503, overview: {error: 'x', reason: 'y'}}, 69, 'http failed', /returned 503/],
     [
       'an old version',
       {overview: {rabbitmq_version: '3.7.28'}},
@@ -196,7 +196,7 @@ describe('doctor', () => {
       'vhost failed',
       /or the user has no access to it/,
     ],
-    ['that nobody has asked for the virtual host /', {vhosts: []}, 0, 'vhost ok', /^the user does not see "\/"$/],
+    ['that nobody has asked for the virtual host /', {vhosts: []}, 0, 'vhost ok', /^the user cannot access "\/"$/],
     [
       'a monitor user',
       {whoami: {name: 'alice', tags: ['monitoring']}},
@@ -316,20 +316,22 @@ describe('doctor: TLS', () => {
       exitCode: 69,
       statuses: ['dns ok', 'tcp ok', 'tls warning', 'http failed'],
     })
-    expect(detail(rows, 'tls')).toBe(`not checked, because the proxy ${proxy} of --proxy opens no tunnel to mq.example`)
-    expect(detail(rows, 'http')).toMatch(/refused the user or password \(407\)$/)
+    expect(detail(rows, 'tls')).toBe(
+      `not checked, because the proxy ${proxy} of --proxy did not open a tunnel to mq.example`,
+    )
+    expect(detail(rows, 'http')).toMatch(/rejected the credentials \(407\)$/)
   })
 
   it('reports a server without TLS, and one that wants a client certificate', async () => {
     const plain = await servers.http(api())
     const outcome = await doctor('--url', `https://127.0.0.1:${plain}`)
     expect(outcome).toMatchObject({exitCode: 69, statuses: ['dns ok', 'tcp ok', 'tls failed']})
-    expect(detail(outcome.rows, 'tls')).toContain('does not speak TLS')
+    expect(detail(outcome.rows, 'tls')).toContain('does not support TLS')
     const strict = {...readPair(good), ca: readPair(ca).cert, requestCert: true, rejectUnauthorized: true}
     const port = await servers.https(strict, api())
     const refused = await doctor('--url', `https://127.0.0.1:${port}`, '--cacert', ca.cert)
     expect(refused.exitCode).toBe(69)
-    expect(JSON.stringify(refused.rows.at(-1))).toMatch(/asks? for a client certificate/)
+    expect(JSON.stringify(refused.rows.at(-1))).toMatch(/requires a trusted client certificate/)
     const client = ca.sign('client', 'DNS:client', 60)
     const admitted = ['--cacert', ca.cert, '--cert', client.cert, '--key', client.key]
     expect(await doctor('--url', `https://127.0.0.1:${port}`, ...admitted)).toMatchObject({exitCode: 0})

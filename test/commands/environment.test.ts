@@ -47,7 +47,7 @@ describe('environment', () => {
     get().reply(404, notFound)
     const outcome = await run('diagnostics', 'environment')
     const stderr =
-      "Error: RabbitMQ 3.10.8 does not have a node's application environment in its API, which came with 3.10.13.\n"
+      "Error: RabbitMQ 3.10.8 does not have a node's application environment in its API, added in 3.10.13.\n"
     expect(outcome).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr})
   })
 
@@ -59,7 +59,7 @@ describe('environment', () => {
       .reply(200, [{name: 'rabbit@two', running: true}])
     const {exitCode, stderr} = await run('--url', origin, '-n', 'rabbit@two', 'environment')
     expect(exitCode).toBe(69)
-    expect(stderr).toContain('reports the application environment only for the node that answers (rabbit@one)')
+    expect(stderr).toContain('reports the application environment only for the serving node (rabbit@one)')
   })
 
   it('exits with 77 for a user who is not an administrator', async () => {

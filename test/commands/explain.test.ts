@@ -47,7 +47,7 @@ PUT ${origin}/api/permissions/orders%2Feu/alice  (not sent)
     mockOverview()
     const {stdout, exitCode} = await run('explain', 'await_online_nodes', '2')
     expect(exitCode).toBe(0)
-    expect(stdout).toMatch(/^GET .*\/api\/nodes\S+ {2}\(repeated until the answer is as expected\)$/m)
+    expect(stdout).toMatch(/^GET .*\/api\/nodes\S+ {2}\(repeated until the response is as expected\)$/m)
   })
 
   it('prints the command line for the node, with masked secrets', async () => {
@@ -55,12 +55,12 @@ PUT ${origin}/api/permissions/orders%2Feu/alice  (not sent)
     const {stdout, exitCode} = await runAs('rmqctl', env, 'explain', '-n', 'rabbit@mq2', 'stop_app')
     expect(exitCode).toBe(0)
     expect(stdout).toMatch(
-      /^stop_app is served by the node's own tool, reached by RMQCTL_VIA, since the management API .*:$/m,
+      /^stop_app is served by the node's CLI tool, reached by RMQCTL_VIA, because the management API .*:$/m,
     )
     expect(stdout).toContain("\nssh mq2 'rabbitmqctl stop_app --node rabbit@mq2'\n")
     const always = ['--via', 'sudo', '--via-always', '--via-secrets-in-argv', 'explain', 'add_user', 'alice', 'hunter2']
     expect((await run(...always)).stdout).toBe(
-      "add_user is served by the node's own tool, reached by --via, as --via-always asks:\nsudo rabbitmqctl add_user alice '****'\n",
+      "add_user is served by the node's CLI tool, reached by --via, because --via-always is set:\nsudo rabbitmqctl add_user alice '****'\n",
     )
     const quiet = await run('--via', 'sudo', '--via-always', 'explain', 'add_user', 'alice', 'hunter2')
     expect(quiet.stdout).toMatch(/\nsudo rabbitmqctl add_user alice\nThe password goes to its standard input\.\n$/)
@@ -74,7 +74,7 @@ PUT ${origin}/api/permissions/orders%2Feu/alice  (not sent)
 
   it('says when a command needs neither the API nor a node', async () => {
     expect((await run('explain', 'hash_password', 'x')).stdout).toBe(
-      'hash_password is answered by this program: nothing is sent to a broker or a node.\n',
+      'hash_password runs locally: nothing is sent to a broker or a node.\n',
     )
   })
 
@@ -83,7 +83,7 @@ PUT ${origin}/api/permissions/orders%2Feu/alice  (not sent)
     expect(await run('explain', 'nosuch')).toEqual({
       exitCode: 64,
       stdout: '',
-      stderr: "Error: there is no command 'nosuch'.\n",
+      stderr: "Error: unknown command 'nosuch'.\n",
     })
     const {exitCode, stderr} = await run('explain', 'list_users', '--bad')
     expect(exitCode).toBe(64)

@@ -8,9 +8,9 @@ describe('help', () => {
   it('lists all commands, those that few people need at the end', async () => {
     const {exitCode, stdout, stderr} = await run('help')
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
-    expect(stdout).toMatch(/^Usage: rmqctl <command> .*\n\nQueues\n {2}convert_queues +Turn classic queues /)
+    expect(stdout).toMatch(/^Usage: rmqctl <command> .*\n\nQueues\n {2}convert_queues +Convert classic queues /)
     const headings = stdout.match(/^[A-Z].*(?=\n {2}\w)/gm)
-    expect(headings?.slice(-3)).toEqual(['Topics', "Only with --via, which runs the node's own tools", 'Deprecated'])
+    expect(headings?.slice(-3)).toEqual(['Topics', "Require --via, which runs the node's CLI tools", 'Deprecated'])
   })
 
   it('prints only the commands with --list-commands', async () => {
@@ -22,7 +22,7 @@ describe('help', () => {
 
   it('has a page for the options of all commands', async () => {
     const {stdout} = await run('help', 'options')
-    expect(stdout).toMatch(/^Options of all commands\n {2}-n, --node <node> +Node to act on\n/)
+    expect(stdout).toMatch(/^Global options\n {2}-n, --node <node> +Target node\n/)
     expect(stdout).toMatch(/\n {2}-\?, --help +Show help/)
     expect(stdout).toMatch(/\n {2}--url <url> /)
     for (const hidden of ['longnames', 'printer', 'erlang-cookie', 'table-headers'])

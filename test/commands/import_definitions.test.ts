@@ -204,7 +204,7 @@ describe('import_definitions', () => {
     post().reply(500, '')
     const {exitCode, stderr} = await run('-q', ...words)
     expect(exitCode).toBe(69)
-    expect(stderr).toMatch(/answered 500 .* Some of the definitions may have been imported\.\n$/)
+    expect(stderr).toMatch(/returned 500 .* Some of the definitions may have been imported\.\n$/)
   })
 
   describe('--skip-if-unchanged', () => {
@@ -240,7 +240,7 @@ describe('import_definitions', () => {
   for (const [text, detail] of [
     ['{"users": [{"password_hash": "hunter2"', ''],
     ['hunter2', ''],
-    ['{"users": [],\n}', '1:13: this comma is one too many'],
+    ['{"users": [],\n}', '1:13: unexpected comma'],
     ['[]', 'it is not a JSON object'],
     ['null', 'it is not a JSON object'],
     [`{"users": ${'['.repeat(20_000)}`, 'it is nested too deeply'],

@@ -89,7 +89,7 @@ describe('list_channels', () => {
   it('says that a user with few permissions may not see all', async () => {
     get('name').reply(200, [])
     mockWhoami(['management'])
-    const stderr = "Note: the list holds only what user 'guest' may see.\n"
+    const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
     expect(await run('diagnostics', 'list_channels', 'name')).toEqual({exitCode: 0, stdout: banner, stderr})
   })
 })

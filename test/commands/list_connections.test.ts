@@ -162,7 +162,7 @@ describe('list_connections', () => {
   it('says that a user with few permissions may not see all', async () => {
     get().reply(200, [])
     mockWhoami(['management'])
-    const stderr = "Note: the list holds only what user 'guest' may see.\n"
+    const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
     expect(await run('diagnostics', 'list_connections')).toEqual({exitCode: 0, stdout: banner, stderr})
   })
 })

@@ -69,7 +69,7 @@ describe('list_deprecated_features', () => {
   it('says that the release has no such list', async () => {
     get().reply(404, notFound)
     mockOverview('3.10.8')
-    const stderr = 'Error: RabbitMQ 3.10.8 does not have a list of deprecated features, which came with 3.13.\n'
+    const stderr = 'Error: RabbitMQ 3.10.8 does not have a list of deprecated features, added in 3.13.\n'
     expect(await run('-q', 'list_deprecated_features')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 

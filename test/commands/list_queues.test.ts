@@ -387,7 +387,7 @@ describe('list_queues', () => {
       exitCode: 69,
       stdout: banner,
       stderr:
-        'Error: http://localhost:15672 answered GET /api/queues/orders?columns=name%2Cmessages&disable_stats=true&enable_queue_totals=true&sort= with broken JSON.\n',
+        'Error: http://localhost:15672 responded to GET /api/queues/orders?columns=name%2Cmessages&disable_stats=true&enable_queue_totals=true&sort= with invalid JSON.\n',
     })
   })
 })

@@ -71,7 +71,7 @@ describe('list_vhost_limits --global', () => {
   it('says that an empty list may be filtered for a user with few permissions', async () => {
     all().reply(200, [])
     mockWhoami(['management'])
-    const stderr = "Note: the list holds only what user 'guest' may see.\n"
+    const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
     expect(await run('-q', 'list_vhost_limits', '--global')).toEqual({exitCode: 0, stdout: '\n', stderr})
   })
 })

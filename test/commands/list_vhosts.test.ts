@@ -61,8 +61,8 @@ describe('list_vhosts', () => {
   for (const [tags, shown] of [
     [['administrator'], ''],
     [['monitoring'], ''],
-    [['management'], "Note: the list holds only what user 'guest' may see.\n"],
-    ['', "Note: the list holds only what user 'guest' may see.\n"],
+    [['management'], "Note: the list is limited to objects visible to user 'guest'.\n"],
+    ['', "Note: the list is limited to objects visible to user 'guest'.\n"],
   ] as const) {
     it(`${shown ? 'says' : 'does not say'} that an empty list may be filtered for the tags ${JSON.stringify(tags)}`, async () => {
       get().reply(200, [])

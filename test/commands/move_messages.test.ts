@@ -111,7 +111,7 @@ describe('move_messages', () => {
         for (const {name} of parameters as {name: string}[]) broker.shovels.set(name, {})
         return [204]
       })
-      await expectPartialMove("the broker moves no messages out of 'a'")
+      await expectPartialMove("the shovel is not moving messages out of 'a'")
     })
 
     it('exits with 65 if the source is deleted', async () => {
@@ -122,7 +122,7 @@ describe('move_messages', () => {
     it('exits with 3 if the broker refuses the next one', async () => {
       const refusal = {error: 'bad_request', reason: 'limit reached'}
       broker.on(/^POST \/definitions/, () => (broker.startedShovels.length > 0 ? [400, refusal] : undefined))
-      await expectPartialMove('the broker refused the shovel: limit reached')
+      await expectPartialMove('the broker rejected the shovel: limit reached')
     })
   })
 
@@ -198,7 +198,7 @@ describe('move_messages', () => {
     })
     expect(await run('move_messages', 'a', 'b')).toMatchObject({
       exitCode: 3,
-      stderr: expect.stringContaining("the move stopped, since queue 'b'"),
+      stderr: expect.stringContaining("the move stopped, because queue 'b'"),
     })
   })
 

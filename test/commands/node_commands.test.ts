@@ -16,7 +16,7 @@ describe.each(all)('$id without --via', ({id, viaReason}) => {
     expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
     expect(viaReason).toMatch(/^\w.* .*[^.]$/)
     expect(stderr).toBe(
-      `Error: ${name} needs the node's own ${tool}, since ${viaReason}: to reach it set --via, RMQCTL_VIA or via of a profile, for example --via 'ssh {host} {command}'.\n`,
+      `Error: ${name} must run ${tool} on the node, because ${viaReason}: set --via, RMQCTL_VIA or the profile key via, for example --via 'ssh {host} {command}'.\n`,
     )
   })
 

@@ -77,7 +77,7 @@ describe('ping', () => {
       const {exitCode, stderr} = await run(...at('rabbit@one'))
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
-        `${failed('rabbit@one')}${origin} answered ${status} to GET /api/overview?columns=node%2Crabbitmq_version&disable_stats=true: no luck.\n`,
+        `${failed('rabbit@one')}${origin} returned ${status} for GET /api/overview?columns=node%2Crabbitmq_version&disable_stats=true: no luck.\n`,
       )
     })
   }

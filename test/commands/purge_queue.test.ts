@@ -100,7 +100,7 @@ describe('purge_queue', () => {
     const {exitCode, stderr} = await run('purge_queue', '-p', 'orders', 'a\nb')
     expect(exitCode).toBe(65)
     expect(stderr).toContain(
-      'Error: "a\\nb" cannot be addressed over the management API: the broker would remove the line feeds',
+      'Error: "a\\nb" cannot be addressed over the management API: the broker would strip the newlines',
     )
   })
 

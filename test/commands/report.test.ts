@@ -65,10 +65,8 @@ describe('report', () => {
     expect(places).not.toContain(-1)
     expect(places).toEqual(places.toSorted((one, other) => one - other))
     expect(stdout.startsWith(`${banner}\n${ofNode[0]}`)).toBe(true)
-    expect(stderr).toContain("Warning: the report is without os_env: only the node's own tools know it.\n")
-    expect(stderr).toContain(
-      "Warning: the report is without command_line_arguments: only the node's own tools know it.\n",
-    )
+    expect(stderr).toContain("Warning: the report omits os_env: it requires the node's CLI tools.\n")
+    expect(stderr).toContain("Warning: the report omits command_line_arguments: it requires the node's CLI tools.\n")
   })
 
   it('asks for all columns of the lists, in each vhost', async () => {
@@ -88,7 +86,7 @@ describe('report', () => {
     arrange({'/channels': 500, '/queues/b': 404})
     const {exitCode, stdout, stderr} = await run('report')
     expect(exitCode).toBe(3)
-    expect(stderr).toMatch(/Warning: the report is without list_channels: .* answered 500 to GET \/api\/channels/)
+    expect(stderr).toMatch(/Warning: the report omits list_channels: .* returned 500 for GET \/api\/channels/)
     expect(stderr).toMatch(/\nError: The report is incomplete\. Number of parts that failed: 1\.\n$/)
     expect(stdout).toContain('Listing channels ...\n')
     expect(stdout).toContain('Listing policies for vhost "b" ...\n')
@@ -98,7 +96,7 @@ describe('report', () => {
     arrange({'/config/effective': 404}, '3.10.8')
     const {exitCode, stderr} = await run('report')
     expect(exitCode).toBe(0)
-    expect(stderr).toMatch(/Warning: the report is without environment: RabbitMQ 3\.10\.8 does not have /)
+    expect(stderr).toMatch(/Warning: the report omits environment: RabbitMQ 3\.10\.8 does not have /)
   })
 
   it('fails if it cannot list the vhosts', async () => {

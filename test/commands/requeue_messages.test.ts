@@ -26,14 +26,14 @@ describe('requeue_messages', () => {
     const {exitCode, stdout} = await run('requeue_messages', 'failed')
     expect(exitCode).toBe(0)
     expect(stdout).toContain(
-      "1 message went back to 'orders'\n1 message went back to 'mails'\n1 message stayed in 'failed'\n",
+      "1 message requeued to 'orders'\n1 message requeued to 'mails'\n1 message remained in 'failed'\n",
     )
     expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['from orders'], ['from mails'], ['other']])
     expect(broker.leftovers).toEqual([])
   })
 
   describe('with more messages than a counter queue keeps', () => {
-    const counts = "2300 messages went back to 'orders'\n200 messages went back to 'mails'\n0 messages stayed"
+    const counts = "2300 messages requeued to 'orders'\n200 messages requeued to 'mails'\n0 messages remained"
     const listCounters = () => [...broker.queues.values()].filter(({name}) => name.startsWith('rmqctl-'))
     beforeEach(() => {
       const origins = Array.from({length: 2500}, (_, index) => (index % 25 < 2 ? 'mails' : 'orders'))

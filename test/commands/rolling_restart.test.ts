@@ -39,8 +39,8 @@ describe('rolling_restart', () => {
       [['--exec', 'ssh {host} {command}'], 'unknown placeholder {command}: use {node} or {host}'],
       [['--exec', 'stop {node} && start {node}'], 'is run without a shell'],
       [['--exec', 'x {node}', '-n', 'rabbit@mq1'], 'restarts all nodes'],
-      [['--exec', 'x {node}', '-p', 'orders'], 'leave out --vhost'],
-      [['--exec', 'x {node}', '--upgrade-to', '9.9'], 'does not know RabbitMQ 9.9'],
+      [['--exec', 'x {node}', '-p', 'orders'], 'omit --vhost'],
+      [['--exec', 'x {node}', '--upgrade-to', '9.9'], 'unknown RabbitMQ version 9.9'],
       [['--exec', 'x {node}', '--enable-feature-flags'], 'needs --upgrade-to'],
       [['--exec', 'x {node}', '--timeout', '0'], 'at least 1 second'],
     ])('rejects %j', async (args, message) => {
@@ -92,7 +92,7 @@ describe('rolling_restart', () => {
   2. rabbit@mq3  echo mq3 --password '****'
   3. rabbit@mq2  echo mq2 --password '****'
 
-Queues with one copy, which are unavailable while their node is down:
+Non-replicated queues, which are unavailable while their node is down:
   rabbit@mq1, vhost '/': 'orders'
 
 Non-durable queues, which are deleted with their bindings:
@@ -611,7 +611,7 @@ Notes:
       expect(await start('--upgrade-to', '4.2', '--dry-run')).toMatchObject({exitCode: 0})
       expect(await restartAll('--upgrade-to', '4.2', '--enable-feature-flags')).toMatchObject({
         exitCode: 2,
-        stderr: expect.stringContaining('leave out --enable-feature-flags'),
+        stderr: expect.stringContaining('omit --enable-feature-flags'),
       })
     })
 

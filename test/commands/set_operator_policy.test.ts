@@ -54,7 +54,7 @@ describe('set_operator_policy', () => {
     put().reply(405, {error: 'method_not_allowed', reason: 'Broker settings disallow editing of operator policies.'})
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
-    expect(stderr).toContain('Error: the configuration of the broker forbids changes to operator policies')
+    expect(stderr).toContain('Error: the broker configuration forbids changes to operator policies')
   })
 
   for (const status of [404, 500]) {
@@ -72,6 +72,6 @@ describe('set_operator_policy', () => {
     list().reply(200, [])
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
-    expect(stderr).toContain('answered 500')
+    expect(stderr).toContain('returned 500')
   })
 })

@@ -72,7 +72,7 @@ describe('set_permissions', () => {
       put('orders', 'alice').reply(400, {error: 'bad_request', reason: 'no such luck'})
       management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
       management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
-      const stderr = 'Error: http://localhost:15672 answered 400 to PUT /api/permissions/orders/alice: no such luck.\n'
+      const stderr = 'Error: http://localhost:15672 returned 400 for PUT /api/permissions/orders/alice: no such luck.\n'
       expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
     })
   })

@@ -75,7 +75,7 @@ describe('set_permissions_globally', () => {
       exitCode: 3,
       stdout: banner,
       stderr:
-        "Error: the permissions of user 'alice' were set in 'a', 'b', but not in 'c', 'd': http://localhost:15672 answered 500 to PUT /api/permissions/c/alice: No.\n",
+        "Error: the permissions of user 'alice' were set in 'a', 'b', but not in 'c', 'd': http://localhost:15672 returned 500 for PUT /api/permissions/c/alice: No.\n",
     })
   })
 

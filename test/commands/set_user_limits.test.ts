@@ -57,7 +57,7 @@ describe('set_user_limits', () => {
       exitCode: 3,
       stdout: '',
       stderr:
-        "Error: for user 'alice', max-connections was set but max-channels was not: http://localhost:15672 answered 500 to PUT /api/user-limits/alice/max-channels: No.\n",
+        "Error: for user 'alice', max-connections was set but max-channels was not: http://localhost:15672 returned 500 for PUT /api/user-limits/alice/max-channels: No.\n",
     })
   })
 

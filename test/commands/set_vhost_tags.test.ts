@@ -37,7 +37,7 @@ describe('set_vhost_tags', () => {
 
   it.each(['3.7.28', '3.8.19'])('sends nothing to %s, which would ignore the tags', async (version) => {
     mockOverview(version)
-    const stderr = `Error: RabbitMQ ${version} does not have descriptions and tags of virtual hosts that can be changed, which came with 3.8.22.\n`
+    const stderr = `Error: RabbitMQ ${version} does not have descriptions and tags of virtual hosts that can be changed, added in 3.8.22.\n`
     expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
@@ -50,7 +50,7 @@ describe('set_vhost_tags', () => {
 
   it('refuses a tag that 3.10.8 would garble', async () => {
     mockOverview('3.10.8')
-    const stderr = "Error: the management API of this release would garble the tag 'ä': use another tag.\n"
+    const stderr = "Error: the management API of this version would corrupt the tag 'ä': use another tag.\n"
     expect(await run('-q', 'set_vhost_tags', 'orders', 'ä')).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
@@ -93,7 +93,7 @@ describe('set_vhost_tags', () => {
     getVhost().reply(200, {metadata})
     put({description: 'kept', tags: ['a', 'b,c'], default_queue_type: 'quorum'}).reply(201)
     const stderr =
-      "Error: somebody else deleted virtual host 'orders' at the same time: it exists again, but it is empty.\n"
+      "Error: another client deleted virtual host 'orders' at the same time: it exists again, but it is empty.\n"
     expect(await run(...words)).toEqual({exitCode: 70, stdout: banner, stderr})
   })
 })

@@ -156,7 +156,7 @@ describe('shovel_status', () => {
     get().reply(200, [starting])
     mockWhoami(['monitoring'])
     const {stderr} = await run('-s', 'shovel_status')
-    expect(stderr).toBe("Note: the list holds only shovels of virtual hosts that user 'guest' has permissions on.\n")
+    expect(stderr).toBe("Note: the list includes only shovels of virtual hosts that user 'guest' has permissions on.\n")
   })
 
   it('says which plugin is disabled', async () => {

@@ -164,7 +164,7 @@ Interface: 127.0.0.1, port: 15672, protocol: http, purpose: HTTP API
 Interface: [::], port: 5672, protocol: amqp, purpose: AMQP 0-9-1 and AMQP 1.0
 `
 const gaps =
-  'Warning: the management API does not tell the operating system, nor its crypto library, nor the file of its enabled plugins, nor its Raft data directory, nor the memory high watermark as it was set, nor how many files RabbitMQ itself counts as open (the system: 40 of 20000).\n'
+  'Warning: the management API does not report the operating system, nor its crypto library, nor its enabled plugins file, nor its Raft data directory, nor the configured memory high watermark, nor its open file count (operating system count: 40 of 20000).\n'
 const supported = () => cluster('3.10.8', {release_series_support_status: 'supported'})
 const below = (stdout: string, heading: string) => stdout.split(`${heading}\n\n`)[1]?.split('\n\n')[0]
 
@@ -202,7 +202,7 @@ describe('status', () => {
     expect(stdout).not.toMatch(/: $|: ,/m)
     expect(stdout).toContain('\nTotal: unknown, limit: 19903\n')
     expect(stderr).toBe(
-      '\nNot known to the management API: OS, Crypto library, Enabled plugin file, Raft data directory. With --via, the node itself tells them.\n',
+      '\nNot reported by the management API: OS, Crypto library, Enabled plugin file, Raft data directory. Use --via to query the node directly.\n',
     )
   })
 
@@ -305,7 +305,7 @@ describe('status', () => {
       expect(stdout).toContain('\nCrypto library: OpenSSL 3\n')
       expect(stdout).not.toContain('File Descriptors')
       expect(stderr).toBe(
-        'Warning: the management API does not tell the operating system, nor the file of its enabled plugins, nor its Raft data directory, nor the memory high watermark as it was set.\n',
+        'Warning: the management API does not report the operating system, nor its enabled plugins file, nor its Raft data directory, nor the configured memory high watermark.\n',
       )
     })
   })

@@ -108,7 +108,7 @@ describe('sync_queue', () => {
       get().reply(status, body)
       mockOverview('4.0.5')
       const stderr =
-        'Error: RabbitMQ 4.0.5 cannot mirror classic queues (3.13 was the last release that could): use quorum queues instead.\n'
+        'Error: RabbitMQ 4.0.5 cannot mirror classic queues (3.13 was the last version with mirroring): use quorum queues instead.\n'
       expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
   }

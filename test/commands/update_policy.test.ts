@@ -54,12 +54,12 @@ describe('update_policy', () => {
   })
 
   it.each([
-    ['limit', 64, 'name a change'],
+    ['limit', 64, 'specify a change'],
     ['limit {"max-length":1}', 64, 'write each key as key=value'],
-    ['limit expires=1 --unset expires', 64, 'the key expires is named twice'],
+    ['limit expires=1 --unset expires', 64, 'the key expires is specified twice'],
     ['limit priority=5', 64, 'change it with --priority'],
     ['limit --unset expires,message-ttl', 64, '--unset takes one key'],
-    ['limit max-length=many', 65, 'max-length must be a whole number.'],
+    ['limit max-length=many', 65, 'max-length must be an integer.'],
     ['limit max-length=null', 65, '--unset max-length'],
     ['limit --apply-to queue', 65, 'apply-to must be one of'],
     ['limit --pattern (', 65, 'pattern '],
@@ -95,7 +95,7 @@ describe('update_policy', () => {
     const {messages} = broker.addQueue('orders')
     // The command looks for interrupted runs after it has planned.
     beforeRequest(/^GET \/global-parameters/, 1, () => messages.push(...createMessages(10)))
-    expect(await update('max-length=3')).toMatchObject({exitCode: 2, stdout: expect.stringContaining('by now')})
+    expect(await update('max-length=3')).toMatchObject({exitCode: 2, stdout: expect.stringContaining('would now lose')})
     expect(broker.writes).toEqual([])
   })
 

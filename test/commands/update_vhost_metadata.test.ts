@@ -56,7 +56,7 @@ describe('update_vhost_metadata', () => {
   for (const release of ['3.8.22', '3.10.8', '3.11.9']) {
     it(`changes nothing if ${release} would ignore the default queue type`, async () => {
       mockOverview(release)
-      const stderr = `Error: RabbitMQ ${release} does not have a default queue type that can be changed, which came with 3.11.17.\n`
+      const stderr = `Error: RabbitMQ ${release} does not have a default queue type that can be changed, added in 3.11.17.\n`
       const outcome = await run(...words, '--default-queue-type', 'stream')
       expect(outcome).toEqual({exitCode: 69, stdout: banner, stderr})
     })
@@ -82,8 +82,7 @@ describe('update_vhost_metadata', () => {
 
     it(`changes nothing if the release has no protection, with ${option}`, async () => {
       mockOverview('4.0.5')
-      const stderr =
-        'Error: RabbitMQ 4.0.5 does not have deletion protection of virtual hosts, which came with 4.0.6.\n'
+      const stderr = 'Error: RabbitMQ 4.0.5 does not have deletion protection of virtual hosts, added in 4.0.6.\n'
       expect(await run(...words, option)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
   }
@@ -99,7 +98,7 @@ describe('update_vhost_metadata', () => {
       expect(await run(...words, option)).toEqual({
         exitCode: 3,
         stdout: banner,
-        stderr: `Error: virtual host 'orders' is ${state} from deletion, but the rest was not changed: http://localhost:15672 answered 500 to PUT /api/vhosts/orders: No.\n`,
+        stderr: `Error: virtual host 'orders' is ${state} from deletion, but the rest was not changed: http://localhost:15672 returned 500 for PUT /api/vhosts/orders: No.\n`,
       })
     })
   }

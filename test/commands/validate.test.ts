@@ -54,14 +54,14 @@ describe('validate', () => {
     ['queues:\n  - {name: a, durable: 5}', ':2: queue "a": durable must be true or false.'],
     ['queues:\n  - name: a\n    durabel: true', ':3: queue "a": durabel (did you mean durable?) is unknown.'],
     ['queues:\n  - {durable: true}', ':2: item 1 of queues has no name.'],
-    ['queues:\n  - {name: a}\n  - {name: a, type: quorum}', ':3: queue "a" is also in FILE:2, with other members.'],
-    ['queues:\n  - {name: a, name: b}', ':2:15: a key is there twice.'],
+    ['queues:\n  - {name: a}\n  - {name: a, type: quorum}', ':3: queue "a" is also in FILE:2, with different fields.'],
+    ['queues:\n  - {name: a, name: b}', ':2:15: a key is duplicated.'],
     [
       'queues:\n  - {name: "${HOME}"}',
       ':2: write ${env:NAME} or ${file:PATH} for a reference, and $${ for a plain ${.',
     ],
-    ['a: b: c', ':1:4: the YAML is broken here (block as implicit key).'],
-    ['- a', ': the file has no definitions: a member such as "queues" is expected at its top.'],
+    ['a: b: c', ':1:4: invalid YAML (block as implicit key).'],
+    ['- a', ': the file has no definitions: expected a top-level field such as "queues".'],
     ['', ': the file is empty.'],
     [
       'rmqctl: {owns: {name: "^billing"}}\nqueues: [{name: other}]',
@@ -69,16 +69,19 @@ describe('validate', () => {
     ],
     [
       'rmqctl: {absent: {queues: [{name: a}]}}\nqueues: [{name: a}]',
-      ':1: queue "a" is to be absent, but FILE:2 lists it.',
+      ':1: queue "a" is marked absent, but FILE:2 lists it.',
     ],
-    ['policies: [{name: a, pattern: "[", definition: {}}]', ':1: policy "a": pattern is not a regular expression.'],
+    [
+      'policies: [{name: a, pattern: "[", definition: {}}]',
+      ':1: policy "a": pattern is not a valid regular expression.',
+    ],
     [
       'policies: [{name: a, pattern: a, definition: {}, apply-to: queue}]',
       ':1: policy "a": apply-to must be one of all, queues, exchanges, classic_queues, quorum_queues, streams, qos0_queues.',
     ],
     [
       'policies: [{name: a, pattern: a, definition: {message-ttl: "5"}}]',
-      ':1: policy "a": definition.message-ttl must be a whole number.',
+      ':1: policy "a": definition.message-ttl must be an integer.',
     ],
     [
       'policies: [{name: a, pattern: a, definition: {max-age: 7d}}]',
@@ -104,7 +107,7 @@ describe('validate', () => {
     ['queues: [{name: a, type: quorum, auto_delete: true}]', ':1: queue "a": a quorum queue cannot be auto-delete.'],
     [
       'users: [{name: a, password_hash: hunter2}]',
-      ':1: user "a": password_hash is not a hash, as hash_password prints it: for the password itself, use the member password.',
+      ':1: user "a": password_hash is not a hash from hash_password: for a plaintext password, use the password field.',
     ],
     [
       `users: [{name: a, password: bunny, password_hash: ''}]`,
@@ -112,7 +115,7 @@ describe('validate', () => {
     ],
     [
       'permissions: [{user: a, configure: "(", write: "", read: ""}]',
-      ':1: item 1 of permissions: configure is not a regular expression.',
+      ':1: item 1 of permissions: configure is not a valid regular expression.',
     ],
   ]
   for (const [text, error] of mistakes) {
@@ -133,7 +136,7 @@ describe('validate', () => {
     })
     const other = write('other.yaml', 'rmqctl: {vhost: orders}\nqueues: [{name: a, type: classic}]')
     expect((await run('validate', base, other)).stderr).toBe(
-      `Error: ${other}:2: queue "a" is also in ${base}:2, with other members. To replace them, name the later file with --override.\n`,
+      `Error: ${other}:2: queue "a" is also in ${base}:2, with different fields. To replace them, pass the later file with --override.\n`,
     )
   })
 
@@ -148,7 +151,7 @@ describe('validate', () => {
     const production = write('production.yaml', 'policies: [{name: tll, definition: {message-ttl: 9}}]')
     expect(await run('validate', base, '--override', production)).toMatchObject({
       exitCode: 65,
-      stderr: `Error: ${production}:1: policy "tll": it has no pattern, and no file before lists it in vhost "/".\n`,
+      stderr: `Error: ${production}:1: policy "tll": it has no pattern, and no earlier file lists it in vhost "/".\n`,
     })
   })
 
@@ -156,7 +159,7 @@ describe('validate', () => {
     for (const version of ['', '"rabbit_version": "3.10.8",\n  ']) {
       const file = write('comma.json', `{\n  ${version}"queues": [{"name": "a"}, ]\n}`)
       const line = version === '' ? 2 : 3
-      expect((await run('validate', file)).stderr).toBe(`Error: ${file}:${line}:27: this comma is one too many.\n`)
+      expect((await run('validate', file)).stderr).toBe(`Error: ${file}:${line}:27: unexpected comma.\n`)
     }
   })
 
@@ -165,7 +168,7 @@ describe('validate', () => {
     expect(await run('validate', file)).toEqual({
       exitCode: 65,
       stdout: '',
-      stderr: `Error: ${file}:3:31: the JSON is broken here.\n`,
+      stderr: `Error: ${file}:3:31: invalid JSON.\n`,
     })
   })
 
@@ -235,7 +238,7 @@ bindings:
     mkdirSync(join(folder, 'endless'))
     symlinkSync('.', join(folder, 'endless', 'again'))
     const {exitCode, stderr} = await run('validate', join(folder, 'endless'))
-    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringMatching(/endless: the folder .*\.\n$/)})
+    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringMatching(/endless: the directory .*\.\n$/)})
   })
 
   it('notes words that are nearly those that RabbitMQ knows', async () => {

@@ -92,8 +92,8 @@ async function awaitListed(broker: Broker, path: string, field: string, value: s
 function describeIncident({state, lastNode}: Scene): string {
   if (state.statisticsSetting) return state.statisticsSetting
   const texts = {
-    stopped: `${lastNode}"? does not run`,
-    killed: `${lastNode}"? does not run`,
+    stopped: `${lastNode}"? is down`,
+    killed: `${lastNode}"? is down`,
     drained: `${lastNode}"? is drained`,
     upgraded: `4\\.2\\.5\\s+on\\s+${lastNode}`,
   }
@@ -232,7 +232,7 @@ const parameters: Record<string, Case | Case[]> = {
       args: 'carry --src-queue target --dest-queue source --src-prefetch-count 5 --dest-add-forward-headers',
       leaves: [createShovel[1], {value: {'ack-mode': 'on-confirm'}}],
     },
-    {args: 'carry --src-queue target --dest-exchange amq.fanout', setUp: [createShovel], shows: /already there/},
+    {args: 'carry --src-queue target --dest-exchange amq.fanout', setUp: [createShovel], shows: /already exists/},
     {args: 'carry --src-queue source --dest-exchange amq.fanout', exitCode: 2, shows: /unroutable/},
     {
       args: 'carry --src-queue source --dest-uri amqp:///shop --dest-queue stranded',
@@ -441,7 +441,7 @@ const diagnostics: Record<string, Case | Case[]> = {
     },
     {
       when: ({user}) => user === 'monitoring',
-      shows: /may not see them: (user limits, )?virtual hosts without permissions/,
+      shows: /insufficient permissions\): (user limits, )?virtual hosts without permissions/,
     },
   ],
   // The nodes of the fixture must keep running, so every state is one that the command refuses.

@@ -40,7 +40,7 @@ type Command = (typeof commands)[number]
 
 /** The texts of an internal error, or of a response that nobody has explained. */
 const unexplained =
-  /answered [45]\d\d|makes no sense|would not send|not a management API|gateway|no_such_user|Cannot read|\bNaN\b|\[object |^ +at /m
+  /returned [45]\d\d|the response from .* is invalid|unexpected JSON|not a management API|reverse proxy|no_such_user|Cannot read|\bNaN\b|\[object |^ +at /m
 
 /** Returns a pattern for each cause for which this state may refuse a case. */
 function listCauses({
@@ -55,7 +55,7 @@ function listCauses({
   const causes = [
     since &&
       !meetsMinVersion(since, oldestVersion) &&
-      `RabbitMQ ${oldestVersion} does not have .* came with \\d|[Bb]efore (RabbitMQ )?${since}`,
+      `RabbitMQ ${oldestVersion} does not have .* added in \\d|[Bb]efore (RabbitMQ )?${since}`,
     before && meetsMinVersion(before, servingVersion) && `RabbitMQ ${servingVersion} (cannot|does not)`,
     needs.includes('statistics') && statisticsSetting,
     needs.includes('one version') &&

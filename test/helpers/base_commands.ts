@@ -248,7 +248,7 @@ export function testOtherNode(argv: string[], subject: string, version?: string)
     const {exitCode, stderr} = await run(...argv, '-q', '--url', origin, '-n', 'rabbit@two')
     expect({exitCode, stderr}).toEqual({
       exitCode: 69,
-      stderr: `Error: the management API reports ${subject} only for the node that answers (rabbit@one): use the URL of rabbit@two.\n`,
+      stderr: `Error: the management API reports ${subject} only for the serving node (rabbit@one): use the URL of rabbit@two.\n`,
     })
   })
 }
@@ -261,7 +261,7 @@ export function testMissingCheck(argv: string[], get: () => nock.Interceptor, fe
     expect(await run(...argv, '-q')).toEqual({
       exitCode: 69,
       stdout: '',
-      stderr: `Error: RabbitMQ 3.8.9 does not have ${feature}, which came with ${minVersion}.\n`,
+      stderr: `Error: RabbitMQ 3.8.9 does not have ${feature}, added in ${minVersion}.\n`,
     })
   })
 
@@ -304,7 +304,7 @@ export function testSelection({
     expect(stdout).toContain(`2 ${pluralNoun} match:\n`)
     expect(stdout).toMatch(/^tmp 2 .*\ntmp ä\/b /m)
     expect(stdout).not.toContain('keep')
-    expect(stdout).toContain('Left out: 2 that no pattern selects')
+    expect(stdout).toContain('Excluded: 2 protected')
   })
 
   it('prints the same as JSON', async () => {

@@ -30,7 +30,7 @@ export function testCloseReason(argv: string[], arrange: (header: string) => voi
       const {exitCode, stderr} = await run('-q', ...argv, explanation)
       expect(exitCode).toBe(0)
       expect(stderr).toBe(
-        `Warning: the management API cannot carry this reason; clients are told ${JSON.stringify(sentReason)}.\n`,
+        `Warning: the management API cannot send this reason verbatim; clients receive ${JSON.stringify(sentReason)}.\n`,
       )
     })
   }

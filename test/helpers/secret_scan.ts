@@ -41,7 +41,7 @@ export function assertNoSecrets(outputs: Record<string, string>): void {
   for (const [name, text] of Object.entries(outputs))
     for (const [i, line] of text.split('\n').entries()) {
       const encoding = findSecret(line)
-      if (encoding) throw new Error(`line ${i + 1} of ${name} holds a secret of the tests, ${encoding}`)
+      if (encoding) throw new Error(`line ${i + 1} of ${name} contains a secret of the tests, ${encoding}`)
     }
 }
 

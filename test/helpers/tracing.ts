@@ -77,7 +77,7 @@ export function testTracing(name: string, tracing: boolean, banner: string, resu
       exitCode: 69,
       stdout: `${banner}\n`,
       stderr:
-        'Error: the management API switches tracing only for the node that answers (rabbit@one): use the URL of rabbit@two.\n',
+        'Error: the management API switches tracing only for the serving node (rabbit@one): use the URL of rabbit@two.\n',
     })
   })
 

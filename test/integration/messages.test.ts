@@ -127,7 +127,7 @@ describe('publish_message and get_messages', () => {
     writeFileSync(join(folder, 'cut.jsonl'), stdout)
     expect(await rmqctl(['publish_message', '--from', join(folder, 'cut.jsonl')])).toMatchObject({
       exitCode: 65,
-      stderr: 'Error: line 1 of --from has only a part of its payload: get it again without --truncate.\n',
+      stderr: 'Error: line 1 of --from has a truncated payload: get it again without --truncate.\n',
     })
   })
 

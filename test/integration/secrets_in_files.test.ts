@@ -104,7 +104,9 @@ describe('a user in an export', () => {
       const {exitCode, stderr} = await run(`rabbit_version: 3.13.7\n${user}`, command)
       expect({exitCode, stderr}).toEqual({
         exitCode: 65,
-        stderr: expect.stringMatching(/:2: user "secret-user": password has a reference, but in an export nothing is/),
+        stderr: expect.stringMatching(
+          /:2: user "secret-user": password has a reference, but references are not interpolated/,
+        ),
       })
     }
     const uri = 'amqp://u:${env:RMQCTL_TEST_KEY}@h'

@@ -22,7 +22,7 @@ describe('declare_queue', () => {
   it('creates a queue, and says the second time that it is there', async () => {
     const line = ['declare_queue', '--type', 'quorum', '--argument', 'x-max-length=5', '--argument', 'x-note="6"', name]
     expect(await rmqctl(...line)).toEqual({exitCode: 0, stdout: 'The queue was created\n', stderr: ''})
-    expect(await rmqctl(...line)).toEqual({exitCode: 0, stdout: 'The queue was already there\n', stderr: ''})
+    expect(await rmqctl(...line)).toEqual({exitCode: 0, stdout: 'The queue already exists\n', stderr: ''})
     expect(await get(`/queues/${v}/${n}`)).toMatchObject({
       type: 'quorum',
       durable: true,
@@ -35,7 +35,7 @@ describe('declare_queue', () => {
     expect(await rmqctl('declare_queue', '--argument', 'x-unknown=2', 'differs')).toEqual({
       exitCode: 65,
       stdout: '',
-      stderr: 'Error: queue "differs" already exists with other properties: arguments.x-unknown is 1 and not 2.\n',
+      stderr: 'Error: queue "differs" already exists with different properties: arguments.x-unknown is 1 and not 2.\n',
     })
   })
 
@@ -83,7 +83,7 @@ describe('declare_binding and delete_binding', () => {
     const key = ['--routing-key', 'x/%2f#']
     for (const more of [key, [...key, '--argument', 'n=1'], [...key, '--argument', 'n=1.0']])
       expect((await rmqctl('declare_binding', name, name, ...more)).stdout).toBe('The binding was created\n')
-    expect((await rmqctl('declare_binding', name, name, ...key)).stdout).toBe('The binding was already there\n')
+    expect((await rmqctl('declare_binding', name, name, ...key)).stdout).toBe('The binding already exists\n')
     const {exitCode, stderr} = await rmqctl('delete_binding', name, name)
     expect({exitCode, stderr}).toEqual({
       exitCode: 64,

@@ -60,7 +60,7 @@ describe(`${count} numbered messages arrive once and in order`, () => {
     await fillQueue(broker, vhost, 'orders', count)
     await rejectAll(broker, vhost, 'orders', count)
     await expect.poll(() => send('GET', `/queues/${v}/dead`)).toMatchObject({messages: count})
-    expect(await succeed(['requeue_messages', 'dead'])).toContain(`${count} messages went back to 'orders'`)
+    expect(await succeed(['requeue_messages', 'dead'])).toContain(`${count} messages requeued to 'orders'`)
     await expectMessages({dead: [], orders: ids})
   })
 

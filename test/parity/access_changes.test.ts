@@ -233,7 +233,7 @@ describe.runIf(isOld)('on a release without the command', () => {
     await prepare()
     const before = await state()
     const args = ['update_vhost_metadata', vhost, '-d', 'ä', '--default-queue-type', 'quorum']
-    const stderr = `Error: ${without} a default queue type that can be changed, which came with 3.11.17.\n`
+    const stderr = `Error: ${without} a default queue type that can be changed, added in 3.11.17.\n`
     expect(await runRmqctl(broker, ['-q', ...args])).toEqual({exitCode: 69, stdout: '', stderr})
     expect(await state()).toEqual(before)
   })
@@ -250,7 +250,7 @@ describe.runIf(isOld)('on a release without the command', () => {
       const {exitCode, stderr} = await runRmqctl(broker, args)
       expect(exitCode).toBe(65)
       expect(stderr).toMatch(
-        /^Error: the management API of this release would garble the tag '[äö]': use another tag\.\n$/,
+        /^Error: the management API of this version would corrupt the tag '[äö]': use another tag\.\n$/,
       )
       expect(await state()).toEqual(before)
     }
@@ -269,7 +269,7 @@ describe.skipIf(hasProtection)('on a release without deletion protection', () =>
     it(`refuses ${args.join(' ')}, and changes nothing`, async () => {
       await prepare()
       const before = await state()
-      const stderr = `Error: RabbitMQ ${broker.release} does not have deletion protection of virtual hosts, which came with 4.0.6.\n`
+      const stderr = `Error: RabbitMQ ${broker.release} does not have deletion protection of virtual hosts, added in 4.0.6.\n`
       expect(await runRmqctl(broker, ['-q', ...args])).toEqual({exitCode: 69, stdout: '', stderr})
       expect(await state()).toEqual(before)
     })

@@ -143,10 +143,10 @@ describe('tags that the API would change', () => {
   beforeAll(prepare)
 
   const trimmed = "Error: the management API would trim the tag ' x': use another tag.\n"
-  const garbled = "Error: the management API of this release would garble the tag 'ä': use another tag.\n"
+  const garbled = "Error: the management API of this version would corrupt the tag 'ä': use another tag.\n"
   for (const [args, stderr] of [
     [['set_user_tags', user, 'a', ' x'], trimmed],
-    [['set_user_tags', user, 'ä'], "Error: the management API would garble the tag 'ä': use another tag.\n"],
+    [['set_user_tags', user, 'ä'], "Error: the management API would corrupt the tag 'ä': use another tag.\n"],
     ...(isOld ? [[['add_vhost', `${namePrefix}_v`, '--tags', 'a, ä'], garbled] as const] : []),
   ] as const) {
     it(`refuses ${args.join(' ')}`, async () => {

@@ -64,7 +64,7 @@ describe.runIf(hasVhostMax)('a virtual host above vhost_max', () => {
     {args: ['add_vhost', 'a/b "c"']},
     {
       args: ['add_vhost', 'ä'],
-      differs: {reason: 'the API answers 500 if the error has non-ASCII text', exitCode: 69, stderr: /answered 500/},
+      differs: {reason: 'the API answers 500 if the error has non-ASCII text', exitCode: 69, stderr: /returned 500/},
     },
   ])
 

@@ -118,7 +118,7 @@ describe('side by side: close_connection', () => {
     })
   }
 
-  const warning = 'Warning: the management API cannot carry this reason; clients are told "schön ???? ?".\n'
+  const warning = 'Warning: the management API cannot send this reason verbatim; clients receive "schön ???? ?".\n'
   const failsBeyondLatin1 = inject('release') === '3.13.7'
 
   it.runIf(failsBeyondLatin1)(
@@ -151,7 +151,7 @@ describe('side by side: close_connection', () => {
     const {own, original, stderr} = await closed('one\ntwo ')
     expect(original).toContain('one\ntwo ')
     expect(own).toBe(original?.replace('one\ntwo ', 'one two'))
-    expect(stderr).toContain('clients are told "one two".')
+    expect(stderr).toContain('clients receive "one two".')
   })
 
   it('closes a connection that is too new for the statistics', async () => {
@@ -211,7 +211,7 @@ describe('side by side: close_connection', () => {
     const client = await Client.open()
     const {exitCode, stderr} = await runRmqctl(broker, ['close_connection', await pidOf(client.name), 'why'])
     expect(exitCode).toBe(65)
-    expect(stderr).toContain('the management API does not accept process ids')
+    expect(stderr).toContain('the management API does not accept process IDs')
     expect(await client.state()).toBe('open')
     expect(await runRabbitmqctl(broker, ['close_connection', client.name, 'why'])).toMatchObject({exitCode: 69})
   })

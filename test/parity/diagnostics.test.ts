@@ -121,9 +121,7 @@ describe('diagnostics of a healthy node', () => {
         expect(await runRmqctl(broker, [...words, '-q'], {link: createToolLink(tool)})).toEqual({
           exitCode: 69,
           stdout: '',
-          stderr: expect.stringMatching(
-            `^Error: RabbitMQ ${release} does not have a health check .*, which came with `,
-          ),
+          stderr: expect.stringMatching(`^Error: RabbitMQ ${release} does not have a health check .*, added in `),
         })
       })
     }

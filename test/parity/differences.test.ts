@@ -60,7 +60,7 @@ describe('side by side: known differences of every command', () => {
             args: ['set_policy', ...inVhost, 'p', '^x', '{"max-length":"ä"}'],
             differs: {
               reason: 'the API of 4.x answers 500 if the error has non-ASCII text',
-              stderr: /answered 500/,
+              stderr: /returned 500/,
             },
           },
         ]),

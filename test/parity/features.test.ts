@@ -58,7 +58,7 @@ describe.runIf(isOld)('deprecated features of a release without them', () => {
       const {exitCode, stderr} = await runRmqctl(broker, [...args], {link: createToolLink(tool)})
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
-        `Error: RabbitMQ ${broker.release} does not have a list of deprecated features, which came with 3.13.\n`,
+        `Error: RabbitMQ ${broker.release} does not have a list of deprecated features, added in 3.13.\n`,
       )
     })
   }

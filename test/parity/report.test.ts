@@ -51,9 +51,9 @@ describe('report', () => {
       const said = (head: string) => beyond.test(head) || /parameters/.test(head)
       expect(missing.filter((head) => !said(head))).toEqual([])
       for (const name of ['command_line_arguments', 'os_env'])
-        expect(one.stderr).toContain(`Warning: the report is without ${name}: `)
+        expect(one.stderr).toContain(`Warning: the report omits ${name}: `)
       if (missing.some((head) => /parameters/.test(head)))
-        expect(one.stderr).toContain('the report is without list_parameters')
+        expect(one.stderr).toContain('the report omits list_parameters')
 
       const rows = (text = '') => text.split('\n').filter(Boolean).sort()
       for (const [head, text] of its) {

@@ -221,7 +221,7 @@ describe('side by side: queues that cannot be synchronised', () => {
         const {exitCode, stderr} = await runRmqctl(broker, [command, '-p', vhost, queue])
         expect(exitCode).toBe(69)
         expect(stderr).toBe(
-          `Error: RabbitMQ ${broker.release} cannot mirror classic queues (3.13 was the last release that could): use quorum queues instead.\n`,
+          `Error: RabbitMQ ${broker.release} cannot mirror classic queues (3.13 was the last version with mirroring): use quorum queues instead.\n`,
         )
       }
     })

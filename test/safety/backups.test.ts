@@ -84,7 +84,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
     expect({exitCode, stderr}).toEqual({
       exitCode: 74,
       stderr:
-        "No message was taken: all are still in 'full', also if the output has more.\nError: the output cannot be written: no space is left on the device.\n",
+        "No message was removed: all are still in 'full', even if they appear in the output.\nError: the output cannot be written: no space is left on the device.\n",
     })
     expect((await drainQueue(broker, vhost, 'full')).sort(byNumber)).toEqual(numbers(300))
   })
@@ -93,7 +93,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
     await declare('filling', type)
     await fillQueue(broker, vhost, 'filling', 1000)
     const {exitCode, stderr} = await inShell('ulimit -f 40; "$@" > "$file"', [...backup, '1000', 'filling'])
-    const taken = Number(/^(\d+) messages? w\w+ taken/.exec(stderr)?.[1])
+    const taken = Number(/^(\d+) messages? w\w+ removed/.exec(stderr)?.[1])
     expect(exitCode).toBe(74)
     expect(taken).toBeGreaterThan(0)
     const left = await drainQueue(broker, vhost, 'filling')
@@ -101,7 +101,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
     expect(distinct([...payloadsIn(file).slice(0, taken), ...left])).toEqual(numbers(1000))
     const restored = await rmqctl('publish_message', '--from', file)
     expect(restored.exitCode).toBe(65)
-    expect(restored.stderr).toContain('is cut off')
+    expect(restored.stderr).toContain('is truncated')
     expect(await drainQueue(broker, vhost, 'filling')).toEqual([])
   })
 
@@ -135,7 +135,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
       await expect.poll(listAll, {message: `${signal} ${moment}`}).toEqual(numbers(1000))
       // At most one portion is in both, and a signal that can be caught leaves no doubt.
       expect(saved.length + left.length).toBeLessThanOrEqual(1100)
-      const taken = /^(\d+) messages? w\w+ taken/m.exec(stderr)?.[1]
+      const taken = /^(\d+) messages? w\w+ removed/m.exec(stderr)?.[1]
       if (taken) expect(left).toHaveLength(1000 - Number(taken))
     }
   })
@@ -275,7 +275,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
   it.each([
     ['null', {eta: null}, "its header 'eta' is null, or the text undefined"],
     ['null in a list, as Celery sends it', {timelimit: [null, null]}, "its header 'timelimit' is null"],
-    ['bytes', {raw: Buffer.from([255, 0])}, "its header 'raw' has bytes that are no text"],
+    ['bytes', {raw: Buffer.from([255, 0])}, "its header 'raw' contains binary data"],
     ['a timestamp', {at: typed('timestamp', 1_700_000_000)}, "its header 'at' may be a timestamp"],
     ['a decimal', {price: typed('decimal', {places: 2, digits: 314})}, "its header 'price' may be a decimal"],
     ['a timestamp in a table', {a: {b: [typed('timestamp', 1_700_000_000)]}}, "its header 'a' may be a timestamp"],
@@ -408,7 +408,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     expect({exitCode, stderr}).toEqual({
       exitCode: 3,
       // Each message is followed by an empty line.
-      stderr: expect.stringMatching(/^Error: [23] messages were published, up to line [35], then: the broker refused/),
+      stderr: expect.stringMatching(/^Error: [23] messages were published, up to line [35], then: the broker rejected/),
     })
     expect(await drainQueue(broker, vhost, 'narrow')).toHaveLength(3 + Number(/\d/.exec(stderr)?.[0]))
   })
@@ -423,7 +423,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
       exitCode: 3,
       stdout: '',
       stderr:
-        "Error: 2 messages were published, up to line 3, then: 'short' keeps at most 5 messages and would drop 1 of 6. To publish the message all the same, add --allow-data-loss.\n",
+        "Error: 2 messages were published, up to line 3, then: 'short' keeps at most 5 messages and would drop 1 of 6. To publish the message anyway, add --allow-data-loss.\n",
     })
     expect(await drainQueue(broker, vhost, 'short')).toEqual(['0', '1', '2', '0', '1'])
     await fillQueue(broker, vhost, 'short', 5)
@@ -449,7 +449,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     await inShell('"$@" > "$file"', [...backup, '3', 'dead'])
     expect(payloadsIn(file)).toEqual(numbers(3))
     await rmqctl('publish_message', '--from', file)
-    expect((await rmqctl('requeue_messages', 'dead')).stdout).toContain("3 messages went back to 'work'")
+    expect((await rmqctl('requeue_messages', 'dead')).stdout).toContain("3 messages requeued to 'work'")
     expect(await drainQueue(broker, vhost, 'work')).toEqual(numbers(3))
   })
 })

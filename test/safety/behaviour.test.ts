@@ -160,7 +160,7 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
     try {
       await vi.waitFor(async () => {
         expect((await own.convert('--dry-run', '--ignore-clients')).stdout).toContain(
-          `keeps out clients of ${own.vhost}`,
+          `temporarily blocks clients of ${own.vhost}`,
         )
       }, statistics)
       expect(await own.convert('--ignore-clients')).toMatchObject({exitCode: 2})

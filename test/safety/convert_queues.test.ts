@@ -91,9 +91,9 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const checked = await runRmqctlInNewProcess(broker, ['check_upgrade', '4.3'], asRmqctl)
     if (release !== '4.3') expect(checked.stdout).toMatch(/^blocker +queues "transient", /m)
     const first = await convert(vhost)
-    expect(first.stderr).toContain('stay classic, since they are not durable.')
+    expect(first.stderr).toContain('stay classic, because they are not durable.')
     expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('it needs --disconnect.')})
-    expect(first.stdout).toContain('keeps out clients of worker meanwhile')
+    expect(first.stdout).toContain('temporarily blocks clients of worker')
     if (isOld)
       expect(first.stderr).toMatch(/"jobs" stays classic: declarations without x-queue-type: quorum fail .* worker \(/)
     // 4.0 to 4.2 do not tell who has a prefetch for a whole channel. Celery has one, and looks like any program with kombu.
@@ -136,9 +136,9 @@ describe('convert_queues', {timeout: 600_000}, () => {
     await waitForConsumers(broker, 'shared', ['jobs'])
     // Otherwise 3.10.8 leaves the queue as it is.
     const {stdout, stderr} = await convert('shared', '--ignore-clients')
-    expect(stdout).toContain('clients of guest cannot be kept out and may lose messages')
+    expect(stdout).toContain('clients of guest cannot be blocked and may lose messages')
     expect(stdout).toContain('use another user')
-    expect(stdout).not.toContain('keeps out')
+    expect(stdout).not.toContain('temporarily blocks')
     expect(stderr).toContain('it needs --disconnect and --allow-data-loss')
   })
 

@@ -82,8 +82,8 @@ describe.concurrent('doctor', () => {
 
     const describeQueue = async (name: string) =>
       (await runRmqctl(broker, ['describe_queue', '-p', vhost, name], asRmqctl)).stdout
-    expect(await describeQueue('shipments')).toMatch(/^ {2}dead letters +to no queue by exchange undeliverable$/m)
-    expect(await describeQueue('reminders')).toMatch(/0 held by consumers, 20 unconfirmed dead letters$/m)
+    expect(await describeQueue('shipments')).toMatch(/^ {2}dead letters +unroutable via exchange undeliverable$/m)
+    expect(await describeQueue('reminders')).toMatch(/0 unacknowledged, 20 unconfirmed dead letters$/m)
     expect(await describeQueue('imports')).toContain('keeps requeueing')
     expect(await describeQueue('logs')).toContain('has reached its limit')
 

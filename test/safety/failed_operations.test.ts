@@ -124,19 +124,19 @@ describe('an unfinished conversion', () => {
     {
       moment: 'the user is blocked',
       trigger: /^PUT \/api\/policies\/[^/]+\/rmqctl-queue/,
-      result: 'is as before',
+      result: 'is in its original state',
       type: 'classic',
     },
     {
       moment: 'the messages are moved',
       trigger: /^DELETE \/api\/queues\/[^/]+\/orders/,
-      result: 'is as before',
+      result: 'is in its original state',
       type: 'classic',
     },
     {
       moment: 'the queue is deleted',
       trigger: /^PUT \/api\/queues\/[^/]+\/orders/,
-      result: 'is as before',
+      result: 'is in its original state',
       type: 'classic',
     },
     {
@@ -176,7 +176,10 @@ describe('an unfinished conversion', () => {
     expect(await rmqctl(...convert('usurped'), 'orders')).toMatchObject({exitCode: 3})
     expect(await abort()).toMatchObject({exitCode: 3, stdout: expect.stringContaining('keeps at most 10 messages')})
     await sendRequest(broker, 'DELETE', '/queues/usurped/orders')
-    expect(await abort()).toMatchObject({exitCode: 0, stdout: expect.stringContaining('is as before: 100 messages')})
+    expect(await abort()).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('is in its original state: 100 messages'),
+    })
     expect(await drainQueue(broker, 'usurped', 'orders')).toEqual(ids)
   })
 

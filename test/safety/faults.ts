@@ -34,7 +34,7 @@ interface TestCertificates {
 }
 
 export const unknownOutcomePattern =
-  / PUT \/api\/global-parameters\/\S+ was sent but not answered, so it may have taken effect\. Check list_global_parameters /
+  / PUT \/api\/global-parameters\/\S+ was sent but got no response, so it may have taken effect\. Check list_global_parameters /
 const withUnknownOutcome = (message: RegExp) => new RegExp(`${message.source}.*${unknownOutcomePattern.source}`)
 
 /** How many times rmqctl sends a change if it never gets a response. */
@@ -93,19 +93,19 @@ const socketFaults: Fault[] = [
   {
     fault: 'the connection is closed before the request',
     route: (proxy) => proxy.resetConnections(),
-    read: {exitCode: 69, message: /closed the connection without an answer/, requests: 2},
+    read: {exitCode: 69, message: /closed the connection without a response/, requests: 2},
     // Sending the request races with the close, so the number of attempts varies.
-    change: {exitCode: 69, message: /closed the connection without an answer/, requests: upTo(2 * maxAttempts)},
+    change: {exitCode: 69, message: /closed the connection without a response/, requests: upTo(2 * maxAttempts)},
   },
   {
     fault: 'the connection is closed after the request, which does not reach the broker',
     route: httpRoute(intercept.dropRequest),
-    ...whenAllResponsesLost(/closed the connection without an answer/, false),
+    ...whenAllResponsesLost(/closed the connection without a response/, false),
   },
   {
     fault: 'the connection is closed after the broker has handled the request, before the answer',
     route: httpRoute(intercept.dropResponse),
-    ...whenAllResponsesLost(/closed the connection without an answer/, true),
+    ...whenAllResponsesLost(/closed the connection without a response/, true),
   },
   {
     fault: 'the connection is closed after the broker has handled the request, before the answer, but only once',
@@ -115,12 +115,12 @@ const socketFaults: Fault[] = [
   {
     fault: 'the connection is closed in the headers of the answer',
     route: (proxy) => proxy.tcp(20),
-    ...whenAllResponsesLost(/closed the connection without an answer/, true),
+    ...whenAllResponsesLost(/closed the connection without a response/, true),
   },
   {
     fault: 'the connection is closed in the body of the answer',
     route: httpRoute(intercept.truncateResponse),
-    ...whenAllResponsesLost(/broke off its answer/, true),
+    ...whenAllResponsesLost(/sent an incomplete response/, true),
   },
   {
     fault: 'the answer is slow, but within the timeout',
@@ -161,12 +161,12 @@ const statusFaults: Fault[] = [
   {
     fault: '429, Retry-After: 1',
     route: httpRoute(intercept.respondWith(429, {...jsonHeaders, 'retry-after': '1'}, '{"error":"slow down"}')),
-    ...whenErrorStatus(75, /answered 429 to \S+ \S+: slow down/, 2),
+    ...whenErrorStatus(75, /returned 429 for \S+ \S+: slow down/, 2),
   },
   {
     fault: '500',
     route: httpRoute(intercept.respondWith(500, jsonHeaders, '{"error":"internal","reason":"boom"}')),
-    ...whenErrorStatus(69, /answered 500 to \S+ \S+: boom/),
+    ...whenErrorStatus(69, /returned 500 for \S+ \S+: boom/),
   },
   ...[502, 503, 504].flatMap((code): Fault[] => {
     const exitCode = code === 504 ? 75 : 69
@@ -203,7 +203,7 @@ const statusFaults: Fault[] = [
   }),
 ]
 
-const tooLargePattern = /sent more than 100 MB in one answer/
+const tooLargePattern = /sent more than 100 MB in one response/
 const whenTooLarge: Pick<Fault, 'read' | 'change'> = {
   read: {exitCode: 69, message: tooLargePattern},
   change: {exitCode: 69, message: withUnknownOutcome(tooLargePattern), isApplied: true},
@@ -218,7 +218,7 @@ const responseFaults: Fault[] = [
   {
     fault: 'JSON that is cut off',
     route: httpRoute(intercept.replaceResponse(200, jsonHeaders, '[{"name":"hunter2')),
-    read: {exitCode: 69, message: /answered GET \/api\/global-parameters with broken JSON/},
+    read: {exitCode: 69, message: /responded to GET \/api\/global-parameters with invalid JSON/},
     change: {exitCode: 0, isApplied: true},
   },
   {
@@ -226,7 +226,7 @@ const responseFaults: Fault[] = [
     route: httpRoute(intercept.replaceResponse(200, jsonHeaders, '{"items":[]}')),
     read: {
       exitCode: 69,
-      message: /answered GET \/api\/global-parameters with JSON that RabbitMQ would not send: the whole is an object/,
+      message: /responded to GET \/api\/global-parameters with unexpected JSON: the body is an object/,
     },
     change: {exitCode: 0, isApplied: true},
   },
@@ -245,7 +245,7 @@ const responseFaults: Fault[] = [
   },
 ]
 
-const untrustedPattern = /The certificate of \S+ is not trusted \(\w+\): give the CA that signed it with --cacert/
+const untrustedPattern = /The certificate of \S+ is not trusted \(\w+\): specify its CA with --cacert/
 const certificates: Fault[] = [
   {
     fault: 'TLS: the certificate has expired',
@@ -272,14 +272,14 @@ const certificates: Fault[] = [
     })),
     ...forReadAndChange({
       exitCode: 78,
-      message: /asks for a client certificate that it trusts \(\w+\): give one with --cert/,
+      message: /requires a trusted client certificate \(\w+\): specify one with --cert/,
       requests: 0,
     }),
   },
   {
     fault: 'TLS: the endpoint does not use TLS',
     route: async (proxy) => (await proxy.http(intercept.passThrough)).replace('http:', 'https:'),
-    ...forReadAndChange({exitCode: 69, message: /does not speak TLS: try http:/, requests: 0}),
+    ...forReadAndChange({exitCode: 69, message: /does not support TLS: try http:/, requests: 0}),
   },
 ]
 
@@ -314,7 +314,7 @@ const proxyFaults: Fault[] = [
       url: 'http://broker.invalid:15672',
       options: ['--proxy', (await proxy.http(intercept.respondWith(407))).replace('//', '//u:s3cret@')],
     }),
-    ...forReadAndChange({exitCode: 78, message: /The proxy \S+ of --proxy refused the user or password \(407\)/}),
+    ...forReadAndChange({exitCode: 78, message: /The proxy \S+ of --proxy rejected the credentials \(407\)/}),
   },
 ]
 

@@ -159,7 +159,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
       await endLeases()
       expect(await readState()).toEqual(before)
       expect(await drainQueue(broker, 'shop', 'jobs')).toEqual(numbers)
-      expect(stdout + stderr).toContain('another one may have taken over')
+      expect(stdout + stderr).toContain('another run may have taken over')
     })
 
   it('is found by doctor while it is suspended, and goes on if nobody has taken over', async () => {
@@ -172,7 +172,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
     await expect.poll(() => listLeases(), {interval: 500}).toEqual([])
     expect(await runRmqctl(broker, ['doctor'], asRmqctl)).toMatchObject({
       exitCode: 69,
-      stdout: expect.stringMatching(/^stuck +vhost "shop" is half changed, .* replaced "jobs"/m),
+      stdout: expect.stringMatching(/^stuck +vhost "shop" is partially changed, .* replaced "jobs"/m),
     })
     child.kill('SIGCONT')
     expect(await outcome).toMatchObject({exitCode: 0})

@@ -66,7 +66,7 @@ describe('of thousands of queues', () => {
       exitCode: 0,
       stdout: expect.stringContaining('1,199 queues were deleted.'),
     })
-    expect(stdout).toMatch(/\(it (no longer matches|has a consumer by now)\):\n(?: .*\n)*? {2}tmp ä\/b "c" 1199$/m)
+    expect(stdout).toMatch(/\(it (no longer matches|now has a consumer)\):\n(?: .*\n)*? {2}tmp ä\/b "c" 1199$/m)
     await client.close()
   })
 })

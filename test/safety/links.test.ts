@@ -49,7 +49,7 @@ describe('declare_shovel', () => {
       stdout: 'The shovel was created\n',
       stderr: '',
     })
-    expect((await rmqctl(`${line} --dest-queue inbox`)).stdout).toBe('The shovel was already there\n')
+    expect((await rmqctl(`${line} --dest-queue inbox`)).stdout).toBe('The shovel already exists\n')
     await expectArrival(far, 'inbox')
     expect(await rmqctl(`${line} --dest-queue other`)).toMatchObject({exitCode: 65})
     expect(await rmqctl(`${line} --dest-queue other --replace`)).toMatchObject({exitCode: 0})
@@ -104,7 +104,7 @@ it('declare_federation_upstream makes an upstream from which every message arriv
   await send('PUT', `/policies/${near}/federate`, {pattern: '^news$', 'apply-to': 'exchanges', definition})
   await expect.poll(() => send('GET', `/federation-links/${near}`)).toMatchObject([{status: 'running'}])
   await expect.poll(() => send('GET', `/exchanges/${far}/amq.fanout/bindings/source`)).toHaveLength(1)
-  expect((await rmqctl(line)).stdout).toBe('The federation upstream was already there\n')
+  expect((await rmqctl(line)).stdout).toBe('The federation upstream already exists\n')
   expect(await rmqctl(`${line} --max-hops 2 --replace`)).toMatchObject({exitCode: 2})
   const namesake = await runRmqctl(
     broker,

@@ -71,7 +71,7 @@ describe('after a lost answer', () => {
     expect(outcome).toMatchObject({
       exitCode: 69,
       stderr: expect.stringMatching(
-        / was sent but not answered, so it may have taken effect\. Check list_queues before you retry\.\n$/,
+        / was sent but got no response, so it may have taken effect\. Check list_queues before you retry\.\n$/,
       ),
     })
     expect(await messages()).toBe(1)

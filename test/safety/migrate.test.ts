@@ -153,7 +153,7 @@ describe('migrate', {timeout: 600_000}, () => {
     }
     await expect.poll(listMissing).toEqual([])
     const status = await runMigrate('status', '--formatter', 'json')
-    expect(status.text).toContain('2 of 3 queues have their home on the new cluster.')
+    expect(status.text).toContain('2 of 3 queues are active on the new cluster.')
     for (const app of [worker, office]) await app.stop()
 
     // Each turn may double what is on its way.
@@ -202,7 +202,7 @@ describe('migrate', {timeout: 600_000}, () => {
     for (const name of ['jobs', 'anew'])
       await sendRequest(blue, 'PUT', `/queues/full/${name}`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
     const wrong = await runMigrate('start', '-p', 'full', '--from-amqp', 'amqp://127.0.0.1:1')
-    expect(wrong).toMatchObject({exitCode: 69, text: expect.stringContaining('cannot carry messages')})
+    expect(wrong).toMatchObject({exitCode: 69, text: expect.stringContaining('cannot forward messages')})
     const start = () => runMigrate('start', '-p', 'full', '--from-amqp', `amqp://127.0.0.1:${blue.amqpPort}`)
     expect(await start()).toMatchObject({exitCode: 0})
     /** With more than 20 redeliveries for each message, some are beyond the default delivery limit of 4.x. */
@@ -258,9 +258,9 @@ describe('migrate', {timeout: 600_000}, () => {
     }))
       await sendRequest(blue, 'PUT', `/queues/special/${name}`, {durable: true, arguments: own})
     const {exitCode, text} = await runMigrate('start', '-p', 'special')
-    expect(text).toContain("'delay' in vhost 'special' is not connected, since it only delays messages")
+    expect(text).toContain("'delay' in vhost 'special' is not connected, because it is an expiring delay queue")
     expect(text).toContain("'full' in vhost 'special' was not connected: it has overflow reject-publish-dlx")
-    expect(text).toContain('user "guest" is on the new cluster already: it keeps its password there')
+    expect(text).toContain('user "guest" already exists on the new cluster: it keeps its password there')
     expect(exitCode).toBe(3)
     expect(await sendRequest(green, 'GET', '/parameters/shovel/special')).toMatchObject([{name: 'rmqctl-migrate-work'}])
     expect((await callApi(green, 'GET', '/users/stranger')).status).toBe(404)

@@ -119,7 +119,7 @@ describe('migrate', {timeout: 300_000}, () => {
     await runMigrate('switch', '-p', 'large', 'files')
     await expect
       .poll(async () => (await runMigrate('status')).text)
-      .toMatch(/'files' .* do not move: .*max_message_size of 16 MiB/)
+      .toMatch(/'files' .* are not being forwarded: .*max_message_size of 16 MiB/)
     expect(await runMigrate('switch', '-p', 'large', '--rollback', 'files')).toMatchObject({exitCode: 0})
     const sizes = new Set<number>()
     const collect = async () => {

@@ -91,7 +91,7 @@ describe.concurrent('move_messages', () => {
     const others = await drainQueue(broker, vhost, 'many')
     expect({exitCode, stderr}).toEqual({
       exitCode: 3,
-      stderr: `Error: only ${arrived.length} of 30 messages could be moved, because 'full' takes no more. The others are still in 'many'.\n`,
+      stderr: `Error: only ${arrived.length} of 30 messages could be moved, because 'full' rejects publishes. The others are still in 'many'.\n`,
     })
     expect([...arrived, ...others].sort()).toEqual(numbers(30).sort())
   })
@@ -121,7 +121,7 @@ describe.concurrent('move_messages', () => {
       ['x-max-length=10', 'x-dead-letter-exchange=unbound'],
       undefined,
     ],
-    ["'small' is deleted with its messages when nobody has used it for 1 minute", ['x-expires=60000'], undefined],
+    ["'small' is deleted with its messages after being unused for 1 minute", ['x-expires=60000'], undefined],
     ["'small' keeps at most 10 messages and would drop 20 of 30", [], {'max-length': 10}],
   ] as const)
     it(`moves nothing if ${reason} (${limits ? 'policy' : settings.join(', ')})`, async ({own}) => {
@@ -133,7 +133,7 @@ describe.concurrent('move_messages', () => {
       expect(await rmqctl('move_messages', 'large', 'small')).toEqual({
         exitCode: 2,
         stdout: '',
-        stderr: `Error: nothing was moved: ${reason}. To move them all the same, add --allow-data-loss.\n`,
+        stderr: `Error: nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.\n`,
       })
       expect(await drainQueue(broker, vhost, 'large')).toHaveLength(30)
     })
@@ -195,7 +195,7 @@ describe.concurrent('move_messages', () => {
       exitCode: 3,
       stdout: '',
       stderr:
-        "Error: only 2 of 3 messages could be moved, because no binding of 'logs' matches the others, or a queue takes no more. The others are still in 'mixed'.\n",
+        "Error: only 2 of 3 messages could be moved, because no binding of 'logs' matches the others, or a queue rejects publishes. The others are still in 'mixed'.\n",
     })
     expect(await drainQueue(broker, vhost, 'errors')).toEqual(['a.error', 'b.error'])
     expect(await drainQueue(broker, vhost, 'mixed')).toEqual(['a.info'])

@@ -144,7 +144,7 @@ describe('an export of the broker', () => {
     await client.close()
     const {changes, stderr, exitCode} = await planOf('apply', file)
     expect({changes, stderr, exitCode}).toEqual({changes: [], stderr: '', exitCode: 0})
-    expect((await rmqctl('apply', file)).stdout).toContain('2 bindings of the export left out')
+    expect((await rmqctl('apply', file)).stdout).toContain('2 bindings in the export ignored')
   })
 
   it('may have an exchange whose name cannot be part of a path', async () => {
@@ -435,7 +435,7 @@ describe('dump', () => {
     expect(stdout).toContain(
       ['a', 'm', 'z'].map((name) => `  - {name: ${name}, arguments: {x-queue-type: classic}}\n`).join(''),
     )
-    expect(stderr).toContain('the file lacks what deletes itself, and the bindings to it')
+    expect(stderr).toContain('temporary objects and their bindings were omitted')
     expect(stderr).toContain('exchange "brief"')
   })
 

@@ -164,7 +164,7 @@ describe('apply looks again right before a change:', () => {
     const act = () => send('PUT', '/queues/prune-b/new', queue)
     expect(await applyWhile(text, 'POST /api/definitions', act)).toEqual({
       exitCode: 3,
-      errors: ['it holds the queue "new" since the plan was made. Run the command again.'],
+      errors: ['it has gained the queue "new" since the plan was made. Run the command again.'],
     })
     expect((await callApi(broker, 'GET', '/queues/prune-b/new')).status).toBe(200)
   })
@@ -179,7 +179,7 @@ policies: [{vhost: prune-a, name: small, pattern: '^q$', definition: {max-length
     }
     expect(await applyWhile(text, 'POST /api/definitions', act)).toEqual({
       exitCode: 3,
-      errors: ['the queue "q" would lose messages by now. Run the command again.'],
+      errors: ['the queue "q" would now lose messages. Run the command again.'],
     })
     const taken = {count: 9, ackmode: 'ack_requeue_false', encoding: 'auto'}
     expect(await send('POST', '/queues/prune-a/q/get', taken)).toHaveLength(3)

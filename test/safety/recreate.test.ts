@@ -222,8 +222,8 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await expect.poll(isCounted, {timeout: 20_000}).toBe(1)
     await connection.close()
     for (const [name, risk] of [
-      ['busy', 'messages that are published meanwhile may be lost'],
-      ['matched', "a binding would not come back as it is, since its argument 'any' is null"],
+      ['busy', 'messages published during the replacement may be lost'],
+      ['matched', "a binding cannot be restored exactly, because its argument 'any' is null"],
     ]) {
       const file = join(folder, 'risky.json')
       const exchanges = [{name, type: 'headers', arguments: {'alternate-exchange': 'amq.fanout'}}]

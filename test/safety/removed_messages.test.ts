@@ -93,7 +93,7 @@ describe('--output-file', () => {
     const limited = ['-c', 'ulimit -f 16; exec "$@"', 'sh', process.execPath, program, ...backUp(file)]
     const {status, stderr} = spawnSync('sh', limited, {encoding: 'utf8'})
     const {length} = idsIn(file)
-    expect({status, stderr}).toEqual({status: 74, stderr: expect.stringContaining(`${length} messages were taken`)})
+    expect({status, stderr}).toEqual({status: 74, stderr: expect.stringContaining(`${length} messages were removed`)})
     expect(await restore(file)).toMatchObject({exitCode: 0})
     expect(await drainQueue(broker, vhost, 'q')).toEqual([...ids.slice(length), ...ids.slice(0, length)])
   })

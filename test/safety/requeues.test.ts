@@ -20,7 +20,7 @@ describe.concurrent('requeue_messages', () => {
     await waitForMessages(broker, vhost, 'dead', 1010)
     expect(await rmqctl('requeue_messages', 'dead')).toMatchObject({
       exitCode: 0,
-      stdout: "1010 messages went back to 'many'\n0 messages stayed in 'dead'\n",
+      stdout: "1010 messages requeued to 'many'\n0 messages remained in 'dead'\n",
     })
     expect(await drainQueue(broker, vhost, 'many')).toHaveLength(1010)
   })
@@ -71,7 +71,7 @@ describe.concurrent('requeue_messages', () => {
       await rejectAll(broker, vhost, work, 3)
       await waitForMessages(broker, vhost, dead, 3)
       expect((await rmqctl('requeue_messages', dead)).stdout).toBe(
-        `3 messages went back to '${work}'\n0 messages stayed in '${dead}'\n`,
+        `3 messages requeued to '${work}'\n0 messages remained in '${dead}'\n`,
       )
       expect((await drainQueue(broker, vhost, work)).sort()).toEqual(numbers(3))
     })
@@ -129,8 +129,8 @@ describe.concurrent('requeue_messages', () => {
     await fillQueue(broker, vhost, 'again dead', 1)
     for (const name of [left, `${left}-rest`]) await rmqctl('declare_exchange', name)
     const {stdout, stderr} = await rmqctl('requeue_messages', 'again dead')
-    expect(stdout).toBe("1 message stayed in 'again dead'\n")
-    expect(stderr).toContain('What stayed comes from no queue that sends its dead letters here.')
+    expect(stdout).toBe("1 message remained in 'again dead'\n")
+    expect(stderr).toContain('The remaining messages did not come from a queue that dead-letters to this one.')
     expect((await namesOf('exchanges')).filter((name: string) => name.startsWith('rmqctl-'))).toEqual([])
   })
 
@@ -142,7 +142,7 @@ describe.concurrent('requeue_messages', () => {
     await rejectAll(broker, vhost, 'lone', 1)
     await waitForMessages(broker, vhost, 'lone dead', 1)
     expect((await rmqctl('requeue_messages', 'lone dead')).stdout).toBe(
-      "1 message went back to 'lone'\n0 messages stayed in 'lone dead'\n",
+      "1 message requeued to 'lone'\n0 messages remained in 'lone dead'\n",
     )
     expect((await rmqctl('requeue_messages', 'nowhere')).exitCode).toBe(65)
   })
@@ -156,7 +156,7 @@ describe.concurrent('requeue_messages', () => {
     await rejectAll(broker, vhost, 'part', 20)
     await waitForMessages(broker, vhost, 'part dead', 20)
     expect((await rmqctl('requeue_messages', '--count', '5', 'part dead')).stdout).toBe(
-      "5 messages went back to 'part'\n0 of the 5 messages taken stayed in 'part dead'\n",
+      "5 messages requeued to 'part'\n0 of the 5 messages processed remained in 'part dead'\n",
     )
     expect(await drainQueue(broker, vhost, 'part dead')).toHaveLength(15)
   })

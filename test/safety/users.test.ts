@@ -154,7 +154,7 @@ describe('a concurrent change', () => {
     const proxy = await changingAfter(/^GET \/api\/users\/alice/, () => send('DELETE', '/users/alice'))
     expect(await runRmqctl(proxy, ['set_user_tags', 'alice', 'a'])).toMatchObject({
       exitCode: 70,
-      stderr: expect.stringContaining("somebody else deleted user 'alice'"),
+      stderr: expect.stringContaining("another client deleted user 'alice'"),
     })
   })
 })

@@ -64,7 +64,7 @@ describe('a user of the broker', () => {
   it('says that the list is filtered to a user who sees little', async () => {
     const {exitCode, stdout, stderr} = await as(`${namePrefix}_management`, '-q', 'list_vhosts')
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: '\n'})
-    expect(stderr).toBe(`Note: the list holds only what user '${namePrefix}_management' may see.\n`)
+    expect(stderr).toBe(`Note: the list is limited to objects visible to user '${namePrefix}_management'.\n`)
   })
 
   it('says that a virtual host is missing to a user who sees all', async () => {

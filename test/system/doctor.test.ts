@@ -40,7 +40,7 @@ describe('doctor', () => {
     expect({exitCode, amiss}).toEqual({exitCode: 0, amiss: []})
     const of = (name: string) => rows.find(({check}) => check === name)?.detail
     expect(of('version')).toMatch(/^RabbitMQ \d+\.\d+\.\d+ of .+@.+ on Erlang \d/)
-    expect(of('clock')).toMatch(/^agrees with this machine$|^is \d s (ahead of|behind) this machine$/)
+    expect(of('clock')).toMatch(/^in sync with this machine$|^is \d s (ahead of|behind) this machine$/)
     expect(of('vhost')).toBe('"/": configure ".*", write ".*", read ".*"')
   })
 

@@ -181,7 +181,7 @@ describe('doctor', () => {
       // Rates can be zero for a moment, so one may be missing.
       expect(own.length).toBeGreaterThan(1)
       expect(rules).toEqual(expect.arrayContaining(own.map(({rule}) => rule)))
-      expect(found.stderr).toContain(`Not looked at, since the user may not see them: ${expected.join(', ')}.\n`)
+      expect(found.stderr).toContain(`Not checked (insufficient permissions): ${expected.join(', ')}.\n`)
       await callApi(broker, 'DELETE', `/users/${user}`)
     }
   })
@@ -196,7 +196,9 @@ describe('doctor', () => {
       })
       expect(alarm).toMatchObject({
         objects: [{kind: 'node', name: broker.node}],
-        message: expect.stringMatching(/^has a memory alarm \(.* used, .* allowed\), so publishers on all nodes wait$/),
+        message: expect.stringMatching(
+          /^has a memory alarm \(.* used, .* allowed\), so publishers are blocked on all nodes$/,
+        ),
       })
       expect(alarm?.clients.map(({name}) => name).toSorted()).toEqual(['csv-importer', 'uploads', 'web-shop'])
       if (alarm) await runSuggestion(broker, alarm)

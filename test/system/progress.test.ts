@@ -48,7 +48,9 @@ describe('the last line of a terminal', {timeout: 60_000}, () => {
     const terminal = await type('rmqctl list_users', port)
     const screen = await terminal.waitFor(/Waiting/)
     expect(screen).toMatch(
-      new RegExp(`^Listing users \\.\\.\\.\nWaiting for http://127.0.0.1:${port} to answer GET /api/users \\(3 s\\)$`),
+      new RegExp(
+        `^Listing users \\.\\.\\.\nWaiting for http://127.0.0.1:${port} to respond to GET /api/users \\(3 s\\)$`,
+      ),
     )
     await terminal.press('C-c')
     expect(await terminal.waitFor(/\$$/)).toBe('Listing users ...\n\n$')

@@ -49,7 +49,7 @@ describe('at a terminal', () => {
     const url = `http://127.0.0.1:${await servers.http(listener)}`
     const dead = `http://127.0.0.1:${await findUnusedPort()}`
     const outcome = await atTerminal(['--username', 'alice', '--url', dead, '--url', url], 's3cret word')
-    expect(outcome).toEqual({screen: `Password of alice at ${dead}: \r\n/\r\n`, exitCode: 0})
+    expect(outcome).toEqual({screen: `Password for alice at ${dead}: \r\n/\r\n`, exitCode: 0})
     expect(sent).toEqual([basic('alice:s3cret word')])
   })
 
@@ -57,8 +57,8 @@ describe('at a terminal', () => {
     const [a, b] = [await findUnusedPort(), await servers.http(listener)]
     const urls = ['--url', `http://alice@127.0.0.1:${a}`, '--url', `http://bob@127.0.0.1:${b}`]
     const {screen} = await atTerminal(urls, 's3cret')
-    expect(screen).toContain(`Password of alice at http://127.0.0.1:${a}: `)
-    expect(screen).toContain(`Password of bob at http://127.0.0.1:${b}: `)
+    expect(screen).toContain(`Password for alice at http://127.0.0.1:${a}: `)
+    expect(screen).toContain(`Password for bob at http://127.0.0.1:${b}: `)
     expect(sent).toEqual([basic('bob:s3cret')])
   })
 
@@ -83,9 +83,9 @@ describe('at a terminal', () => {
     const server = {...readPair(ca.sign('server', 'IP:127.0.0.1')), ca: readPair(ca).cert, requestCert: true}
     const port = await servers.https({...server, rejectUnauthorized: true}, listener)
     const args = ['--url', `https://127.0.0.1:${port}`, '--cacert', ca.cert, '--cert', client.cert, '--key', key]
-    expect(await atTerminal(args, 'hunter2')).toEqual({screen: `Passphrase of ${key}: \r\n/\r\n`, exitCode: 0})
+    expect(await atTerminal(args, 'hunter2')).toEqual({screen: `Passphrase for ${key}: \r\n/\r\n`, exitCode: 0})
     const {screen, exitCode} = await atTerminal(args, 'wr0ng-s3cret')
-    expect(screen).toMatch(/The passphrase of the terminal does not open the key in .*locked\.key of --key\./)
+    expect(screen).toMatch(/The passphrase of the terminal does not decrypt the key in .*locked\.key of --key\./)
     expect({exitCode, requests: sent.length}).toEqual({exitCode: 78, requests: 1})
   })
 

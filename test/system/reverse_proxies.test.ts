@@ -119,7 +119,7 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
       expect({exitCode, stderr}).toEqual({
         exitCode: 78,
         stderr: expect.stringMatching(
-          /the gateway at http:\/\/127\.0\.0\.1:\d+\S* alters encoded slashes in paths.*nginx: .*Apache: /,
+          /the reverse proxy at http:\/\/127\.0\.0\.1:\d+\S* alters encoded slashes in paths.*nginx: .*Apache: /,
         ),
       })
       expect(stdout).not.toContain(`${vhost}\tb`)
@@ -134,7 +134,7 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
       stdin,
     })
     expect(outcome.stdout).toContain('\nb\n')
-    expect(outcome.stderr).toContain('the gateway at')
+    expect(outcome.stderr).toContain('the reverse proxy at')
     expect(await isThere(vhost, 'b')).toBe(true)
     expect(await isThere('/', 'gwa/b')).toBe(true)
   })

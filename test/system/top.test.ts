@@ -60,7 +60,7 @@ describe('top', () => {
     await terminal.waitFor(/^.top +busy +classic +5 .*\n.top +idle/m)
     await terminal.type('/busy')
     await terminal.press('Enter')
-    await terminal.waitFor(/1 queue in top with: busy/)
+    await terminal.waitFor(/1 queue in top filter: busy/)
     await terminal.press('Enter')
     await terminal.waitFor(/messages +5 ready, 0 unacknowledged/)
     // It stays on the screen when it is no longer one of the first.
@@ -108,9 +108,9 @@ describe('top', () => {
     const here = await relay()
     await start(broker.url.replace(port, `${here}`))
     await servers.close()
-    expect(await terminal.waitFor(/no answer since \d\d:\d\d:\d\d: /)).toContain('QUEUE')
+    expect(await terminal.waitFor(/no response since \d\d:\d\d:\d\d: /)).toContain('QUEUE')
     await relay(here)
-    expect(await terminal.waitFor(/did not answer from \d\d:\d\d:\d\d to \d\d:/)).toContain('QUEUE')
+    expect(await terminal.waitFor(/did not respond from \d\d:\d\d:\d\d to \d\d:/)).toContain('QUEUE')
   })
 })
 

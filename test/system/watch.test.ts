@@ -74,9 +74,9 @@ describe('--watch', () => {
       await start(url, 50)
       await terminal.waitFor(/^watch_00 /m)
       isAway = true
-      expect(await terminal.waitFor(/^no answer since \d\d:\d\d:\d\d: /m)).toMatch(/^watch_00 /m)
+      expect(await terminal.waitFor(/^no response since \d\d:\d\d:\d\d: /m)).toMatch(/^watch_00 /m)
       isAway = false
-      for (let screen = 'no answer'; screen.includes('no answer'); ) screen = await terminal.waitFor(/^watch_00 /m)
+      for (let screen = 'no response'; screen.includes('no response'); ) screen = await terminal.waitFor(/^watch_00 /m)
       await terminal.press('C-c')
       await front.close()
     })

@@ -47,15 +47,15 @@ export async function abortAndReport(
   const unfinishedCount = items.filter(({result}) => result === 'unfinished').length
   if (unfinishedCount > 0)
     throw new ToolError(
-      `${pluralize(unfinishedCount, 'object')} could not be rolled back, for the reasons above. Nothing is lost: run ${command.id} --abort again later.`,
+      `${pluralize(unfinishedCount, 'object')} could not be rolled back, for the reasons above. No messages were lost: run ${command.id} --abort again later.`,
       'partial',
     )
 }
 
 const resultTexts = {
-  'rolled back': 'is as before',
+  'rolled back': 'is in its original state',
   replaced: 'was already replaced',
-  changed: 'was deleted or declared by another client, so it is not as before',
+  changed: 'was deleted or declared by another client, so it could not be restored',
   unfinished: 'is unfinished',
 }
 
@@ -68,5 +68,5 @@ function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): st
 /** @throws UsageError if --abort comes with a flag that only a plan has */
 export function assertAbortIsAlone({invocation}: ApiCommand<typeof Command>, planFlagNames: readonly string[]): void {
   const flag = planFlagNames.find((name) => name !== 'dry-run' && invocation.options.has(name))
-  if (flag) throw new UsageError(`--abort and --${flag} exclude each other`)
+  if (flag) throw new UsageError(`--abort and --${flag} are mutually exclusive`)
 }

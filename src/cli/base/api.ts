@@ -78,9 +78,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     await super.init()
     this.explicitVhost ??= this.flags.vhost
     if (this.explicitVhost !== undefined && this.statics.isForAllVhosts)
-      throw new UsageError(`${this.invocation.name} acts in all virtual hosts: leave out --vhost.`)
+      throw new UsageError(`${this.invocation.name} applies to all virtual hosts: omit --vhost.`)
     if (this.hasFlag('if-exists') && this.hasFlag('force'))
-      throw new UsageError("--force needs the node's CLI tool, which has no --if-exists: leave out one of them")
+      throw new UsageError("--force needs the node's CLI tool, which has no --if-exists: omit one of them")
   }
 
   /** Finds the cluster that the command acts on, and the credentials. */
@@ -181,7 +181,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     const {watch: seconds} = this.flags as {watch?: number}
     if (seconds === undefined || this.recording) return this.work()
     const {connection, client, context} = this
-    if (connection.isShared) throw new UsageError('--watch has no end: leave it out here')
+    if (connection.isShared) throw new UsageError('--watch is not supported here, because it never exits')
     const {watch} = await import('../../output/screen/watch.js')
     await watch(context, seconds, this.formatterName === 'json', (child) => {
       this.context = child
@@ -272,7 +272,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     if (await this.isServingNode()) return
     const {node: servingNode} = await overview.get(this.client)
     throw new MissingFromApi(
-      `the management API ${verb} ${subject} only for the node that answers (${servingNode})`,
+      `the management API ${verb} ${subject} only for the serving node (${servingNode})`,
       `use the URL of ${this.flags.node}`,
     )
   }

@@ -85,7 +85,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Why the management API cannot do it, as a clause; `undefined` if it can. */
   static viaReason?: string
   /** Why it works with one cluster at a time, as a clause; `undefined` if it can run on several. */
-  static singleClusterReason: string | undefined = 'it asks no broker'
+  static singleClusterReason: string | undefined = 'it does not contact a broker'
   /** Whether all arguments and flags after its name belong to another command. */
   static wrapsCommand = false
   /** Whether it ignores arguments, as some commands of rabbitmqctl do. */
@@ -189,7 +189,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     if (route === 'via') return this.runVia()
     for (const name of Object.keys(ignoredFlags))
       if (this.invocation.options.has(name) && !this.ctor.flags?.[name])
-        this.warn(`--${name} means nothing over HTTP and is ignored.`)
+        this.warn(`--${name} does not apply to the HTTP API and is ignored.`)
     this.validate()
     if (this.recording && route === 'local') return
     await this.prepare()

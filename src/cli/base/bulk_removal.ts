@@ -115,7 +115,7 @@ export class BulkRemoval<R> {
     const table = rows.length > 0 ? await this.options.formatTable(rows) : ''
     const note =
       protectedCount > 0
-        ? `Left out: ${formatCount(protectedCount)} that no pattern selects, since they belong to RabbitMQ, to rmqctl, to your login or to one connection.\n`
+        ? `Excluded: ${formatCount(protectedCount)} protected (built-in, exclusive, or used by rmqctl or your login).\n`
         : ''
     await this.print(heading + table + note, rows)
   }

@@ -23,7 +23,7 @@ export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<
   static override section = 'Monitoring, observability and health checks'
   static override supportsNagios = true
   static override actsOnNode = true
-  static override exits: typeof ApiCommand.exits = {unavailable: 'The check failed, or the broker did not answer'}
+  static override exits: typeof ApiCommand.exits = {unavailable: 'The check failed, or the broker did not respond'}
 
   /** The performance data for `--formatter nagios`, which `probe` adds to. */
   protected readonly metrics: Metric[] = []

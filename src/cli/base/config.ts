@@ -23,7 +23,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
 
   protected override validate(): void {
     if (this.statics.effect === 'write' && this.flags.profile !== undefined)
-      throw new UsageError('--profile has no meaning here: the name of the profile is an argument')
+      throw new UsageError('--profile is not supported here: pass the profile name as an argument')
   }
 
   /** Reads the config file. @throws ConfigError */

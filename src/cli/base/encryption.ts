@@ -26,21 +26,19 @@ export const encryptionFlags = {
   hash: Flags.string({
     default: defaultEncryptionMethod.hash,
     helpValue: '<hash>',
-    summary: `Hash that turns the passphrase into a key, see list_hashes (default: ${defaultEncryptionMethod.hash})`,
+    summary: `Key derivation hash, see list_hashes (default: ${defaultEncryptionMethod.hash})`,
   }),
   iterations: Flags.integer({
     default: defaultEncryptionMethod.iterations,
     helpValue: '<iterations>',
-    summary: `How often to hash the passphrase (default: ${defaultEncryptionMethod.iterations})`,
+    summary: `Key derivation iterations (default: ${defaultEncryptionMethod.iterations})`,
   }),
 }
 
 /** @param description that of the value */
 export const cipherArgs = (description: string) => ({
   value: secret(Args.string({description})),
-  passphrase: secret(
-    Args.string({description: 'Passphrase (default: read from standard input, or ask at a terminal)'}),
-  ),
+  passphrase: secret(Args.string({description: 'Passphrase (default: read from standard input, or prompt)'})),
 })
 
 export const encryptionArgs = cipherArgs(

@@ -30,7 +30,7 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   if (!(error instanceof ToolError) && client.recentRequests.length > 0) return toUnexpectedResponse(error, client)
   // The node name may come from a variable or a profile that the user has forgotten.
   if (error instanceof NodeNotRunning)
-    return new ToolError(`${error.message} Set the URL of ${error.subject}, or do without ${nodeSource}.`, error.exit)
+    return new ToolError(`${error.message} Set the URL of ${error.subject}, or remove ${nodeSource}.`, error.exit)
   if (!(error instanceof BrokerError)) return error
   const converted = await toRabbitmqctlError(error, context)
   const suggestsVhost = error instanceof VhostNotFound && context.stderr.isInteractive && !context.isObjectFormat
@@ -48,7 +48,7 @@ function withRetryAdvice(error: ToolError, unknownOutcome: UnknownOutcome, {veri
 
 /** For a runtime error while processing a response, which is more likely caused by the response than by a bug. */
 function toUnexpectedResponse(error: Error, {url, recentRequests}: HttpClient) {
-  const message = `what ${url} answered to ${recentRequests.join(', ')} makes no sense (${error.message}): is it RabbitMQ's management API?`
+  const message = `the response from ${url} to ${recentRequests.join(', ')} is invalid (${error.message}): is it RabbitMQ's management API?`
   return new UnexpectedResponse(message, {cause: error})
 }
 

@@ -61,12 +61,12 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
 
   protected override validate(): void {
     if (this.isAllVhosts && this.explicitVhost !== undefined)
-      throw new UsageError('--vhost and --all-vhosts exclude each other')
+      throw new UsageError('--vhost and --all-vhosts are mutually exclusive')
     const {column: args = []} = this.args as {column?: string[]}
     this.requestedColumns = args.length > 0 ? parseColumnNames(this.columns, args) : undefined
     const {sort} = this.listFlags
     if (sort !== undefined && parseColumnNames(this.columns, [sort]).length !== 1)
-      throw new UsageError('--sort takes one column')
+      throw new UsageError('--sort accepts one column')
   }
 
   private get listFlags() {
@@ -237,7 +237,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     this.hint = isInteractive ? await this.findHint(fields) : undefined
     if (this.hint !== undefined) return
     const user = await session.whoami(this.client)
-    if (!session.canMonitor(user)) this.io.warn(`Note: the list holds only what user '${user.name}' may see.`)
+    if (!session.canMonitor(user)) this.io.warn(`Note: the list is limited to objects visible to user '${user.name}'.`)
   }
 
   /** Explains an empty list: the user may lack access, or the items may be in another virtual host. */
@@ -253,7 +253,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
       return this.items(fields).then((items) => this.filterItems(items))
     })
     this.flags = flags
-    return existsElsewhere ? 'Others have some: add --all-vhosts.' : undefined
+    return existsElsewhere ? 'To include other virtual hosts, add --all-vhosts.' : undefined
   }
 }
 

@@ -22,14 +22,14 @@ import {PlanRunner, planExits} from './plan_runner.js'
 
 export const clusterFlags = {
   from: Flags.string({helpValue: '<cluster>', summary: 'Old cluster: a profile or a URL'}),
-  to: Flags.string({helpValue: '<cluster>', summary: 'New cluster: a profile or a URL (default: the usual one)'}),
+  to: Flags.string({helpValue: '<cluster>', summary: 'New cluster: a profile or a URL (default: the current profile)'}),
   ...vhost,
 }
 
 export const queueTypeFlag = {
   'queue-type': Flags.string({
     helpValue: '<type>',
-    summary: 'Type that durable classic queues get on the new cluster: quorum or classic (default: as they are)',
+    summary: 'Queue type for durable classic queues on the new cluster: quorum or classic (default: unchanged)',
   }),
 }
 
@@ -41,7 +41,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   static override isExtension = true
   static override exits = planExits
   static override limits = {idleMs: 0}
-  static override singleClusterReason = 'it moves applications between two'
+  static override singleClusterReason = 'it uses --from and --to to select clusters'
   static override section = 'Definitions'
   static override guides = ['blue-green-upgrade']
   static override access = 'the administrator tag on both clusters'
@@ -60,8 +60,8 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   protected override validate() {
     const {from, 'queue-type': type = 'quorum'} = this.migrationFlags
-    if (type !== 'quorum' && type !== 'classic') throw new UsageError('--queue-type takes quorum or classic')
-    if (from === undefined) throw new UsageError('--from is missing: name the old cluster')
+    if (type !== 'quorum' && type !== 'classic') throw new UsageError('--queue-type must be quorum or classic')
+    if (from === undefined) throw new UsageError('--from is required: specify the old cluster')
   }
 
   protected override resolveSettings(): Promise<Settings> {
@@ -127,4 +127,4 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 }
 
 const formatExclusionNote = (change: Change): string =>
-  `${describeItemWithVhost(change)} has another ${formatList(change.differences.map(({path}) => path))} on the new cluster, and stays as it is`
+  `${describeItemWithVhost(change)} differs in ${formatList(change.differences.map(({path}) => path))} on the new cluster, and is left unchanged`

@@ -37,7 +37,7 @@ export class NodeFallback {
       return await this.planCall(reason)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
-      this.io.warn(`Note: the node's own tool cannot do it: ${error.message}`)
+      this.io.warn(`Note: the node's CLI tool cannot be used: ${error.message}`)
       this.isAvailable = false
       return undefined
     }
@@ -51,7 +51,7 @@ export class NodeFallback {
     if (!call) return undefined
     // The tool prints its own banner.
     this.io.deferLine(undefined)
-    if (!isMissing) this.io.warn(`Note: ${reason}, so the node's own tool does it.`)
+    if (!isMissing) this.io.warn(`Note: ${reason}, so the node's CLI tool is used.`)
     return call
   }
 }

@@ -18,7 +18,7 @@ export interface NodeReport {
   unreported: string[]
 }
 
-export const describeUnreported = ({unreported}: NodeReport): string => `does not tell ${unreported.join(', nor ')}`
+export const describeUnreported = ({unreported}: NodeReport): string => `does not report ${unreported.join(', nor ')}`
 
 export async function printReport(command: BaseCommand<typeof Command>, report: NodeReport): Promise<void> {
   const {io} = command.context
@@ -48,5 +48,5 @@ function printInteractive(io: Io, sections: readonly Section[]): void {
     sections.map(({heading, lines}) => ({heading, lines: omitEmpty(lines)})),
   )
   if (missing.length > 0)
-    io.warn(`\nNot known to the management API: ${missing.join(', ')}. With --via, the node itself tells them.`)
+    io.warn(`\nNot reported by the management API: ${missing.join(', ')}. Use --via to query the node directly.`)
 }

@@ -25,13 +25,13 @@ import {PlanProgress} from './plan_progress.js'
 export const planFlags = {
   'dry-run': Flags.boolean({summary: 'Print the plan and change nothing'}),
   disconnect: Flags.boolean({
-    summary: 'Close the connections of clients that use a replaced queue, and keep them out until it is there',
+    summary: 'Disconnect the clients of a replaced queue, and block their users until it is recreated',
   }),
   'allow-data-loss': Flags.boolean({summary: 'Allow changes that lose messages'}),
-  'ignore-clients': Flags.boolean({summary: 'Allow changes that break connected clients, because you change them too'}),
+  'ignore-clients': Flags.boolean({summary: 'Allow changes that are incompatible with connected clients'}),
   'undo-file': Flags.string({
     helpValue: '<file>',
-    summary: 'Before the first change, write a file that restores the old state, but not the messages',
+    summary: 'Write a rollback file before the first change; it restores definitions, not messages',
   }),
 }
 
@@ -44,8 +44,8 @@ export const abortFlag = {
 
 /** The meanings of exit codes for the help of these commands. */
 export const planExits = {
-  differs: 'Nothing was changed, for example because a change needs an option of its own',
-  partial: 'Some changes were made and some were not',
+  differs: 'Nothing was changed, for example because a change requires an additional option',
+  partial: 'Only some changes were applied',
 }
 
 /** The flags that allow destructive changes, and the file to save the old state to. */
@@ -143,7 +143,7 @@ export class PlanRunner {
     if (!recording) await this.#writeUndoFile(changes)
     const user = await session.whoami(client)
     const stopDeferring = context.shutdown.defer(() =>
-      io.warn('Finishing the changes under way; interrupt again to end at once.'),
+      io.warn('Finishing the changes in flight. Interrupt again to exit immediately.'),
     )
     await applyChanges(client, changes, {
       username: user.name,
@@ -186,7 +186,7 @@ export class PlanRunner {
     if (file === undefined) return
     if (existsSync(file))
       throw new NothingChanged(
-        `${file} exists and may undo an earlier run: delete it or name another file.`,
+        `${file} already exists and may be needed to roll back an earlier run: delete it or choose another file.`,
         'dataError',
       )
     const definitions = await buildUndoDefinitions(this.command.client, changes)
@@ -215,7 +215,7 @@ export class PlanRunner {
     const rollback = completedCount > 0 ? ' and were rolled back' : ''
     if (effectiveCount === 0) throw new NothingChanged(`the first changes failed${rollback}, for the reasons above.`)
     throw new ToolError(
-      `${pending.length} of ${changes.length} changes were not made. Look at the reasons above, then run ${this.command.id} again.`,
+      `${pending.length} of ${changes.length} changes were not made. Fix the errors above, then run ${this.command.id} again.`,
       'partial',
     )
   }

@@ -16,7 +16,7 @@ type Queue = queues.Queue
 export const queueRemovalFlags = {
   ...RemovalCommand.extensionFlags,
   'allow-data-loss': Flags.boolean({
-    summary: 'With --where: rely on the counts of quorum queues and streams too, which can be seconds old',
+    summary: 'With --where: also accept the counts of quorum queues and streams, which can be stale',
   }),
 }
 
@@ -66,9 +66,9 @@ export const createQueueTargets = (
     const staleCount = items.filter(queues.hasStaleCounts).length
     if (isLossAllowed || staleCount === 0 || !selection?.conditions.some(excludesUsedQueues)) return undefined
     if (items.some((queue) => queue[countsFromStatistics]))
-      return 'Before RabbitMQ 3.8, counts are seconds old, so these queues may hold more by now. Add --allow-data-loss to include them.'
+      return 'Before RabbitMQ 3.8, counts are stale, so these queues may hold more messages than reported. Add --allow-data-loss to include them.'
     const subject =
       staleCount === 1 ? 'One is a quorum queue or a stream' : `${staleCount} are quorum queues or streams`
-    return `${subject}, and may hold more by now than the broker says. Add --allow-data-loss to include them, or --where type=classic to leave them out.`
+    return `${subject}, and may hold more messages than reported. Add --allow-data-loss to include them, or --where type=classic to exclude them.`
   },
 })

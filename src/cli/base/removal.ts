@@ -20,8 +20,8 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   static override effect: Effect = 'write'
   static override extensionFlags: FlagInput = {...ifExistsFlag, ...bulkFlags}
   static override exits = {
-    differs: 'With --match or --where: nothing was changed, since --yes is missing',
-    partial: 'With --match or --where: some were left, for the reasons that are printed',
+    differs: 'With --match or --where: nothing was changed, because --yes is missing',
+    partial: 'With --match or --where: some objects were skipped or failed',
   }
   /** The columns that conditions can refer to. */
   static columns: Columns<never> = {}

@@ -57,7 +57,8 @@ export async function repeatUntilPassed(
       onRetry(reason)
     }
     if (clock.now() + waitMs >= deadline) {
-      const cause = (passedAt === undefined && reason) || 'it has passed only just now, and its numbers may be old.'
+      const cause =
+        (passedAt === undefined && reason) || 'it has not passed for long enough to rule out stale statistics.'
       throw new ToolError(
         `${invocation.name} did not pass within ${pluralize(seconds, 'second')}: ${cause}`,
         'temporary',

@@ -16,13 +16,13 @@ const toCommandName = (id: string) => id.split(':').at(-1) ?? id
 
 /** Formats the warning that a part is missing, entirely or for one virtual host. @param reason a sentence */
 export const formatOmissionWarning = ({id}: ReportPart, reason: string, vhost?: string) =>
-  `Warning: the report is without ${toCommandName(id)}${vhost === undefined ? '' : ` of vhost ${vhost}`}: ${reason}`
+  `Warning: the report omits ${toCommandName(id)}${vhost === undefined ? '' : ` of vhost ${vhost}`}: ${reason}`
 
 /** Returns the parts that can run, and warns about each of the others. */
 export function filterAvailableParts(io: Io, parts: ReportPart[], {names}: Manifest): ReportPart[] {
   return parts.filter((part) => {
     const {id, requiresNodeTool} = part
-    if (requiresNodeTool) io.warn(formatOmissionWarning(part, "only the node's own tools know it."))
+    if (requiresNodeTool) io.warn(formatOmissionWarning(part, "it requires the node's CLI tools."))
     else if (!names[id]) io.warn(formatOmissionWarning(part, 'there is no such command.'))
     return !requiresNodeTool && names[id]
   })

@@ -83,7 +83,7 @@ async function removeIfSelected<R>(
   const item = selected.get(name)
   if (item === undefined)
     return names.has(name) ? {result: 'skipped', reason: 'it no longer matches'} : {result: 'done'}
-  if (targets.findBlocker?.([item]) !== undefined) return {result: 'skipped', reason: 'it was declared anew'}
+  if (targets.findBlocker?.([item]) !== undefined) return {result: 'skipped', reason: 'it was redeclared'}
   try {
     await targets.remove(item)
     return {result: 'done'}
@@ -101,7 +101,7 @@ function toFailure(error: unknown): Omit<RemovalOutcome, 'name'> {
 
 /** Omits the object's name, so that objects can be grouped by reason. */
 function describeFailure(error: ToolError): string {
-  if (UnknownOutcome.findInCauses(error)) return 'there was no answer, so it may have taken effect'
+  if (UnknownOutcome.findInCauses(error)) return 'there was no response, so it may have taken effect'
   const httpError = [error, error.cause].find((each) => each instanceof HttpError)
   const reason = httpError?.reason || error.message
   return reason.replace(/\.$/, '')

@@ -9,15 +9,15 @@ import {timeout, vhost} from '../parser/flags.js'
 import {pairsFlag, parsePairs} from './pairs.js'
 
 export const bindingArgs = {
-  source: Args.string({required: true, description: 'Exchange that the messages come from'}),
-  destination: Args.string({required: true, description: 'Queue that they go to, or with --to-exchange an exchange'}),
+  source: Args.string({required: true, description: 'Source exchange'}),
+  destination: Args.string({required: true, description: 'Destination queue, or exchange with --to-exchange'}),
 }
 
 export const bindingFlags = {
   ...vhost,
   'routing-key': Flags.string({helpValue: '<key>', summary: 'Routing key, or pattern for a topic exchange'}),
-  argument: pairsFlag('Argument such as x-match=any; JSON if it parses, else text; may be repeated'),
-  'to-exchange': Flags.boolean({summary: 'Take the destination for an exchange'}),
+  argument: pairsFlag('Argument such as x-match=any; parsed as JSON if valid, otherwise a string; can be repeated'),
+  'to-exchange': Flags.boolean({summary: 'Treat the destination as an exchange'}),
   ...timeout,
 }
 

@@ -8,6 +8,6 @@ import type {HttpClient} from '../../client/http/client.js'
 export async function prepareCloseReason(client: HttpClient, explanation: string): Promise<connections.CloseReason> {
   const reason = await connections.toCloseReason(client, explanation)
   if (reason.text !== explanation)
-    client.warn(`the management API cannot carry this reason; clients are told ${JSON.stringify(reason.text)}.`)
+    client.warn(`the management API cannot send this reason verbatim; clients receive ${JSON.stringify(reason.text)}.`)
   return reason
 }

@@ -9,28 +9,29 @@ export const definitionFileArgs = {
   file: Args.string({
     required: true,
     multiple: true,
-    description: 'Definitions file in JSON or YAML, a folder of such files, or - for standard input',
+    description: 'Definitions file in JSON or YAML, a directory of such files, or - for standard input',
   }),
 }
 
 export const overrideFlag = {
   override: repeatable({
     helpValue: '<file>',
-    summary:
-      'A file whose objects replace members of those in the other files, such as the settings of one environment',
+    summary: 'File whose fields override those in the other files, for example for one environment',
   }),
 }
 
 export const scopeFlags = {
   ...overrideFlag,
-  prune: Flags.boolean({summary: 'Also delete what the files do not list, in their categories and virtual hosts'}),
+  prune: Flags.boolean({
+    summary: 'Delete objects that the files do not list, within their categories and virtual hosts',
+  }),
   'prune-users': Flags.boolean({summary: 'Also delete users that the files do not list'}),
   'prune-vhosts': Flags.boolean({
-    summary: 'Also delete virtual hosts that the files do not list, with all that is in them',
+    summary: 'Also delete virtual hosts that the files do not list, including their contents',
   }),
   only: repeatable({
     helpValue: '<kind[/pattern]>',
-    summary: "Handle a part of the files, such as policies or 'queues/^billing'",
+    summary: "Limit the plan to some objects, such as policies or 'queues/^billing'",
   }),
 }
 

@@ -18,7 +18,7 @@ const textCache = new WeakMap<Io, Map<string, Promise<string>>>()
  * @throws ToolError (65) if the input is unreadable, empty or not JSON; UsageError for an empty path
  */
 export async function readJsonFile(io: Io, path: string): Promise<string> {
-  if (path === '') throw new UsageError('@ needs the name of a file, or - for standard input')
+  if (path === '') throw new UsageError('@ requires a file name, or - for standard input')
   const texts = textCache.get(io.root) ?? new Map<string, Promise<string>>()
   const pendingText = texts.get(path) ?? readValidJson(io.root, path)
   textCache.set(io.root, texts.set(path, pendingText))

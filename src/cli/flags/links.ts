@@ -9,7 +9,7 @@ import {resolveUris} from '../../operations/links/uris.js'
 import {repeatable} from '../parser/flags.js'
 
 const uriFlag = (summary: string) =>
-  repeatable({helpValue: '<uri>', summary: `${summary}; may be repeated, and may use \${env:NAME} or \${file:PATH}`})
+  repeatable({helpValue: '<uri>', summary: `${summary}; can be repeated, and may use \${env:NAME} or \${file:PATH}`})
 const textFlag = (placeholder: string, summary: string) => Flags.string({helpValue: `<${placeholder}>`, summary})
 
 const prefetchFlag = Flags.integer({
@@ -50,7 +50,7 @@ export const shovelSettings = {
   'dest-exchange': textFlag('exchange', 'Exchange to publish to'),
   'dest-exchange-key': textFlag('key', 'Routing key for --dest-exchange (default: that of each message)'),
   'dest-address': textFlag('address', 'AMQP 1.0 address to publish to'),
-  'dest-add-forward-headers': Flags.boolean({summary: 'Add a header that says where each message comes from'}),
+  'dest-add-forward-headers': Flags.boolean({summary: 'Add a header that records the origin of each message'}),
   ...sharedSettings,
 }
 
@@ -95,7 +95,7 @@ export function validateShovel(flags: ShovelFlags): void {
     const [queue, exchange, address] = [`${side}-queue`, `${side}-exchange`, `${side}-address`] as const
     const [flag, ...others] = [queue, exchange, address].filter((name) => flags[name] !== undefined)
     if (!flag || others.length > 0)
-      throw new UsageError(`give exactly one of --${queue}, --${exchange} and --${address}`)
+      throw new UsageError(`specify exactly one of --${queue}, --${exchange} and --${address}`)
     if (flags[exchange] === '' || flags[exchange] === 'amq.default')
       throw new UsageError(`use --${queue} instead of the default exchange`)
     if (flags[flag] === '') throw new UsageError(`--${flag} must not be empty`)

@@ -4,7 +4,7 @@ import type {InferredFlags} from '@oclif/core/interfaces'
 import {UsageError} from '../../lib/errors.js'
 
 export const pluginModeFlags = {
-  online: Flags.boolean({allowNo: true, summary: 'Ask the node, which must be running'}),
+  online: Flags.boolean({allowNo: true, summary: 'Contact the node, which must be running'}),
   offline: Flags.boolean({allowNo: true, summary: "Use only the files on the node's machine"}),
 }
 

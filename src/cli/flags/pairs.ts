@@ -8,9 +8,11 @@ export const pairsFlag = (summary: string) => repeatable({helpValue: '<name=valu
 
 /** Flags of the commands that declare a queue or an exchange. */
 export const declarationFlags = {
-  transient: Flags.boolean({summary: 'Do not keep it when the broker restarts'}),
-  'auto-delete': Flags.boolean({summary: 'Delete it when nothing uses it any more'}),
-  argument: pairsFlag('Argument such as x-max-length=1000; JSON if it parses, else text; may be repeated'),
+  transient: Flags.boolean({summary: 'Declare as transient (non-durable)'}),
+  'auto-delete': Flags.boolean({summary: 'Delete automatically after the last consumer or binding is removed'}),
+  argument: pairsFlag(
+    'Argument such as x-max-length=1000; parsed as JSON if valid, otherwise a string; can be repeated',
+  ),
 }
 
 /**
@@ -28,8 +30,7 @@ export async function parsePairs(
   const pairs: [string, Json][] = []
   for (const assignment of assignments) {
     const separatorIndex = assignment.indexOf('=')
-    if (separatorIndex < 1)
-      throw new UsageError(`--${flagName} takes name=value, and not ${JSON.stringify(assignment)}`)
+    if (separatorIndex < 1) throw new UsageError(`--${flagName} expects name=value, got ${JSON.stringify(assignment)}`)
     const text = assignment.slice(separatorIndex + 1)
     const value = await parseUserJson(text).catch(() => text)
     const name = assignment.slice(0, separatorIndex)

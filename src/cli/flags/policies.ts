@@ -21,7 +21,7 @@ export const policyFlags = {
   priority: integer({
     default: 0,
     helpValue: '<priority>',
-    summary: 'Priority, a whole number; the matching policy with the highest priority applies',
+    summary: 'Priority, an integer; the matching policy with the highest priority applies',
   }),
   'apply-to': Flags.string({
     default: 'all',

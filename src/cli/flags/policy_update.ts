@@ -16,9 +16,9 @@ export const policyUpdateArgs = {
 }
 
 export const policyUpdateFlags = {
-  unset: repeatable({helpValue: '<key>', summary: 'Key to remove; may be repeated'}),
+  unset: repeatable({helpValue: '<key>', summary: 'Key to remove; can be repeated'}),
   pattern: Flags.string({helpValue: '<regexp>', summary: 'New pattern for the names that the policy applies to'}),
-  priority: integer({helpValue: '<priority>', summary: 'New priority, a whole number'}),
+  priority: integer({helpValue: '<priority>', summary: 'New priority, an integer'}),
   'apply-to': Flags.string({
     helpValue: '<apply-to>',
     summary: 'New kind of object: queues, exchanges or all; from 3.12 on also classic_queues, quorum_queues or streams',
@@ -39,13 +39,13 @@ export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flag
     throw new UsageError('write each key as key=value, such as max-length=1000')
   const keys = [...pairs.map((pair) => pair.slice(0, pair.indexOf('='))), ...(flags.unset ?? [])]
   if (keys.length === 0 && Object.keys(toFields(flags)).length === 0)
-    throw new UsageError('name a change: key=value, --unset, --pattern, --priority or --apply-to')
+    throw new UsageError('specify a change: key=value, --unset, --pattern, --priority or --apply-to')
   const field = keys.find((key) => ['pattern', 'priority', 'apply-to'].includes(key))
   if (field) throw new UsageError(`${field} is not a key of the definition: change it with --${field}`)
   if (flags.unset?.some((key) => !/^[^,=\s]+$/.test(key)))
     throw new UsageError('--unset takes one key, without a value: repeat it for several')
   const repeatedKey = keys.find((key, index) => keys.indexOf(key) !== index)
-  if (repeatedKey !== undefined) throw new UsageError(`the key ${repeatedKey} is named twice`)
+  if (repeatedKey !== undefined) throw new UsageError(`the key ${repeatedKey} is specified twice`)
 }
 
 /** A value is JSON if it parses, except for keys that take a string, as in `dead-letter-routing-key=404`. */

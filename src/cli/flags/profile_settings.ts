@@ -17,7 +17,7 @@ export const settingArgs = {
   setting: secret(
     Args.string({
       multiple: true,
-      description: 'Setting as key=value, with the keys of the file; repeat one to make a list',
+      description: 'Configuration file setting as key=value; repeat a key to set a list',
     }),
     'value',
   ),
@@ -45,8 +45,8 @@ export function parseSettings(
   const {prompt} = flags
   const changes = parseProfileChanges(assignments, flags, unsetKeys)
   if (prompt !== undefined && !listSecretKeys().includes(parseSettingKey(prompt)))
-    throw new UsageError(`--prompt reads one of ${listSecretKeys().join(', ')}.`)
-  if (prompt !== undefined && changes.has(prompt)) throw new UsageError(`${prompt} is given twice.`)
+    throw new UsageError(`--prompt must be one of ${listSecretKeys().join(', ')}.`)
+  if (prompt !== undefined && changes.has(prompt)) throw new UsageError(`${prompt} is specified twice.`)
   if (changes.size === 0 && prompt === undefined) throw UsageError.notEnoughArguments()
   return changes
 }

@@ -29,15 +29,15 @@ export const publishFlags = {
     helpValue: '<key>',
     summary: 'Routing key; for the default exchange the name of a queue',
   }),
-  header: pairsFlag('Header such as retries=3; JSON if it parses, else text; may be repeated'),
-  property: pairsFlag('AMQP property such as content_type=application/json; may be repeated'),
-  transient: Flags.boolean({summary: 'Do not keep the message when the broker restarts'}),
-  file: Flags.string({helpValue: '<file>', summary: 'Take the payload from a file'}),
-  'each-line': Flags.boolean({summary: 'Publish each line of the payload as a message of its own'}),
+  header: pairsFlag('Header such as retries=3; parsed as JSON if valid, otherwise a string; can be repeated'),
+  property: pairsFlag('AMQP property such as content_type=application/json; can be repeated'),
+  transient: Flags.boolean({summary: 'Publish as a transient (non-persistent) message'}),
+  file: Flags.string({helpValue: '<file>', summary: 'Read the payload from a file'}),
+  'each-line': Flags.boolean({summary: 'Publish each line of the payload as a separate message'}),
   from: Flags.string({helpValue: '<file>', summary: 'Publish messages from JSON lines; - reads standard input'}),
   'allow-data-loss': Flags.boolean({
     summary:
-      'With --from: leave out headers that the management API cannot publish, and let a full queue drop its oldest messages',
+      'With --from: omit headers that the management API cannot publish, and let a full queue drop its oldest messages',
   }),
   ...timeout,
 }
@@ -85,7 +85,7 @@ async function parseProperties({header, property = [], transient}: PublishFlags)
   const properties = property.map((assignment) => {
     const separatorIndex = assignment.indexOf('=')
     if (separatorIndex < 1)
-      throw new ToolError(`--property takes name=value, and not ${JSON.stringify(assignment)}.`, 'usage')
+      throw new ToolError(`--property expects name=value, got ${JSON.stringify(assignment)}.`, 'usage')
     const name = assignment.slice(0, separatorIndex)
     return [name, parseProperty(name, assignment.slice(separatorIndex + 1))] as const
   })
@@ -110,7 +110,7 @@ async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGen
     }
   } catch (error) {
     if (!(error instanceof NotText)) throw error
-    throw createLineError(lineNumber + 1, `is cut off within a character, or ${error.code}`)
+    throw createLineError(lineNumber + 1, `is truncated within a character, or ${error.code}`)
   }
 }
 
@@ -121,20 +121,20 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
   if (!isObject(value) || typeof value.payload !== 'string')
     throw createError(
       /^{.*[^}]$/.test(text)
-        ? 'is cut off. If the disk was full when it was written, its message is still in the queue: delete the line'
-        : 'is no message of get_messages --formatter json_stream',
+        ? 'is truncated. If the disk was full when it was written, its message is still in the queue: delete the line'
+        : 'is not a message from get_messages --formatter json_stream',
     )
   const message = value as unknown as ReceivedMessage
   const {payload, payload_encoding: encoding = 'string', payload_bytes: size} = message
   if (size !== undefined && Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8').length !== Number(size))
-    throw createError('has only a part of its payload: get it again without --truncate')
+    throw createError('has a truncated payload: get it again without --truncate')
   const {headers, ...properties} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
   const originalHeaders = omitDeliveryCounts(headers)
   const unpublishableHeaders = findUnpublishableHeaders(originalHeaders)
   const [firstUnpublishable] = unpublishableHeaders
   if (firstUnpublishable && !flags['allow-data-loss'])
     throw createError(
-      `has a header '${firstUnpublishable[0]}' that ${firstUnpublishable[1]}, which the management API cannot publish: --allow-data-loss leaves out such headers`,
+      `has a header '${firstUnpublishable[0]}' that ${firstUnpublishable[1]}, which the management API cannot publish: --allow-data-loss omits such headers`,
     )
   const publishableHeaders = Object.entries(originalHeaders).filter(([name]) => !unpublishableHeaders.has(name))
   const overrides = await parseProperties({...flags, transient: true})

@@ -7,7 +7,7 @@ const queueTypes = ['quorum', 'stream', 'classic']
 export const defaultQueueTypeFlag = {
   'default-queue-type': Flags.string({
     helpValue: '<type>',
-    summary: 'Type of queues that are declared without one: quorum, classic or stream',
+    summary: 'Default queue type: quorum, classic or stream',
   }),
 }
 

@@ -53,9 +53,9 @@ export const compatibilityPages: HelpPages = {
     return `${[
       formatUsage(tool, command, bold(stream)),
       `${entry.description ?? entry.summary}.\n`,
-      ...(entry.limitation ? [`Over HTTP: ${entry.limitation}.\n`] : []),
-      ...(entry.viaReason ? [`The node's own ${tool.name} does it, by --via: ${entry.viaReason}.\n`] : []),
-      ...(entry.access ? [`The user needs ${entry.access}.\n`] : []),
+      ...(entry.limitation ? [`HTTP API limitations: ${entry.limitation}.\n`] : []),
+      ...(entry.viaReason ? [`Runs ${tool.name} on the node through --via: ${entry.viaReason}.\n`] : []),
+      ...(entry.access ? [`Requires ${entry.access}.\n`] : []),
       ...formatSection('Arguments and Options', [...args, ...flags], bold(stream)),
       ...formatSection('Examples', examples, bold(stream)),
       ...formatSection('Relevant Doc Guides', guides, bold(stream)),

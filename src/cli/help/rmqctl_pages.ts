@@ -34,8 +34,16 @@ import {
 
 /** The commands on the overview page. */
 const featuredCommands = [
-  ...['doctor', 'status', 'list_queues', 'top', 'get_messages', 'move_messages'],
-  ...['add_user', 'set_permissions', 'diff', 'apply'],
+  'list_queues',
+  'cluster_status',
+  'add_vhost',
+  'add_user',
+  'set_permissions',
+  'set_policy',
+  'doctor',
+  'top',
+  'apply',
+  'move_messages',
 ]
 
 /** The help pages under the name `rmqctl`: short, and wrapped to the terminal. */
@@ -47,7 +55,7 @@ export const rmqctlPages: HelpPages = {
     const commands = featuredCommands.map((id) => [id, shortenSummary(manifest.commands[id]?.summary)] as const)
     const width = getWrapWidth(stream)
     return [
-      formatParagraph('rmqctl administers RabbitMQ over its management API.', width),
+      formatParagraph('rmqctl is a drop-in replacement for rabbitmqctl over the management HTTP API.', width),
       formatDescriptionList(commands, width),
       formatParagraph(await describeConnection(context, invocation), width),
       formatDescriptionList(nextSteps, width),
@@ -63,7 +71,7 @@ export const rmqctlPages: HelpPages = {
       `${bold(stream)('Usage:')} ${commandPrefix} <command> [<arguments>] [<options>]`,
       rmqctlPages.formatCommandList(invocation, stream),
       formatParagraph(
-        `Run '${helpCommand} <command>' to learn more about a command, and '${tool.name} help options' for the options of all commands.`,
+        `Run '${helpCommand} <command>' to learn more about a command, and '${tool.name} help options' for global options.`,
         getWrapWidth(stream),
       ),
       ...(topic !== '' && listCommands(manifest, '').has(listCommand)
@@ -96,13 +104,13 @@ export const rmqctlPages: HelpPages = {
     const examples = formatExamples(tool, command).map((example) => `  ${example}`)
     const notes = [
       entry.flags.match?.isExtension &&
-        'In place of the name, --match and --where select several. They are listed first: add --yes to go ahead.',
+        'Use --match or --where instead of a name to select several objects. They are only listed unless you add --yes.',
       entry.supportsNagios &&
         'With --formatter nagios it prints one line, and exits with 0 (OK), 1 (WARNING), 2 (CRITICAL) or, after any error, 3 (UNKNOWN).',
       entry.viaReason &&
-        `The management API cannot do this: ${entry.viaReason}. With --via, the node's own ${getToolName(topic)} does it.`,
-      entry.limitation && `Over the management API: ${entry.limitation}.`,
-      entry.access && (entry.access === 'no broker' ? 'This needs no broker.' : `The user needs ${entry.access}.`),
+        `The management API cannot do this: ${entry.viaReason}. Use --via to run ${getToolName(topic)} on the node.`,
+      entry.limitation && `HTTP API limitations: ${entry.limitation}.`,
+      entry.access && (entry.access === 'no broker' ? 'Does not contact a broker.' : `Requires ${entry.access}.`),
     ]
     return [
       formatParagraph(`Usage: ${formatUsageLine(tool, command)}`, width, 2).replace('Usage:', bold(stream)),
@@ -113,8 +121,8 @@ export const rmqctlPages: HelpPages = {
       ...formatSection('Exit codes', formatDescriptionList(exits, width)),
       ...notes.flatMap((note) => (note ? [formatParagraph(note, width)] : [])),
       [
-        ...entry.guides.map((guide) => `More: ${guideUrl(guide)}`),
-        `Options of all commands: ${tool.name} help options`,
+        ...entry.guides.map((guide) => `Documentation: ${guideUrl(guide)}`),
+        `Global options: ${tool.name} help options`,
       ].join('\n'),
     ].join('\n\n')
   },
@@ -132,8 +140,8 @@ export function formatGlobalFlagsPage(stream: Output): string {
         return [usage, flag.summary ?? ''] as const
       })
   return [
-    `${bold(stream)('Options of all commands')}\n${formatDescriptionList(toItems({...generalFlags, ...yesFlag}), width)}`,
-    `${bold(stream)('Where to connect, and as which user')}\n${formatDescriptionList(toItems(connectionFlags), width)}`,
+    `${bold(stream)('Global options')}\n${formatDescriptionList(toItems({...generalFlags, ...yesFlag}), width)}`,
+    `${bold(stream)('Connection and authentication')}\n${formatDescriptionList(toItems(connectionFlags), width)}`,
     formatParagraph(settingsNote, width),
   ].join('\n\n')
 }
@@ -153,14 +161,14 @@ async function describeConnection(context: Context, {options}: Invocation): Prom
     const [source] = findUrls(await readLayers(flags, context))
     const profile = source?.layer?.profile
     const profileSuffix = profile === undefined ? '' : `, with the profile ${profile}`
-    return `Commands go to ${url}${urlSuffix}${user === undefined ? ' with a token' : ` as ${user}`}${profileSuffix}.`
+    return `Target: ${url}${urlSuffix}${user === undefined ? ' with a token' : ` as ${user}`}${profileSuffix}.`
   } catch (error) {
-    if (error instanceof ToolError) return `Commands cannot connect yet: ${error.message}`
+    if (error instanceof ToolError) return `Invalid connection settings: ${error.message}`
     throw error
   }
 }
 
-const viaOnlyGroup = "Only with --via, which runs the node's own tools"
+const viaOnlyGroup = "Require --via, which runs the node's CLI tools"
 
 /** The groups that users look for first. Unlisted groups follow, sorted by name. */
 const firstGroups = [
@@ -196,8 +204,8 @@ const rank = (heading: string): number =>
   firstGroups.includes(heading) ? firstGroups.indexOf(heading) : firstGroups.length + 1 + lastGroups.indexOf(heading)
 
 const nextSteps: DescriptionListItem[] = [
-  ['rmqctl help', 'All commands'],
-  ['rmqctl help <command>', 'How to use a command'],
-  ['rmqctl help options', 'Where to connect, as which user, and other options'],
+  ['rmqctl help', 'List all commands'],
+  ['rmqctl help <command>', 'Show help for a command'],
+  ['rmqctl help options', 'List global and connection options'],
   ['rmqctl config add', 'Save a broker as a profile'],
 ]

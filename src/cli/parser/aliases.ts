@@ -28,7 +28,7 @@ export async function expandAlias(
   const text = readAliases(io, file)[name]
   if (text === undefined) return undefined
   const expansion = splitAlias(text)
-  if (!expansion) throw new ConfigError(`The alias ${name} in ${file} has a quote that is not closed.`)
+  if (!expansion) throw new ConfigError(`The alias ${name} in ${file} has an unterminated quote.`)
   const [confirmation] = expansion.flatMap((arg) => /^--(?:yes|allow[-_]data[-_]loss)(?==|$)/.exec(arg) ?? [])
   if (confirmation)
     throw new ConfigError(`The alias ${name} in ${file} contains ${confirmation}, which must be on the command line.`)

@@ -57,7 +57,7 @@ function assertArgCount(Class: CommandClass, commandArgs: readonly string[], opt
   const args = Object.values(getArgDefinitions(Class, options))
   if (commandArgs.length === args.length + 1 && args.length < Object.keys(Class.args).length)
     throw new UsageError(
-      `--match and --where stand in place of the name: leave out '${redactSecrets(commandArgs[0] ?? '')}'`,
+      `--match and --where cannot be combined with a name: omit '${redactSecrets(commandArgs[0] ?? '')}'`,
     )
   if (commandArgs.length < args.filter(({required}) => required).length) throw UsageError.notEnoughArguments()
   if (commandArgs.length > args.length && !Class.ignoresExtraArgs && !args.some(({multiple}) => multiple))

@@ -32,7 +32,9 @@ export function expandFlagAliases(tokens: readonly Token[], definitions: FlagDef
 /** @throws UsageError for a second --match, which would replace the first instead of narrowing it as --where does */
 export function assertSingleMatch(tokens: readonly Token[], options: Options): void {
   if (options.has('match') && tokens.filter((token) => token.type === 'flag' && token.name === '--match').length > 1)
-    throw new UsageError(`--match can be given once: for another pattern, add --where ${shellQuote('name~PATTERN')}`)
+    throw new UsageError(
+      `--match can be specified only once: for another pattern, add --where ${shellQuote('name~PATTERN')}`,
+    )
 }
 
 /** @throws UsageError for `-n 5`, which is a count in other tools but a node here */
@@ -40,5 +42,5 @@ export function assertNodeIsNotCount(options: Options, definitions: FlagDefiniti
   const number = lastValue(options, 'node') ?? ''
   const intendedFlag = ['count', 'limit'].find((name) => resolveFlagName(`--${name}`, definitions) !== undefined)
   if (/^\d+$/.test(number) && intendedFlag !== undefined)
-    throw new UsageError(`-n names a node: for a number, use --${intendedFlag} ${number}`)
+    throw new UsageError(`-n selects a node: for a number, use --${intendedFlag} ${number}`)
 }

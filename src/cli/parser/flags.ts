@@ -7,10 +7,10 @@ export const repeatable = (help: {helpValue: string; summary: string}) =>
 
 /** Flags that every command takes, with the names and short forms of rabbitmqctl. */
 export const generalFlags = {
-  node: Flags.string({char: 'n', helpValue: '<node>', summary: 'Node to act on'}),
+  node: Flags.string({char: 'n', helpValue: '<node>', summary: 'Target node'}),
   quiet: Flags.boolean({char: 'q', summary: 'Do not print the banner'}),
-  silent: Flags.boolean({char: 's', summary: 'Do not print the banner and the column names'}),
-  timeout: Flags.integer({char: 't', min: 0, helpValue: '<seconds>', summary: 'Give up after this many seconds'}),
+  silent: Flags.boolean({char: 's', summary: 'Do not print the banner or table headers'}),
+  timeout: Flags.integer({char: 't', min: 0, helpValue: '<seconds>', summary: 'Timeout in seconds'}),
   vhost: Flags.string({char: 'p', helpValue: '<vhost>', summary: 'Virtual host (default: /)'}),
   formatter: Flags.string({
     helpValue: '<name>',
@@ -68,13 +68,14 @@ export const connectionFlags = {
   retries: Flags.integer({
     min: 0,
     helpValue: '<count>',
-    summary: 'How often to retry when the broker is unreachable or busy (default: 2)',
+    summary: 'Number of retries when the broker is unreachable or busy (default: 2)',
   }),
   via: Flags.string({
     helpValue: '<command>',
-    summary: "How to run a node's own tools, for what the API cannot do, for example 'ssh {host} {command}'",
+    summary:
+      "Command template that runs the CLI tools on a node when the API is insufficient, for example 'ssh {host} {command}'",
   }),
-  'via-always': Flags.boolean({allowNo: true, summary: "Run every command with the node's own tools"}),
+  'via-always': Flags.boolean({allowNo: true, summary: "Run every command with the node's CLI tools"}),
   'via-secrets-in-argv': Flags.boolean({
     allowNo: true,
     summary: "Allow passwords on the command line of the node's tools",
@@ -82,8 +83,7 @@ export const connectionFlags = {
   config: Flags.string({helpValue: '<file>', summary: 'Configuration file with profiles (TOML)'}),
   profile: repeatable({
     helpValue: '<name>',
-    summary:
-      "Profile to use; a pattern such as 'prod-*' runs the command on several clusters, without those of '!prod-test'",
+    summary: "Profile to use; a pattern such as 'prod-*' selects several clusters, and '!prod-test' excludes one",
   }),
   'print-curl': Flags.boolean({
     summary: 'Print the requests as curl commands and change nothing',
@@ -96,7 +96,7 @@ export const connectionFlags = {
  * compatibility mode.
  */
 export const yesFlag = {
-  yes: Flags.boolean({summary: 'Make a change on all clusters or objects that a pattern chooses'}),
+  yes: Flags.boolean({summary: 'Confirm a change to all clusters or objects that a pattern selects'}),
 }
 
 /** For the `extensionFlags` of every command that deletes or clears an object. `ApiCommand` implements it. */
@@ -118,7 +118,7 @@ export const tableFlags = {
 /** An integer of any size, as in Erlang. */
 export const integer = Flags.custom<number | bigint>({
   async parse(text) {
-    if (!/^[-+]?\d+$/.test(text)) throw new Error(`${text} is no whole number`)
+    if (!/^[-+]?\d+$/.test(text)) throw new Error(`${text} is not an integer`)
     return Number.isSafeInteger(Number(text)) ? Number(text) : BigInt(text)
   },
 })
@@ -135,22 +135,25 @@ const defaultWatchInterval = 5
 const watchInterval = Flags.custom<number>({
   async parse(text) {
     if (text === '') return defaultWatchInterval
-    if (!/^[1-9]\d*$/.test(text)) throw new Error(`${text} is no number of seconds`)
+    if (!/^[1-9]\d*$/.test(text)) throw new Error(`${text} is not a number of seconds`)
     return Number(text)
   },
 })
 
 /** For lists and reports, which can be repeated. */
 export const watchFlag = {
-  watch: watchInterval({helpValue: '[<seconds>]', summary: 'Repeat every so many seconds (default: 5), until Ctrl-C'}),
+  watch: watchInterval({
+    helpValue: '[<seconds>]',
+    summary: 'Refresh at this interval (default: 5 seconds) until interrupted',
+  }),
 }
 
 /** Selects objects: in a list, or instead of a name. */
 export const selectionFlags = {
-  match: Flags.string({helpValue: '<regexp>', summary: 'Only those whose name matches'}),
+  match: Flags.string({helpValue: '<regexp>', summary: 'Filter by name with a regular expression'}),
   where: repeatable({
     helpValue: '<condition>',
-    summary: "Only those that meet it, such as consumers=0 or 'memory>100MB'; can be repeated, and all must be met",
+    summary: "Filter by a condition, such as consumers=0 or 'memory>100MB'; repeat it to require several",
   }),
 }
 
@@ -160,7 +163,7 @@ export const listFlags = {
   sort: Flags.string({helpValue: '<column>', summary: 'Column to sort by'}),
   reverse: Flags.boolean({summary: 'Reverse the order'}),
   limit: Flags.integer({min: 0, helpValue: '<number>', summary: 'Print at most this many rows'}),
-  'all-vhosts': Flags.boolean({summary: 'List from all virtual hosts, with the column vhost unless you name columns'}),
+  'all-vhosts': Flags.boolean({summary: 'List across all virtual hosts; adds vhost to the default columns'}),
   ...watchFlag,
 }
 

@@ -25,7 +25,7 @@ export async function parseNested(
   const tool = identifyTool('rmqctl')
   const commandLine = await parseCommandLine([...id.split(':'), ...argv])
   const unparsed = await findCommand(context, commandLine, {tool, manifest: readManifest(registry, tool)})
-  if (!unparsed.command) throw new ToolError(`there is no command '${id}'`, 'usage')
+  if (!unparsed.command) throw new ToolError(`unknown command '${id}'`, 'usage')
   const Class = Replacement ?? (await loadCommand(unparsed.manifest, unparsed.command.id))
   const invocation = await parseCommandFlags(unparsed, Class, context.env)
   // `main` handles these before it runs a command.
@@ -37,5 +37,5 @@ export async function parseNested(
 /** Finds the id of a command by its class. */
 export async function findId(registry: Registry, Class: CommandClass): Promise<string> {
   for (const id of Object.keys(registry.readNames().names)) if ((await loadCommand({registry}, id)) === Class) return id
-  throw new TypeError(`${Class.name} is no command of the build.`)
+  throw new TypeError(`${Class.name} is not a command in this build.`)
 }

@@ -13,7 +13,7 @@ const topics = {
 /** The topics that exist only in rmqctl, with their descriptions. */
 const extensionTopics: Readonly<Record<string, string>> = {
   config: 'Settings and profiles',
-  migrate: 'Move from one cluster to another',
+  migrate: 'Blue-green migration between clusters',
 }
 
 /** The tool that the user called. */

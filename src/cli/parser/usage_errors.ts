@@ -24,8 +24,8 @@ export async function describeUnknownCommand(
   if (/^--[\w-]+$/.test(previous) && resolveFlagName(previous, globalFlags) === undefined) {
     const intendedFlag = suggestFlag(previous, globalFlags)
     return intendedFlag
-      ? `There is no option ${previous}. Did you mean ${intendedFlag}?`
-      : `Write ${previous} after the command. Only the options of '${tool.name} help options' can stand before it.`
+      ? `Unknown option ${previous}. Did you mean ${intendedFlag}?`
+      : `Write ${previous} after the command. Only the options of '${tool.name} help options' can precede it.`
   }
   const suggestion = suggestCommand({manifest, tool, topic, name, args})
   const topics = name.includes('_') ? ['', ...tool.subtopics] : []
@@ -67,10 +67,10 @@ export function findConnectionAdvice(
   options: Options = new Map(),
 ): string | undefined {
   if (!(error instanceof ConnectionRefused)) return undefined
-  const doctor = `'rmqctl ${shellJoin([...toConnectionArgs(options), 'doctor'])}' checks a connection step by step.`
+  const doctor = `'rmqctl ${shellJoin([...toConnectionArgs(options), 'doctor'])}' diagnoses connection problems.`
   const isUnset = error.url === 'http://localhost:15672' && !env.RMQCTL_URL
   return isUnset
-    ? `Is the broker elsewhere? Name it with --url, or for all commands:
+    ? `To connect to another broker, use --url or set environment variables:
   export RMQCTL_URL=https://mq.example:15671 RMQCTL_USERNAME=alice RMQCTL_PASSWORD_FILE=~/.mq-password
 ${doctor}`
     : doctor

@@ -51,7 +51,7 @@ function readSection(file: string, node: string): AdminSettingValues {
   const section = interpolate(ini, node, file)
   const unknownKey = [...section.keys()].find((key) => !isKnownKey(key))
   if (unknownKey !== undefined)
-    throw new AdminCommandError(`There is no setting '${unknownKey}', which section '${node}' of ${file} has.`)
+    throw new AdminCommandError(`Unknown setting '${unknownKey}' in section '${node}' of ${file}.`)
   if (/^["']/.test(section.get('hostname') ?? ''))
     throw new AdminCommandError(
       `${file} is written for version 2 of rabbitmqadmin: version 1 needs values without quotes.`,

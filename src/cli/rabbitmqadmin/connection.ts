@@ -51,7 +51,7 @@ function specifiesBroker({fileValues, values}: AdminConfiguration): boolean {
 function parseTimeout({request_timeout: text = '120'}: AdminSettingValues): number {
   const seconds = Number(text)
   if (Number.isInteger(seconds) && seconds > 0) return seconds
-  throw new AdminCommandError(`The request timeout must be a whole number of seconds above 0, not ${text}.`)
+  throw new AdminCommandError(`The request timeout must be an integer number of seconds above 0, not ${text}.`)
 }
 
 /** Converts the flags and the configuration file to rmqctl's connection options. */

@@ -16,7 +16,7 @@ export const adminFlags = {
   node: {short: '-N', long: '--node', value: 'NODE', summary: 'section of the configuration file (default)'},
   hostname: {short: '-H', long: '--host', value: 'HOST', summary: 'host of the management API (localhost)'},
   port: {short: '-P', long: '--port', value: 'PORT', summary: 'port of the management API (15672)'},
-  path_prefix: {long: '--path-prefix', value: 'PATH', summary: 'path in front of /api'},
+  path_prefix: {long: '--path-prefix', value: 'PATH', summary: 'path prefix before /api'},
   vhost: {
     short: '-V',
     long: '--vhost',
@@ -46,7 +46,7 @@ export const adminFlags = {
     short: '-t',
     long: '--request-timeout',
     value: 'SECONDS',
-    summary: 'how long to wait for an answer (120)',
+    summary: 'response timeout in seconds (120)',
   },
   format: {
     short: '-f',

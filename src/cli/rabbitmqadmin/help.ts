@@ -32,7 +32,7 @@ export function formatFlagHelp(): string {
     return `${flag.long}${value}${short}\n    ${flag.summary}\n`
   })
   return `${usage}${formatHeading('Options')}${lines.join('')}${formatHeading('More Help')}
-  rabbitmqadmin help subcommands  # what it can do
+  rabbitmqadmin help subcommands  # available subcommands
   rabbitmqadmin help config       # the configuration file
 `
 }
@@ -70,7 +70,7 @@ function formatSyntax(verb: string, resources: Readonly<Record<string, CommandSy
 
 const configurationHelp = `${usage}${formatHeading('Configuration File')}
   ~/.rabbitmqadmin.conf, or the file of --config, has one section for each broker. Its keys are the long options, with _ in
-  place of -. Three are named otherwise: hostname is --host, verbose = False is --quiet, and declare_vhost is the virtual
+  place of -. Three keys differ: hostname is --host, verbose = False is --quiet, and declare_vhost is the virtual
   host of every command but list. Without --node, the section default is used.
 
   [default]

@@ -63,7 +63,7 @@ function reportFailure(io: Io, error: unknown): number {
     return error.exitCode
   }
   const message = error instanceof Error ? error.message : String(error)
-  const description = error instanceof ToolError ? translateFlagNames(message) : `This is a fault of rmqctl: ${message}`
+  const description = error instanceof ToolError ? translateFlagNames(message) : `This is a bug in rmqctl: ${message}`
   io.error(redactSecrets(new AdminCommandError(description).report))
   return rabbitmqadminExitCodes.failure
 }

@@ -97,7 +97,7 @@ async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promi
   const {count, file, lines} = saved
   const recoveryNote =
     file === undefined
-      ? `No copy can be saved, so here it is:\n${lines}`
+      ? `A recovery file could not be written, so the messages follow:\n${lines}`
       : `A copy is in ${file}, which rmqctl publish_message --from restores.`
   io.error(`The output may lack ${pluralize(count, 'message')} removed from '${queue}'. ${recoveryNote}`)
 }

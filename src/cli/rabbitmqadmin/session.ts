@@ -22,7 +22,7 @@ interface CommandSettings {
 
 function parseDepth(text = '1'): number {
   if (/^\d+$/.test(text)) return Number(text)
-  throw new AdminCommandError(`The depth must be a whole number, not ${text}.`)
+  throw new AdminCommandError(`The depth must be an integer, not ${text}.`)
 }
 
 /** A connection to a broker, with the settings and the error reporting of rabbitmqadmin. */

@@ -85,7 +85,7 @@ export function drawQueueDetails(queue: MonitoredQueue, {columns, rows, isAscii}
     ['memory', formatSize(memory)],
     ['consumers', formatCount(consumers)],
     ['messages', `${formatCount(ready)} ready, ${formatCount(unacknowledged)} unacknowledged`],
-    ['a second', `${publishRate || '-'} in, ${deliverRate || '-'} out`],
+    ['msg/s', `${publishRate || '-'} in, ${deliverRate || '-'} out`],
   ]
   const propertyLines = properties
     .filter(([, text]) => text !== '')

@@ -77,7 +77,7 @@ function drawHeader(
     ),
     stats
       ? justify(
-          formatMetrics('a second', viewport, [
+          formatMetrics('msg/s', viewport, [
             [formatPerSecond(stats.publish_details?.rate), 'in'],
             [formatPerSecond(stats.deliver_get_details?.rate), 'out'],
             [formatPerSecond(stats.ack_details?.rate), 'acked'],
@@ -86,7 +86,7 @@ function drawHeader(
           drawHistory(toDeltas(getSamples(stats.publish_details)), 1),
           viewport.columns,
         )
-      : [' no rates: the broker has no statistics of messages'],
+      : [' no rates: message statistics are unavailable'],
     ...(nodes.length > 0 ? [drawNodeSummary(nodes, viewport)] : []),
     [
       ` ${formatCount(objects.queues ?? queueCount)} queues ${separator} ${formatCount(objects.connections)} connections ${separator} ${formatCount(objects.channels)} channels ${separator} ${formatCount(objects.consumers)} consumers`,
@@ -97,7 +97,7 @@ function drawHeader(
 
 function drawFilter(queueCount: number, {vhost, filter, isEditingFilter}: TopViewState): ScreenLine {
   const vhostText = vhost === undefined ? '' : ` in ${vhost}`
-  const filterText = filter || isEditingFilter ? ` with: ${filter}${isEditingFilter ? '_' : ''}` : ''
+  const filterText = filter || isEditingFilter ? ` filter: ${filter}${isEditingFilter ? '_' : ''}` : ''
   if (vhostText === '' && filterText === '') return []
   return [{text: ` ${formatQuantity(queueCount, 'queue')}${vhostText}${filterText}`, style: 'yellow'}]
 }
@@ -106,7 +106,7 @@ function drawFilter(queueCount: number, {vhost, filter, isEditingFilter}: TopVie
 function formatMetrics(title: string, {columns}: Viewport, metrics: readonly [number: string, name: string][]): string {
   const width = columns < 90 ? 0 : 9
   const texts = metrics.map(([number, name]) => `${(number || '0').padStart(width)} ${name.padEnd(width && 7)}`)
-  return ` ${title} ${texts.join(width ? '' : '  ')}`.trimEnd()
+  return ` ${title.padEnd(8)} ${texts.join(width ? '' : '  ')}`.trimEnd()
 }
 
 /**
@@ -117,9 +117,16 @@ const toDeltas = (samples: readonly number[]): number[] =>
   samples.slice(1).map((sample, index) => Math.max(0, sample - (samples[index] || sample)))
 
 function drawOutage({outage, lastOutage}: RefreshStatus): ScreenLine[] {
-  if (outage) return [[{text: ` no answer since ${formatTime(outage.since)}: ${outage.reason}`, style: 'red'}]]
+  if (outage) return [[{text: ` no response since ${formatTime(outage.since)}: ${outage.reason}`, style: 'red'}]]
   return lastOutage
-    ? [[{text: ` did not answer from ${formatTime(lastOutage.from)} to ${formatTime(lastOutage.to)}`, style: 'yellow'}]]
+    ? [
+        [
+          {
+            text: ` did not respond from ${formatTime(lastOutage.from)} to ${formatTime(lastOutage.to)}`,
+            style: 'yellow',
+          },
+        ],
+      ]
     : []
 }
 
@@ -153,9 +160,7 @@ function drawBody(snapshot: TopSnapshot, viewState: TopViewState, viewport: View
     case 'details': {
       const {selectedQueue} = viewState
       const queue = snapshot.queues.find((queue) => isSelected(queue, viewState))
-      return queue
-        ? drawQueueDetails(queue, viewport)
-        : [[` ${selectedQueue?.name} is no longer among the queues that are listed.`]]
+      return queue ? drawQueueDetails(queue, viewport) : [[` ${selectedQueue?.name} is no longer listed.`]]
     }
     case 'nodes':
       return drawTable(nodeColumns, snapshot.nodes, viewport)
@@ -217,16 +222,16 @@ const helpLines = [
   's            sort by another column  r      reverse the order',
   'v            choose a virtual host   n      nodes',
   'c            busiest connections     p      pause',
-  '+ -          refresh less or more often, as far as the broker is quick enough',
-  'q            end                     top only reads: no key changes anything',
+  '+ -          increase or decrease the refresh interval',
+  'q            quit                    top is read-only',
 ]
 
 /** Draws as many key hints as fit. Those for help and quit are always shown. */
 function drawFooter({view, isEditingFilter}: TopViewState, {columns, isAscii}: Viewport): ScreenLine {
-  if (view === 'vhosts') return [{text: ' type a part of the name, then press Enter; Escape goes back', style: 'dim'}]
-  if (isEditingFilter) return [{text: ' type a part of the name, then press Enter; Escape clears it', style: 'dim'}]
+  if (view === 'vhosts') return [{text: ' type part of the name, then press Enter; Escape goes back', style: 'dim'}]
+  if (isEditingFilter) return [{text: ' type part of the name, then press Enter; Escape clears it', style: 'dim'}]
   const [arrows, enter] = isAscii ? ['up/down', 'enter'] : ['↑↓', '⏎']
-  const requiredHints = [formatKeyHint('?', 'help'), formatKeyHint('q', 'end')]
+  const requiredHints = [formatKeyHint('?', 'help'), formatKeyHint('q', 'quit')]
   if (view !== 'queues') return [formatKeyHint('escape', 'back'), ...requiredHints].flat()
   const hints = [formatKeyHint(arrows, 'choose'), formatKeyHint(enter, 'details')]
   const optionalHints = ['/ filter', 's sort', 'v vhost', 'n nodes', 'c connections', 'p pause', 'r reverse']

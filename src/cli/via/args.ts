@@ -61,7 +61,7 @@ export function buildToolCommandLine(
   if (secret && !allowsSecretsInArgv) {
     const location = secret.flagName === undefined ? 'an argument' : `--${secret.flagName}`
     throw new ToolError(
-      `${location} holds a secret, which ${tool} cannot read from its stdin. On its command line, every user of the machine could see it: add --via-secrets-in-argv to allow that.`,
+      `${location} contains a secret that ${tool} cannot read from stdin. Other users could see it in the process list: add --via-secrets-in-argv to allow that.`,
       'usage',
     )
   }

@@ -36,9 +36,9 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   const tool = getToolName(topic)
   const via = await resolveViaSettings(flags, context)
   if (!via) {
-    if (reason === undefined) throw new ConfigError('--via-always needs --via, RMQCTL_VIA or via of a profile.')
+    if (reason === undefined) throw new ConfigError('--via-always needs --via, RMQCTL_VIA or the profile key via.')
     throw new ToolError(
-      `${name} needs the node's own ${tool}, since ${reason}: to reach it set --via, RMQCTL_VIA or via of a profile, for example --via ${shellQuote('ssh {host} {command}')}.`,
+      `${name} must run ${tool} on the node, because ${reason}: set --via, RMQCTL_VIA or the profile key via, for example --via ${shellQuote('ssh {host} {command}')}.`,
       'unavailable',
     )
   }
@@ -50,7 +50,7 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
     argv: fillTemplate(via.template, via.placeholders, argv),
     redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),
     source: via.source,
-    rationale: reason === undefined ? 'as --via-always asks' : `since ${reason}`,
+    rationale: reason === undefined ? 'because --via-always is set' : `because ${reason}`,
   }
   return stdin === undefined ? call : {...call, stdin}
 }

@@ -29,7 +29,7 @@ export function parseCondition(text: string, columns: Columns<never>): Condition
     conditionPattern.exec(text) ?? []
   if (column === '')
     throw new UsageError(
-      `'${text}' is no condition: write it as column=value, such as messages=0, or in quotes such as 'messages<10'`,
+      `'${text}' is not a valid condition: write it as column=value, such as messages=0, or in quotes such as 'messages<10'`,
     )
   parseColumnNames(columns, [column])
   const {nearest} = columns[column] ?? {}
@@ -38,12 +38,12 @@ export function parseCondition(text: string, columns: Columns<never>): Condition
   if (operand === '')
     throw new UsageError(`'${text}' has no value: to find empty ones, write '${column}~${emptyValuePattern}'`)
   if (operator === '~') return createPatternCondition(column, spaceBefore === '' ? spaceAfter + operand : operand)
-  if (operand.startsWith('=')) throw new UsageError(`'${text}' has an equals sign too many: remove it`)
+  if (operand.startsWith('=')) throw new UsageError(`'${text}' has an extra equals sign: remove it`)
   if ((spaceBefore === '') !== (spaceAfter === '') || /\s$/.test(operand))
-    throw new UsageError(`'${text}' has a space too many: remove it`)
+    throw new UsageError(`'${text}' has an extra space: remove it`)
   const number = parseQuantity(operand)
   if (/[<>]/.test(operator) && number === undefined)
-    throw new UsageError(`${text}: '${operand}' is no number, no size and no date`)
+    throw new UsageError(`${text}: '${operand}' is not a number, size or date`)
   const findViolation = operator === '=' || operator === '!=' ? findEqualityViolation : findRangeViolation
   return {
     column,
@@ -105,7 +105,7 @@ function findEqualityViolation({column, operator, operand, number, value, text}:
 
 function findRangeViolation({column, operator, operand, number = 0, value, text}: Comparison): string | undefined {
   const actual = isNumber(value) ? Number(text) : parseDateMs(text)
-  if (actual === undefined) return `${column} is ${text}, which is no number`
+  if (actual === undefined) return `${column} is ${text}, which is not a number`
   const isLess = actual < number
   const isGreater = actual > number
   const violations: Record<string, string | false> = {

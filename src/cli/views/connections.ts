@@ -17,7 +17,7 @@ import {encodeConnectionName} from './connection_names.js'
 
 /** A token that `close_connection` accepts instead of an Erlang pid. Empty when several connections share a name. */
 const connectionPidColumn: Column<Connection> = substituteFor(
-  'process ids',
+  'process IDs',
   column(['name', 'node'], ({name, isShared}) => (isShared ? null : encodeConnectionName(name))),
 )
 

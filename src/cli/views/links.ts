@@ -22,7 +22,7 @@ export function toLinkRows(links: readonly LinkRecord[], format: FormatterName):
 
 /** A note for users who are not administrators. @param noun such as `shovels` */
 export const formatPermissionNote = (user: string, noun: string) =>
-  `Note: the list holds only ${noun} of virtual hosts that user '${user}' has permissions on.`
+  `Note: the list includes only ${noun} of virtual hosts that user '${user}' has permissions on.`
 
 /** Converts a shovel to the field names of rabbitmqctl. If it is not running, most values are empty. */
 export function toShovelRecord(shovel: Shovel): LinkRecord {

@@ -3,7 +3,7 @@ import {compareBytes} from '../../lib/byte_order.js'
 import {atom, atomMap, type Term} from '../../lib/erlang/term.js'
 
 /** A limitation of the management API, and a reason to prefer the node's CLI tool (`--via`). */
-export const pluginDelayLimitation = 'shows only after some seconds that a plugin was enabled or disabled'
+export const pluginDelayLimitation = 'takes a few seconds to show that a plugin was enabled or disabled'
 
 export type PluginDetailLevel = 'minimal' | 'normal' | 'verbose'
 

@@ -13,7 +13,7 @@ export async function describeMissingAccess(client: HttpClient, vhost?: string):
   const user = await session.whoami(client)
   if (session.isAdministrator(user) || (await canListExchanges(client, vhost))) return undefined
   const scope = vhost === undefined ? 'any virtual host' : `virtual host '${vhost}'`
-  return `User '${user.name}' has no permissions in ${scope}, so it sees nothing there. Grant them with set_permissions.`
+  return `User '${user.name}' has no permissions in ${scope}, so its objects are not visible. Grant them with set_permissions.`
 }
 
 /** Every virtual host has built-in exchanges, so an empty list means that the user has no access. */

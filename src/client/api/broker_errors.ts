@@ -58,7 +58,7 @@ export class NodeNotRunning extends BrokerError {
 
   /** @param servingNode the node that serves the URL; omitted if the user may not see its name */
   constructor(node: string, url: string, servingNode = 'a node') {
-    const message = `unable to perform an operation on node '${node}': ${servingNode} answers at ${url}, and its cluster has no running node of that name.`
+    const message = `unable to perform an operation on node '${node}': ${servingNode} responds at ${url}, and its cluster has no running node of that name.`
     super(node, message, 'unavailable', {layout: 'inline'})
   }
 }

@@ -50,7 +50,7 @@ export async function assertCreated(client: HttpClient, category: string, items:
       : (await bindings.listBetween(client, item as unknown as bindings.BindingIdentity)).length > 0
   if (!isCreated)
     throw new ImportSkippedError(
-      `the broker has made none of the ${category}: it waits until as many nodes run as cluster_formation.target_cluster_size_hint says.`,
+      `the broker has created none of the ${category}: it defers them until the cluster reaches cluster_formation.target_cluster_size_hint nodes.`,
       'unavailable',
     )
 }

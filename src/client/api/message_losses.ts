@@ -9,7 +9,7 @@ import type {Message, MessageProperties, ReceivedMessage} from './messages.js'
 const describeUnpublishable = (value: Json): string | undefined => {
   if (value === null || value === 'undefined') return 'is null, or the text undefined'
   const isBinary = typeof value === 'string' && value.startsWith('Not UTF-8, base64 is: ')
-  return isBinary ? 'has bytes that are no text' : undefined
+  return isBinary ? 'contains binary data' : undefined
 }
 
 /**
@@ -18,8 +18,10 @@ const describeUnpublishable = (value: Json): string | undefined => {
  */
 function describeAmbiguousNumber(value: Json): string | undefined {
   const text = value instanceof Float ? `${value.value}.0` : typeof value === 'number' ? String(value) : ''
-  if (/^\d{10}$/.test(text)) return 'may be a timestamp, which would come back as a number'
-  return /^\d{1,3}\.(0|[1-9]\d*)$/.test(text) ? 'may be a decimal, which would come back with another value' : undefined
+  if (/^\d{10}$/.test(text)) return 'may be a timestamp, which would be restored as an integer'
+  return /^\d{1,3}\.(0|[1-9]\d*)$/.test(text)
+    ? 'may be a decimal, which would be restored with a different value'
+    : undefined
 }
 
 type ValueCheck = (value: Json) => string | undefined

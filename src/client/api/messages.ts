@@ -74,7 +74,7 @@ async function toPublishError(client: HttpClient, vhost: string, exchange: strin
   const isNodeDown = (await nodes.listStates(client))?.some(({running}) => !running)
   const [downQueue] = isNodeDown ? await listUnavailable(client, vhost) : []
   return new ToolError(
-    `the broker refused the message: ${reason}${downQueue ? ` (${describeOutage(downQueue)})` : ''}`,
+    `the broker rejected the message: ${reason}${downQueue ? ` (${describeOutage(downQueue)})` : ''}`,
     /^403 /.test(reason) ? 'noPermission' : 'unavailable',
   )
 }
@@ -119,9 +119,9 @@ export async function get(
       throw queues.notFoundError(vhost, name)
     }
     if (error instanceof TooLarge)
-      throw new TooLarge(`${count} messages of '${name}' are too large for one answer: get fewer with --count.`)
+      throw new TooLarge(`${count} messages of '${name}' are too large for one response: get fewer with --count.`)
     throw HttpError.is(error, 400)
-      ? new ToolError(`'${name}' gives no messages this way: ${error.reason}`, 'unavailable', {cause: error})
+      ? new ToolError(`'${name}' does not allow basic.get: ${error.reason}`, 'unavailable', {cause: error})
       : error
   }
 }
@@ -160,8 +160,8 @@ const propertyNames = Object.keys(propertyTypes)
 export function parseProperty(name: string, text: string): Json {
   const type = propertyTypes[name]
   if (!type)
-    throw new ToolError(`there is no property '${name}': use one of ${propertyNames.join(', ')}, or --header.`, 'usage')
+    throw new ToolError(`unknown property '${name}': use one of ${propertyNames.join(', ')}, or --header.`, 'usage')
   if (type === 'text') return text
-  if (!/^\d+$/.test(text)) throw new ToolError(`the property ${name} is a whole number, and not '${text}'.`, 'usage')
+  if (!/^\d+$/.test(text)) throw new ToolError(`the property ${name} must be an integer, got '${text}'.`, 'usage')
   return Number(text)
 }

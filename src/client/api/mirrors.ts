@@ -65,7 +65,7 @@ export async function assertMirroringSupported(client: HttpClient): Promise<void
   const {rabbitmq_version: version} = await overview.get(client)
   if (supports(version, 'mirroring')) return
   throw new ToolError(
-    `RabbitMQ ${version} cannot mirror classic queues (3.13 was the last release that could): use quorum queues instead.`,
+    `RabbitMQ ${version} cannot mirror classic queues (3.13 was the last version with mirroring): use quorum queues instead.`,
     'unavailable',
   )
 }

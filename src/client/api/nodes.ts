@@ -134,7 +134,7 @@ async function listRunning(client: HttpClient): Promise<string[]> {
   const visibleVhosts = await vhosts.list(client, ['name', 'cluster_state'])
   if (visibleVhosts.length > 0) return visibleVhosts.flatMap(({cluster_state}) => Object.keys(cluster_state ?? {}))
   throw new ToolError(
-    'the management API hides the names of its nodes from this user: leave out -n, or give the user the monitoring tag.',
+    'the management API hides the names of its nodes from this user: omit -n, or give the user the monitoring tag.',
     'noPermission',
   )
 }

@@ -136,6 +136,6 @@ const unknownVhostStatuses = [404, 500]
  */
 const changesForbiddenError = () =>
   new ToolError(
-    'the configuration of the broker forbids changes to operator policies over the management API: see management.restrictions.operator_policy_changes.disabled.',
+    'the broker configuration forbids changes to operator policies over the management API: see management.restrictions.operator_policy_changes.disabled.',
     'unavailable',
   )

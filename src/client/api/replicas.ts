@@ -257,7 +257,7 @@ export const queueNotFoundError = (vhost: string, queue: string) =>
 
 const changesForbiddenError = () =>
   new ToolError(
-    'the configuration of the broker forbids changes to replicas over the management API: see management.restrictions.quorum_queue_replica_operations.disabled.',
+    'the broker configuration forbids changes to replicas over the management API: see management.restrictions.quorum_queue_replica_operations.disabled.',
     'unavailable',
   )
 

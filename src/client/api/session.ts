@@ -78,6 +78,5 @@ export async function withPermissionHint(client: HttpClient, vhost: string, erro
  * @throws InvalidName (65)
  */
 export function assertNoNewline(name: string): void {
-  if (/[\r\n]/.test(name))
-    throw new InvalidName(name, 'the broker would remove the line feeds and act on another object')
+  if (/[\r\n]/.test(name)) throw new InvalidName(name, 'the broker would strip the newlines and act on another object')
 }

@@ -101,10 +101,10 @@ export async function start(
 
 function explainRejection(reason: string): string {
   if (reason.includes('component shovel not found'))
-    return 'this needs the shovel plugin of the broker: enable it with rabbitmq-plugins enable rabbitmq_shovel.'
+    return 'this requires the shovel plugin: enable it with rabbitmq-plugins enable rabbitmq_shovel.'
   if (reason.startsWith('{noproc,'))
     return 'the broker cannot reach a shovel supervisor (noproc): after a network partition, restart the node that was isolated.'
-  return `the broker refused the shovel: ${reason.trim()}`
+  return `the broker rejected the shovel: ${reason.trim()}`
 }
 
 /**

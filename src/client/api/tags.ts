@@ -25,8 +25,8 @@ export async function assertStorableTags(
   for (const tag of [tags].flat()) {
     if (/[^\0-\x7f]/.test(tag)) {
       // Every version up to 4.3 stores each UTF-8 byte of a user's tag as a character.
-      if (owner === 'user') throwTagError(tag, 'would garble')
-      if (!(await nodeSupports(client, 'unicodeVhostTags'))) throwTagError(tag, 'of this release would garble')
+      if (owner === 'user') throwTagError(tag, 'would corrupt')
+      if (!(await nodeSupports(client, 'unicodeVhostTags'))) throwTagError(tag, 'of this version would corrupt')
     }
     if (outerWhitespacePatterns[owner].test(tag)) throwTagError(tag, 'would trim')
   }

@@ -109,7 +109,7 @@ export async function create(client: HttpClient, name: string, password: Passwor
     .catch(explainRejectedPassword(client))
   if (status !== 201) {
     throw new ToolError(
-      `somebody else created user '${name}' at the same time: the user now has the password given here and no tags.`,
+      `another client created user '${name}' at the same time: the user now has the password given here and no tags.`,
       'software',
     )
   }
@@ -180,7 +180,7 @@ async function update(client: HttpClient, name: string, buildBody: () => Promise
   if ((await readModifyWrite(client, path`/users/${name}`, buildBody).catch(explainRejectedPassword(client))) !== 201)
     return
   throw new ToolError(
-    `somebody else deleted user '${name}' at the same time: the user exists again, but has no permissions.`,
+    `another client deleted user '${name}' at the same time: the user exists again, but has no permissions.`,
     'software',
   )
 }

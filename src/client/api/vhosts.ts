@@ -154,7 +154,7 @@ export async function update(client: HttpClient, name: string, change: VhostChan
   })
   if (status === 201) {
     throw new ToolError(
-      `somebody else deleted virtual host '${name}' at the same time: it exists again, but it is empty.`,
+      `another client deleted virtual host '${name}' at the same time: it exists again, but it is empty.`,
       'software',
     )
   }

@@ -42,5 +42,5 @@ export function describeCredentials(credentials: Credentials): CredentialsDescri
 
 function formatHint({username, source}: Exclude<Credentials, {token: string}>): string {
   if (source !== undefined) return `: check ${source}`
-  return username === 'guest' ? ': name another user with --username, RMQCTL_USERNAME or a profile' : ''
+  return username === 'guest' ? ': set another user with --username, RMQCTL_USERNAME or a profile' : ''
 }

@@ -179,11 +179,11 @@ export class HttpClient {
     const search = query && Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : ''
     const request = {method: 'GET', path: `/api${path}${search}`} as const
     const response = await this.#send(request)
-    const source = `${response.label} answered GET ${request.path}`
+    const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength
     if (isLarge && (await import('./response_size.js')).isTooExpensiveToParse(response.text)) {
       throw new ToolError(
-        `${source} with more data than this tool can read: ask for fewer columns or for one vhost.`,
+        `${source} with more data than rmqctl can read: request fewer columns or one vhost.`,
         'unavailable',
       )
     }
@@ -195,7 +195,7 @@ export class HttpClient {
       // Excessively nested JSON causes a RangeError.
       if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error
       if (!/json/i.test(response.contentType)) throw toResponseError(request, response)
-      throw new ToolError(`${source} with broken JSON.`, 'unavailable')
+      throw new ToolError(`${source} with invalid JSON.`, 'unavailable')
     }
   }
 
@@ -250,7 +250,7 @@ export class HttpClient {
 
   async #sendAndParse(request: HttpRequest): Promise<{value: unknown; source: string}> {
     const response = await this.#send(request)
-    const source = `${response.label} answered ${request.method} ${request.path}`
+    const source = `${response.label} responded to ${request.method} ${request.path}`
     return {value: response.text === '' ? undefined : await parse(response.text), source}
   }
 

@@ -69,7 +69,7 @@ const describeProxy = ({url, source}: HttpProxy) => `proxy ${url.origin} of ${so
 
 /** Creates the error for a 407 response from a forward proxy. */
 export const proxyAuthError = (proxy: HttpProxy, options?: ErrorOptions): ConfigError =>
-  new ConfigError(`The ${describeProxy(proxy)} refused the user or password (407): give them in its URL.`, options)
+  new ConfigError(`The ${describeProxy(proxy)} rejected the credentials (407): include them in the proxy URL.`, options)
 
 /** Returns `undefined` if the failure is in the broker behind the proxy rather than in the proxy. */
 function translateProxyError(
@@ -81,16 +81,16 @@ function translateProxyError(
   const proxyLabel = describeProxy(proxy)
   const [, status] = /^Proxy response \((\d+)\)/.exec(cause.message) ?? []
   if (status === '407') return proxyAuthError(proxy, {cause})
-  if (status) return unavailableError(`The ${proxyLabel} answered ${status} to the request for ${url.host}.`, cause)
+  if (status) return unavailableError(`The ${proxyLabel} returned ${status} for the request for ${url.host}.`, cause)
   if (code === 'PRX_TLS' || (code === 'ERR_TLS_CERT_ALTNAME_INVALID' && url.protocol === 'http:'))
     return new ConfigError(`The certificate of the ${proxyLabel} is for another host.`, {cause})
   if (/^(CONNECT_TIMEOUT|HEADERS_TIMEOUT|ETIMEDOUT)$/.test(code)) {
-    const message = `The ${proxyLabel} made no connection to ${url.host} within ${limits.connectMs / 1000} seconds.`
+    const message = `The ${proxyLabel} did not connect to ${url.host} within ${limits.connectMs / 1000} seconds.`
     return new TimedOut('connect', message, {cause})
   }
   if (code === 'PRX_CONN')
     return unavailableError(
-      `The ${proxyLabel} cannot be used for ${url.host}, since it closed the connection: check it.`,
+      `The ${proxyLabel} cannot be used for ${url.host}, because it closed the connection: check it.`,
       cause,
     )
   if (/^(ENOTFOUND|EAI_|ECONNREFUSED|E[A-Z]+UNREACH|ECONNRESET|EPIPE|HPE_)/.test(code))
@@ -98,10 +98,11 @@ function translateProxyError(
   return undefined
 }
 
-const stoppedHint = 'it answered before, so the broker or its plugin rabbitmq_management may have stopped: see its log.'
+const stoppedHint =
+  'it responded earlier, so the broker or the rabbitmq_management plugin may have stopped: see its log.'
 
 const connectionRefusedError: ErrorTranslator = ({url, label, hasRespondedBefore, proxy}, error) => {
-  const hint = `is the broker running, is its plugin rabbitmq_management enabled, and is this the management port (usually ${defaultPort(url)})?`
+  const hint = `is the broker running, is the rabbitmq_management plugin enabled, and is this the management port (usually ${defaultPort(url)})?`
   if (!hasRespondedBefore && !proxy) return new ConnectionRefused(label, hint, {cause: error})
   return unavailableError(`${label} refused the connection: ${hasRespondedBefore ? stoppedHint : hint}`, error)
 }
@@ -124,20 +125,20 @@ const idleTimeoutError: ErrorTranslator = ({label, limits}, cause) =>
 
 const tooLargeError: ErrorTranslator = ({label, limits}, cause) =>
   new TooLarge(
-    `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in one answer: ask for fewer columns or one vhost.`,
+    `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in one response: request fewer columns or one vhost.`,
     {cause},
   )
 
 const connectionLostError: ErrorTranslator = ({url, label, hasRespondedBefore, hasHeaders}, error, code) => {
   // Only system error codes add information; undici's codes would repeat the message.
   const detail = /^E[A-Z]/.test(code) ? ` (${code})` : ''
-  if (hasHeaders) return unavailableError(`${label} broke off its answer${detail}.`, error)
+  if (hasHeaders) return unavailableError(`${label} sent an incomplete response${detail}.`, error)
   const hint =
     url.protocol === 'https:'
       ? 'is this the management port (usually 15671), and does it need a client certificate (--cert and --key)?'
       : 'is this the management port (usually 15672), and does it need https://?'
   return unavailableError(
-    `${label} closed the connection without an answer${detail}: ${hasRespondedBefore ? stoppedHint : hint}`,
+    `${label} closed the connection without a response${detail}: ${hasRespondedBefore ? stoppedHint : hint}`,
     error,
   )
 }
@@ -155,26 +156,26 @@ const notHttpError: ErrorTranslator = (context, error, code) => {
   // A TLS record header: alert (21) or handshake (22), protocol version 3.x.
   if (['\x15\x03', '\x16\x03'].some((record) => data.startsWith(record))) return tlsRequiredError(context, error, code)
   return unavailableError(
-    `${label} does not speak HTTP: is this the management port (usually ${defaultPort(url)})?`,
+    `${label} did not respond with HTTP: is this the management port (usually ${defaultPort(url)})?`,
     error,
   )
 }
 
 const tlsRequiredError: ErrorTranslator = ({label}, error) =>
-  unavailableError(`${label} speaks TLS: try ${label.replace('http:', 'https:')}.`, error)
+  unavailableError(`${label} requires TLS: try ${label.replace('http:', 'https:')}.`, error)
 
 const tlsUnsupportedError: ErrorTranslator = ({label}, error) =>
   unavailableError(
-    `${label} does not speak TLS: try ${label.replace('https:', 'http:')}, or the management port for TLS (usually 15671).`,
+    `${label} does not support TLS: try ${label.replace('https:', 'http:')}, or the management port for TLS (usually 15671).`,
     error,
   )
 
 const tlsNegotiationError: ErrorTranslator = ({label}, error, code) =>
-  unavailableError(`${label} and this tool share no TLS version or cipher (${code}).`, error)
+  unavailableError(`${label} and rmqctl share no TLS version or cipher (${code}).`, error)
 
 const untrustedCertificateError: ErrorTranslator = ({label}, cause, code) =>
   new ConfigError(
-    `The certificate of ${label} is not trusted (${code}): give the CA that signed it with --cacert, or accept any certificate with --insecure${describeUnreadableStore()}.`,
+    `The certificate of ${label} is not trusted (${code}): specify its CA with --cacert, or skip verification with --insecure${describeUnreadableStore()}.`,
     {cause},
   )
 
@@ -196,7 +197,7 @@ const hostnameMismatchError: ErrorTranslator = ({url, label}, error) => {
 }
 
 const clientCertificateError: ErrorTranslator = ({label}, cause, code) =>
-  new ConfigError(`${label} asks for a client certificate that it trusts (${code}): give one with --cert and --key.`, {
+  new ConfigError(`${label} requires a trusted client certificate (${code}): specify one with --cert and --key.`, {
     cause,
   })
 

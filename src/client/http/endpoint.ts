@@ -165,7 +165,7 @@ export class Endpoint {
 
   #sendOnce(request: HttpRequest, budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt> {
     const send = () => this.#attempt(request, budget, credentials)
-    const description = `Waiting for ${this.#label} to answer ${request.method} ${request.path.replace(/\?.*/, '')}`
+    const description = `Waiting for ${this.#label} to respond to ${request.method} ${request.path.replace(/\?.*/, '')}`
     return this.#hooks.onRequest?.(description, send) ?? send()
   }
 
@@ -202,7 +202,7 @@ export class Endpoint {
       outcome = isTimedOut ? 'timeout' : (code ?? outcome)
       const context = {...this.target, label: this.#label, limits: this.#limits, hasRespondedBefore, ...progress}
       const error = isTimedOut
-        ? new TimedOut('deadline', `${this.#label} did not answer within ${formatSeconds(deadline.limitMs)}.`)
+        ? new TimedOut('deadline', `${this.#label} did not respond within ${formatSeconds(deadline.limitMs)}.`)
         : translateConnectionError(thrown, context)
       return {error, isTooLarge: code !== undefined && tooLargeCodes.test(code), wasSent: progress.wasSent}
     } finally {

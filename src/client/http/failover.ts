@@ -237,7 +237,7 @@ export class Failover {
   checkDeadline(): number {
     const remainingMs = this.#deadlineMs === undefined ? Number.POSITIVE_INFINITY : this.#deadlineMs - clock.now()
     if (remainingMs > 0) return remainingMs
-    throw new TimedOut('deadline', `${this.current.url} did not answer within ${this.#timeout} seconds.`)
+    throw new TimedOut('deadline', `${this.current.url} did not respond within ${this.#timeout} seconds.`)
   }
 }
 
@@ -279,7 +279,7 @@ function allFailedError(request: HttpRequest, failures: Failures): ToolError {
   )
   const summaries = errors.map(({message}) => message.replace(/(: .*|\.)$/, ''))
   const exit = errors.some(isTimeoutOrRateLimit) ? 'temporary' : 'unavailable'
-  return new ToolError(`None of the endpoints answered the request: ${summaries.join('; ')}.`, exit, {
+  return new ToolError(`All endpoints failed: ${summaries.join('; ')}.`, exit, {
     cause: errors.at(-1),
   })
 }

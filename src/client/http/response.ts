@@ -34,16 +34,16 @@ export interface RequestLine {
 export function toResponseError(request: RequestLine, response: HttpResponse): ToolError {
   const {method, path} = request
   const {label, status} = response
-  if (status < 300) return notManagementApiError(label, `answered ${method} ${path} with something other than JSON`)
+  if (status < 300) return notManagementApiError(label, `responded to ${method} ${path} with something other than JSON`)
   if (status < 400) return redirectError(request, response)
   const body = readErrorBody(response)
   if (status === 400 && !body && /https/i.test(response.text) && /http request/i.test(response.text)) {
-    return new ToolError(`${label} speaks TLS: try https:// instead.`, 'unavailable')
+    return new ToolError(`${label} requires TLS: try https:// instead.`, 'unavailable')
   }
   // RabbitMQ returns 404 for these paths only if the path prefix is wrong. All its other 404 responses have a JSON
   // body.
   if (status === 404 && (!body || alwaysPresentPaths.test(path))) {
-    return notManagementApiError(label, `answered 404 to ${method} ${path}`)
+    return notManagementApiError(label, `returned 404 for ${method} ${path}`)
   }
   const reason = body ? formatReason(body.reason ?? body.error) : ''
   if (status === 400 && reason.startsWith('Stats in management UI are disabled'))
@@ -80,7 +80,7 @@ export const isFromStoppingNode = (response: HttpResponse): boolean =>
 /** Creates the error (69) for a path that a reverse proxy blocks although it forwards others. */
 export const proxyBlockedError = ({method, path}: RequestLine, {label, status}: HttpResponse): ToolError =>
   new ToolError(
-    `${label} answered ${status} to ${method} ${path}, but not in the way of the broker: have the gateway let all paths below /api through.`,
+    `${label} returned ${status} for ${method} ${path}, and the response did not come from RabbitMQ: configure the reverse proxy to forward all paths under /api.`,
     'unavailable',
   )
 
@@ -137,12 +137,12 @@ function describeError({method, path}: RequestLine, {label, identity, status}: H
   if (status === 401 || status === 403) {
     return `${label} does not let ${identity.name} ${method} ${path} (${status})${detail}.`
   }
-  return `${label} answered ${status} to ${method} ${path}${detail || suggestCause(status)}.`
+  return `${label} returned ${status} for ${method} ${path}${detail || suggestCause(status)}.`
 }
 
 /** Returns a hint for a response that has no reason, or ''. */
 function suggestCause(status: number): string {
-  if (status === 405) return ': this release of RabbitMQ may not have it'
+  if (status === 405) return ': this RabbitMQ version may not support it'
   return status >= 500 ? ': see its log' : ''
 }
 

@@ -20,7 +20,7 @@ export async function retryRequest(
   resend: () => Promise<RequestAttempt>,
   options: RetryOptions,
 ): Promise<RequestAttempt> {
-  const retrySignal = new Error('Repeat the request.')
+  const retrySignal = new Error('Retry the request.')
   let lastAttempt = attempt
   await pRetry(
     async (attemptNumber) => {

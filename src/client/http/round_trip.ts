@@ -30,7 +30,7 @@ export async function roundTrip(
   const response = await new Promise<RawResponse>((resolve, reject) => {
     const chunks: Buffer[] = []
     let head = {} as Omit<RawResponse, 'bytes'>
-    const timeoutError = new Error('The time of the request is over.')
+    const timeoutError = new Error('The request timed out.')
     // Until a connection is established, there is no request to abort.
     deadline.onExpire = () => reject(timeoutError)
     dispatcher.dispatch(request, {

@@ -75,7 +75,7 @@ function isTemporary(error: unknown): boolean {
 }
 
 const describeLostResponse = ({method, path}: RequestLine) =>
-  `${method} ${path} was sent but not answered, so it may have taken effect.`
+  `${method} ${path} was sent but got no response, so it may have taken effect.`
 
 /**
  * Returns a sentence that advises the user to verify a change before retrying it.
@@ -90,6 +90,6 @@ export function summarizeChanges({completedCount, expectedCount, inFlight}: Chan
   const sentences = [`Interrupted: ${count} ${count === '1' ? 'change is' : 'changes are'} done.`]
   for (const request of inFlight) sentences.push(describeLostResponse(request))
   if (expectedCount !== undefined && completedCount + inFlight.size < expectedCount)
-    sentences.push('The rest was not sent.')
+    sentences.push('The remaining requests were not sent.')
   return sentences.join(' ')
 }

@@ -28,13 +28,13 @@ export function validateObject<T>(value: unknown, shape: ResponseShape<T>, sourc
  * @throws UnexpectedResponse (69) unless it is an array of objects of the given shape
  */
 export function validateList<T>(value: unknown, shape: ResponseShape<T>, source: ResponseSource): T[] {
-  if (!Array.isArray(value)) throw shapeError(source, 'the whole', value, 'a list')
+  if (!Array.isArray(value)) throw shapeError(source, 'the body', value, 'a list')
   value.forEach((item, index) => void assertShape(item, shape, source, `item ${index + 1}`))
   return value as T[]
 }
 
 function assertShape<T>(value: unknown, shape: ResponseShape<T>, source: ResponseSource, location: string): void {
-  if (!isObject(value)) throw shapeError(source, location || 'the whole', value, 'an object')
+  if (!isObject(value)) throw shapeError(source, location || 'the body', value, 'an object')
   for (const field in shape) {
     const expected = shape[field] as string
     const type = expected.replace('?', '') as FieldType
@@ -67,9 +67,7 @@ const typeDescriptions: Record<FieldType, string> = {
 }
 
 const shapeError = (source: ResponseSource, subject: string, actual: unknown, expected: string) =>
-  new UnexpectedResponse(
-    `${source} with JSON that RabbitMQ would not send: ${subject} is ${describeType(actual)}, not ${expected}.`,
-  )
+  new UnexpectedResponse(`${source} with unexpected JSON: ${subject} is ${describeType(actual)}, not ${expected}.`)
 
 function describeType(value: unknown): string {
   if (value === undefined) return 'missing'

@@ -4,10 +4,10 @@ import {checkProfiles} from '../../config/check.js'
 import {ConfigError, NoProfile} from '../../lib/errors.js'
 
 export default class Check extends ConfigCommand<typeof Check> {
-  static override summary = 'Check all settings of all profiles'
+  static override summary = 'Validate the configuration file'
   static override description =
-    'Check the keys, types, URLs, files and programs of all profiles or of one, and who can read and write the configuration file. Contacts no broker and runs no program'
-  static override exits = {config: 'A setting cannot be used'}
+    'Validate the keys, types, URLs, files and programs of one or all profiles, and the permissions of the configuration file. Does not contact a broker or run any program'
+  static override exits = {config: 'A setting is invalid'}
   static override args = {profile: Args.string({description: 'Profile to check (default: all)'})}
   static override effect = 'read' as const
 
@@ -31,6 +31,6 @@ export default class Check extends ConfigCommand<typeof Check> {
       findings.map(({profile = '', setting = '', status, message}) => ({profile, setting, status, message})),
     )
     const {length} = findings.filter(({status}) => status === 'failed')
-    if (length > 0) throw new ConfigError(`${length === 1 ? 'One setting' : `${length} settings`} cannot be used.`)
+    if (length > 0) throw new ConfigError(`${length === 1 ? '1 setting' : `${length} settings`} cannot be used.`)
   }
 }

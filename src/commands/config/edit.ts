@@ -14,7 +14,7 @@ import {NoProfile} from '../../lib/errors.js'
 export default class Edit extends ConfigCommand<typeof Edit> {
   static override summary = 'Change settings of a profile'
   static override description =
-    'Change settings of a profile. Everything else in the configuration file stays as it is, including comments'
+    'Change settings of a profile. The rest of the configuration file, including comments, is preserved'
   static override usage = 'edit <profile> [<key>=<value> ...] [--unset <key>] [--prompt <key>]'
   static override examples = ['<%= config.bin %> <%= command.id %> prod timeout=30 --unset vhost']
   static override args = settingArgs

@@ -5,7 +5,7 @@ import {stripUserinfo} from '../../lib/redact.js'
 export default class List extends ConfigCommand<typeof List> {
   static override summary = 'List the profiles'
   static override description =
-    'List the profiles with their URLs and users, and which one is in use. Includes the profiles of ~/.rabbitmqadmin.conf whose names are not taken'
+    'List the profiles with their URLs and users, and mark the current one. Includes profiles from ~/.rabbitmqadmin.conf unless their names conflict'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
   static override effect = 'read' as const
 

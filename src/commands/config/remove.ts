@@ -32,7 +32,7 @@ export default class Remove extends ConfigCommand<typeof Remove> {
     if (!tables.has(profile)) throw new NoProfile(profile, file)
     if (profile === current)
       throw new ToolError(
-        `Profile ${JSON.stringify(profile)} is the one in use: choose another one first, with config use.`,
+        `Profile ${JSON.stringify(profile)} is the current profile: select another one with config use first.`,
         'dataError',
       )
   }

@@ -2,14 +2,14 @@ import {ConfigCommand} from '../../cli/base/config.js'
 import {listEffectiveSettings} from '../../config/effective.js'
 
 export default class Show extends ConfigCommand<typeof Show> {
-  static override summary = 'Show the settings in use and where each comes from'
+  static override summary = 'Show the effective settings and their sources'
   static override description =
-    'Show the settings in use, and the option, variable or profile key that each comes from. Secrets are hidden, and no broker is contacted'
+    'Show the effective settings and the option, environment variable or profile key that sets each. Secrets are redacted, and no broker is contacted'
   static override examples = ['<%= config.bin %> <%= command.id %> --profile prod']
   static override effect = 'read' as const
 
   protected override banner() {
-    return 'Showing the settings in force ...'
+    return 'Showing the effective settings ...'
   }
 
   protected override async work() {

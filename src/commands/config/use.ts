@@ -5,9 +5,9 @@ import {currentProfileKey, type Profiles} from '../../config/profiles.js'
 import {NoProfile} from '../../lib/errors.js'
 
 export default class Use extends ConfigCommand<typeof Use> {
-  static override summary = 'Choose the profile for all commands that name none'
+  static override summary = 'Set the current profile'
   static override description =
-    'Choose the profile for all commands that name none. The configuration file keeps the choice. --profile and RMQCTL_PROFILE count more. Without a choice, it is the profile default'
+    'Set the current profile in the configuration file. --profile and RMQCTL_PROFILE take precedence. If none is set, the profile named default is used'
   static override examples = ['<%= config.bin %> <%= command.id %> prod', '<%= config.bin %> <%= command.id %> default']
   static override args = {profile: Args.string({required: true, description: 'Name of the profile'})}
   static override effect = 'write' as const
@@ -15,7 +15,7 @@ export default class Use extends ConfigCommand<typeof Use> {
   protected override async prepare() {
     await this.prepareEdit((profiles) => this.assertProfileExists(profiles))
     for (const name of ['RMQCTL_PROFILE', 'RMQCTL_URL'])
-      if (this.context.env[name]) this.io.warn(`Warning: ${name} is set and counts more than this choice.`)
+      if (this.context.env[name]) this.io.warn(`Warning: ${name} is set and takes precedence over the current profile.`)
   }
 
   protected override banner() {

@@ -9,7 +9,7 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   static override aliases = ['queues:check_if_node_is_quorum_critical']
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override guides = ['quorum-queues', 'upgrade']
-  static override limitation = 'the check fails for a node in maintenance mode, because such a node does not answer'
+  static override limitation = 'the check fails for a node in maintenance mode, because such a node does not respond'
   static override access = 'the management tag'
   static override flags = timeout
 

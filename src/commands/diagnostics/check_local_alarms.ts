@@ -7,7 +7,7 @@ import {nodeSupports} from '../../client/api/versions.js'
 export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlarms> {
   static override summary = 'Fail if a resource alarm is in effect on the node'
   static override description =
-    'Fail if a resource alarm is in effect on the node; never fails from 4.3 on, like the original: use check_alarms instead'
+    'Fail if a resource alarm is in effect on the node; never fails from 4.3 on, like rabbitmq-diagnostics: use check_alarms instead'
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override section = 'Deprecated'
   static override guides = ['alarms', 'monitoring']

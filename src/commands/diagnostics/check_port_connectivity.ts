@@ -13,7 +13,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   static override examples = ['<%= config.bin %> <%= command.id %> --address 10.0.0.7']
   static override guides = ['networking', 'monitoring']
   static override limitation =
-    "connects from this machine to the host in the node's name, as the original does; if this machine cannot reach that host, use --address"
+    "connects from this machine to the host in the node's name, like rabbitmq-diagnostics; if this machine cannot reach that host, use --address"
   static override access = 'the monitoring tag'
   static override flags = {
     address: Flags.string({

@@ -7,7 +7,7 @@ export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualH
   static override summary = 'Fail if a virtual host is down on the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override guides = ['monitoring', 'vhosts']
-  static override access = 'the management tag; the monitoring tag to check another node than the one that answers'
+  static override access = 'the management tag; the monitoring tag to check a node other than the serving node'
   static override flags = timeout
 
   protected override banner() {

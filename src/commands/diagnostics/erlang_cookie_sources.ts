@@ -5,9 +5,9 @@ import {termMap} from '../../lib/erlang/term.js'
 import {bold} from '../../output/io.js'
 
 export default class ErlangCookieSources extends BaseCommand<typeof ErlangCookieSources> {
-  static override summary = "Show where RabbitMQ's own tools look for the Erlang cookie on this machine"
+  static override summary = 'Show where the RabbitMQ CLI tools look for the Erlang cookie on this machine'
   static override description =
-    "Show where RabbitMQ's own tools look for the Erlang cookie on this machine. This tool needs no cookie and contacts no broker"
+    'Show where the RabbitMQ CLI tools look for the Erlang cookie on this machine. This does not contact a broker, and rmqctl itself needs no cookie'
   static override section = 'Configuration and Environment'
   static override guides = ['cli#erlang-cookie', 'clustering#erlang-cookie']
   static override flags = timeout

@@ -15,7 +15,7 @@ export default class ErlangVersion extends ApiCommand<typeof ErlangVersion> {
   static override flags = {
     details: Flags.boolean({summary: 'Print the full version text of the runtime'}),
     offline: Flags.boolean({
-      summary: 'Not supported: this tool does not run on Erlang',
+      summary: 'Not supported: rmqctl does not run on Erlang',
     }),
     ...timeout,
   }
@@ -33,10 +33,7 @@ export default class ErlangVersion extends ApiCommand<typeof ErlangVersion> {
 
   protected override async work() {
     if (this.flags.offline)
-      throw new MissingFromApi(
-        'this tool does not run on Erlang, so it has no Erlang version of its own',
-        'leave out --offline',
-      )
+      throw new MissingFromApi('rmqctl does not run on Erlang, so it has no local Erlang version', 'omit --offline')
     await this.assertServingNode('the version of Erlang/OTP')
     const {erlang_version, erlang_full_version} = await overview.getRuntime(this.client)
     return printMessage(this, this.flags.details ? erlang_full_version : `Erlang/OTP ${erlang_version}`)

@@ -16,7 +16,7 @@ export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPolicie
   static override section = 'Policies'
   static override guides = ['parameters']
   static override limitation =
-    'policies with the same priority are sorted by name, after the one that applies; patterns with references back, recursion or possessive quantifiers are rejected'
+    'policies with the same priority are sorted by name, after the one that applies; patterns with backreferences, recursion or possessive quantifiers are rejected'
   static override access = 'the management tag and access to the virtual host'
   static override args = {name: Args.string({required: true, description: 'Name of the queue or exchange'})}
   static override flags = {

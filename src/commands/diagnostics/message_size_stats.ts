@@ -2,7 +2,7 @@ import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 
 export default class MessageSizeStats extends ViaCommand<typeof MessageSizeStats> {
-  static override summary = 'Show how many messages there were of each size'
+  static override summary = 'Show the distribution of message sizes'
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override viaReason = runtimeStateReason

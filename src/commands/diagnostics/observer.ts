@@ -8,6 +8,6 @@ export default class Observer extends ViaCommand<typeof Observer> {
   static override guides = ['runtime']
   static override viaReason = runsCodeReason
   static override flags = {
-    interval: Flags.integer({char: 'i', helpValue: '<seconds>', summary: 'Seconds between two updates'}),
+    interval: Flags.integer({char: 'i', helpValue: '<seconds>', summary: 'Refresh interval in seconds'}),
   }
 }

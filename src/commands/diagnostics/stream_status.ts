@@ -13,7 +13,7 @@ export default class StreamStatus extends ViaCommand<typeof StreamStatus> {
   static override viaReason = runtimeStateReason
   static override args = {stream: Args.string({required: true, description: 'Name of the stream'})}
   static override flags = {
-    tracking: Flags.boolean({summary: 'Show the consumer offsets and publishing ids that the stream tracks'}),
+    tracking: Flags.boolean({summary: 'Show the consumer offsets and publishing IDs that the stream tracks'}),
     ...vhost,
   }
 }

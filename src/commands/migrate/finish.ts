@@ -8,13 +8,13 @@ import {listLinks, removeLinks} from '../../operations/migrate/links.js'
 import {findNonEmptyQueue, listConnectedApplications} from '../../operations/migrate/progress.js'
 
 export default class Finish extends MigrationCommand<typeof Finish> {
-  static override summary = 'End a migration, and remove what connects both clusters'
+  static override summary = 'Finish a migration and remove its shovels'
   static override description =
-    'Make sure that the old cluster has neither messages nor clients, remove the shovels and all else that rmqctl made for the migration, and compare both clusters. Nothing is removed while anything is left on the old cluster'
+    'Verify that the old cluster has no messages or clients, remove the shovels and other temporary objects, and compare both clusters. Nothing is removed while the old cluster is in use'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
   static override exits = {
-    differs: 'Nothing was removed, since the old cluster is still in use',
-    partial: 'Something came to the old cluster in the meantime',
+    differs: 'Nothing was removed, because the old cluster is still in use',
+    partial: 'Messages were published to the old cluster during cleanup',
   }
   static override flags = clusterFlags
   static override verifyWith = 'migrate status'
@@ -31,7 +31,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     const unswitched = links.find(({active}) => active === 'old')
     if (unswitched)
       throw createRefusalError(
-        `the home of '${unswitched.name}' in vhost '${unswitched.vhost}' is still ${old.name}: run migrate switch`,
+        `'${unswitched.name}' in vhost '${unswitched.vhost}' is still active on ${old.name}: run migrate switch`,
       )
     await this.assertNoClients()
     const nonEmpty = await findNonEmptyQueue(old.client, explicitVhost)
@@ -50,15 +50,13 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     const refilled = await findNonEmptyQueue(old.client, explicitVhost)
     if (refilled)
       throw new ToolError(
-        `somebody has published to '${refilled.name}' in vhost '${refilled.vhost}' on ${old.name} in the meantime: run migrate start, switch and finish once more.`,
+        `a client published to '${refilled.name}' in vhost '${refilled.vhost}' on ${old.name} during cleanup: run migrate start, switch and finish again.`,
         'partial',
       )
     const comparison = await this.planRunner.plan()
     if (comparison.plan.changes.length > 0) await this.planRunner.print(comparison)
     const scope = explicitVhost === undefined ? '' : ` in vhost '${explicitVhost}'`
-    this.printConclusion(
-      `Nothing connects the clusters${scope} any more. ${old.name} has no messages and no clients${scope && ' there'}.`,
-    )
+    this.printConclusion(`Migration finished${scope}. ${old.name} has no messages and no clients${scope && ' there'}.`)
   }
 
   private async assertNoClients() {

@@ -9,9 +9,9 @@ import {listQueueUsage} from '../../operations/migrate/progress.js'
 import type {MigrationStep} from '../../operations/migrate/requirements.js'
 
 export default class Plan extends MigrationCommand<typeof Plan> {
-  static override summary = 'Show what a new cluster would get from an old one'
+  static override summary = 'Preview a blue-green migration'
   static override description =
-    'Show what `migrate start` would create on the new cluster, what the new one refuses, and who uses which queue on the old one. Nothing is changed'
+    'Show what `migrate start` would create on the new cluster, what it does not support, and which applications use each queue on the old cluster. This command is read-only'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
   static override flags = {...clusterFlags, ...queueTypeFlag}
   static override effect = 'read' as const
@@ -31,8 +31,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
       const subjects = groupValues(queues, ({vhost}) => vhost).map((group) =>
         formatSubjects(group.map((queue) => ({kind: 'queue', ...queue}))),
       )
-      const use =
-        subjects.length > 0 ? `consumes from ${formatList(subjects)}` : 'is connected, and consumes from no queue'
+      const use = subjects.length > 0 ? `consumes from ${formatList(subjects)}` : 'is connected, but has no consumers'
       this.io.warn(`On ${this.old.name}, ${formatApplication(application)} ${use}.`)
     }
     const {rabbitmq_version: version} = await overview.get(this.client)

@@ -16,19 +16,19 @@ import type {MigrationStep} from '../../operations/migrate/requirements.js'
 import {preflightOwnCredentials} from '../../operations/migrate/requirements.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
-  static override summary = 'Prepare a new cluster, and connect its queues with those of an old one'
+  static override summary = 'Start a blue-green migration: copy definitions and connect the queues'
   static override description =
-    'Create the virtual hosts, users, policies, exchanges, queues and bindings of the old cluster on the new one. Then the new cluster carries all that is published there to the queues of the old one, where the consumers still are. The old cluster stays as it is'
+    'Copy virtual hosts, users, policies, exchanges, queues and bindings from the old cluster to the new one. Until a queue is switched, a shovel forwards its messages from the new cluster to the old one, where its consumers run'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green --queue-type quorum']
   static override flags = {
     ...clusterFlags,
     ...queueTypeFlag,
     'from-amqp': Flags.string({
       helpValue: '<url>',
-      summary: 'AMQP address of the old cluster as the new one reaches it, such as amqps://mq1:5671',
+      summary: 'AMQP URI that the new cluster uses to reach the old one, such as amqps://mq1:5671',
     }),
     'create-user': Flags.boolean({
-      summary: 'Create a user for the shovels on the old cluster, so that they do not hold your password',
+      summary: 'Create a dedicated shovel user on the old cluster, so that the shovels do not store your password',
     }),
     'allow-data-loss': planFlags['allow-data-loss'],
     'ignore-clients': planFlags['ignore-clients'],
@@ -76,7 +76,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       const blocker = this.findBlocker(queue)
       if (linked.has(keyOf(queue))) queues.push(queue)
       else if (isExpiringDelayQueue(queue))
-        this.io.warn(`Note: ${name} is not connected, since it only delays messages, and expires.`)
+        this.io.warn(`Note: ${name} is not connected, because it is an expiring delay queue.`)
       else if (blocker) blockers.push(`${name} ${blocker}`)
       else queues.push(queue)
     }
@@ -90,11 +90,11 @@ export default class Start extends MigrationCommand<typeof Start> {
     const [stuck] = await waitForLinks({old: old.client, new: client}, await listLinks(client))
     if (stuck)
       throw new ToolError(
-        `the new cluster cannot carry messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
+        `the new cluster cannot forward messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
         'unavailable',
       )
     this.printConclusion(
-      `${queues.length === 1 ? '1 queue is' : `${queues.length} queues are`} connected. What is published on the new cluster goes to ${old.name}.`,
+      `${queues.length === 1 ? '1 queue is' : `${queues.length} queues are`} connected. Messages published on the new cluster are forwarded to ${old.name}.`,
     )
     if (blockers.length > 0) throw new ToolError(blockers.join('\n'), 'partial')
   }

@@ -10,9 +10,9 @@ import {fetchLinkProgress, listConnectedApplications} from '../../operations/mig
 const maxRows = 15
 
 export default class Status extends MigrationCommand<typeof Status> {
-  static override summary = 'Show how far a migration is'
+  static override summary = 'Show the progress of a migration'
   static override description =
-    'Show where the consumers of each queue can be, its messages on both clusters, and which applications are still on the old one'
+    "Show each queue's active cluster and message counts, and the applications still connected to the old cluster"
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
   static override flags = clusterFlags
   static override defaultFormatter = 'table' as const
@@ -32,9 +32,9 @@ export default class Status extends MigrationCommand<typeof Status> {
     )
     if (rows.length > 0 || !isInteractive) await this.printRows(rows)
     const moved = all.filter(({active}) => active === 'new').length
-    this.io.warn(`${formatCount(moved)} of ${formatCount(all.length)} queues have their home on the new cluster.`)
+    this.io.warn(`${formatCount(moved)} of ${formatCount(all.length)} queues are active on the new cluster.`)
     for (const {link, reason} of await findFailingLinks({old: old.client, new: client}, pending))
-      this.io.warn(`The messages of '${link.name}' in vhost '${link.vhost}' do not move: ${reason}.`)
+      this.io.warn(`The messages of '${link.name}' in vhost '${link.vhost}' are not being forwarded: ${reason}.`)
     const missingBindings = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
     if (missingBindings.length > 0)
       this.io.warn(

@@ -17,9 +17,9 @@ import {findSwitchBlocker, listQueuePairs, type QueuePair} from '../../operation
 import type {MigrationStep} from '../../operations/migrate/requirements.js'
 
 export default class Switch extends MigrationCommand<typeof Switch> {
-  static override summary = 'Let queues have their consumers on the new cluster'
+  static override summary = 'Cut queues over to the new cluster, or roll back'
   static override description =
-    'From now on, messages of these queues go from the old cluster to the new one, whoever publishes them where. So stop an application, switch its queues, and start it on the new cluster. --rollback is the way back'
+    "Cut queues over to the new cluster: their messages are then forwarded from the old cluster to the new one. Stop an application's consumers, switch its queues, and start it on the new cluster. Use --rollback to switch back"
   static override usage = 'switch --from <cluster> (<queue> ... | --match <regexp> | --all) [--rollback] [--gradual]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --from blue --to green --vhost orders invoices emails',
@@ -30,9 +30,9 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     ...clusterFlags,
     match: Flags.string({helpValue: '<regexp>', summary: 'Switch the queues whose names match a regular expression'}),
     all: Flags.boolean({summary: 'Switch all queues of the virtual host'}),
-    rollback: Flags.boolean({summary: 'Let their consumers be on the old cluster again'}),
+    rollback: Flags.boolean({summary: 'Switch the queues back to the old cluster'}),
     gradual: Flags.boolean({
-      summary: 'Take from the old cluster only what its consumers leave, so that instances can move one by one',
+      summary: 'Give consumers on the old cluster priority, so that application instances can move one at a time',
     }),
     'allow-data-loss': planFlags['allow-data-loss'],
   }
@@ -43,8 +43,8 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     super.validate()
     const {match, all, rollback, gradual} = this.flags
     if (Number(this.args.queue !== undefined) + Number(match !== undefined) + Number(all) !== 1)
-      throw new UsageError('name queues, or use either --match or --all')
-    if (rollback && gradual) throw new UsageError('--rollback and --gradual exclude each other')
+      throw new UsageError('specify exactly one of queue names, --match and --all')
+    if (rollback && gradual) throw new UsageError('--rollback and --gradual are mutually exclusive')
     parseMatchFlag(match)
   }
 
@@ -80,10 +80,13 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     )
     if (stuck) {
       const {link, reason} = stuck
-      throw new ToolError(`the messages of '${link.name}' do not move: ${reason}. Nothing is lost.`, 'unavailable')
+      throw new ToolError(
+        `the messages of '${link.name}' are not being forwarded: ${reason}. No messages were lost.`,
+        'unavailable',
+      )
     }
     const subject = selected.length === 1 ? `'${selected[0]?.name}'` : `${selected.length} queues`
-    this.printConclusion(`The consumers of ${subject} can be on the ${active} cluster now.`)
+    this.printConclusion(`Switched ${subject} to the ${active} cluster.`)
   }
 
   /** @throws ToolError (2) if the other cluster would lose messages of one of these queues */
@@ -112,7 +115,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
       throw new ToolError(`'${missing}' in vhost '${vhost}' is not connected: run migrate start.`, 'dataError')
     if (links.length === 0)
       throw new ToolError(
-        `no queue in vhost '${vhost}' is connected: name another one with --vhost, or run migrate start.`,
+        `no queue in vhost '${vhost}' is connected: select another one with --vhost, or run migrate start.`,
         'dataError',
       )
     return links.filter(({name}) => (names.length === 0 || names.includes(name)) && isMatch(name))

@@ -19,7 +19,7 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
   static override args = {plugin: Args.string({required: true, multiple: true, description: 'Plugins to check'})}
   static override flags = {
     offline: Flags.boolean({summary: "Read the node's enabled plugins file; needs --via"}),
-    online: Flags.boolean({allowNo: true, summary: 'Ask the running node (default)'}),
+    online: Flags.boolean({allowNo: true, summary: 'Query the running node (default)'}),
   }
   static override effect = 'read' as const
   static override actsOnNode = true
@@ -28,8 +28,7 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
     const {online, offline} = this.flags
     assertSingleMode(this.flags)
     if (online === false && !offline) throw UsageError.badArgument('Cannot set online and offline to false')
-    if (offline)
-      throw new MissingFromApi('the management API cannot read the enabled plugins file', 'leave out --offline')
+    if (offline) throw new MissingFromApi('the management API cannot read the enabled plugins file', 'omit --offline')
   }
 
   protected override banner() {

@@ -22,7 +22,7 @@ export default class List extends ApiCommand<typeof List> {
     minimal: Flags.boolean({char: 'm', summary: 'Print only the names'}),
     enabled: Flags.boolean({
       char: 'E',
-      summary: 'Leave out plugins that are enabled only because another plugin needs them',
+      summary: 'Omit implicitly enabled plugins',
     }),
     'implicitly-enabled': Flags.boolean({
       char: 'e',

@@ -19,7 +19,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   static override examples = ["<%= config.bin %> <%= command.id %> rabbit@three even --queue-pattern '^billing'"]
   static override section = 'Cluster'
   static override guides = ['quorum-queues']
-  static override limitation = 'patterns with references back, recursion or possessive quantifiers are rejected'
+  static override limitation = 'patterns with backreferences, recursion or possessive quantifiers are rejected'
   static override access = 'the administrator tag'
   static override isForAllVhosts = true
   static override verifyWith = 'queues quorum_status'

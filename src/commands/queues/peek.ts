@@ -8,7 +8,7 @@ export default class Peek extends ViaCommand<typeof Peek> {
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices 1']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['quorum-queues']
-  static override viaReason = 'the management API can only take a message and put it back, which counts as a delivery'
+  static override viaReason = 'the management API can only fetch and requeue a message, which counts as a delivery'
   static override args = {
     queue: Args.string({required: true, description: 'Name of the queue'}),
     position: Args.string({required: true, description: 'Position of the message, starting at 1'}),

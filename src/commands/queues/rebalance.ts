@@ -14,7 +14,7 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
   static override section = 'Cluster'
   static override guides = ['quorum-queues']
   static override limitation =
-    'the API can only rebalance all replicated queues, so patterns are rejected; it does not report when it has finished, so the counts are printed once no leader moves any more'
+    'the API can only rebalance all replicated queues, so patterns are rejected; it does not report when it has finished, so the counts are printed once the leaders stop moving'
   static override access = 'the administrator tag'
   static override isForAllVhosts = true
   static override verifyWith = 'list_queues name leader'
@@ -33,7 +33,7 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
   protected override validate() {
     const {'vhost-pattern': vhostPattern, 'queue-pattern': queuePattern} = this.flags
     if (vhostPattern !== '.*' || queuePattern !== '.*')
-      throw new MissingFromApi('the management API can only rebalance all queues at once', 'leave out the patterns')
+      throw new MissingFromApi('the management API can only rebalance all queues at once', 'omit the patterns')
   }
 
   protected override async prepare() {

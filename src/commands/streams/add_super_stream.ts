@@ -21,7 +21,7 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices --partitions 5']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override limitation = 'this takes several requests; if one fails, the earlier ones are undone'
+  static override limitation = 'this takes several requests; if one fails, the earlier ones are rolled back'
   static override access = 'the management tag and permission to configure, write and read what it declares'
   static override verifyWith = 'list_queues'
   static override args = {name: Args.string({required: true, description: 'Name of the super stream'})}
@@ -29,7 +29,7 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
     ...vhost,
     partitions: integerFlag('<partitions>', 'Number of partitions (default: 3, or one for each binding key)'),
     'binding-keys': stringFlag('<binding-keys>', 'Comma-separated binding keys, one partition for each'),
-    'routing-keys': stringFlag('<routing-keys>', 'Name of --binding-keys in 3.x'),
+    'routing-keys': stringFlag('<routing-keys>', 'Alias of --binding-keys, used in 3.x'),
     'max-length-bytes': stringFlag('<max-length-bytes>', 'Maximum size of each partition, for example 20gb'),
     'max-age': stringFlag('<max-age>', 'How long to keep segments, as an ISO 8601 duration such as P5DT8H'),
     'stream-max-segment-size-bytes': stringFlag(

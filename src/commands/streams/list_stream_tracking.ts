@@ -10,7 +10,7 @@ import {UsageError} from '../../lib/errors.js'
 const types = ['all', 'offset', 'writer'] as const
 
 export default class ListStreamTracking extends ApiCommand<typeof ListStreamTracking> {
-  static override summary = 'List the consumer offsets and publishing ids that a stream tracks'
+  static override summary = 'List the consumer offsets and publishing IDs that a stream tracks'
   static override usage = 'list_stream_tracking <stream> [--all | --offset | --writer] [--vhost <vhost>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices --offset']
   static override section = 'Stream plugin'
@@ -22,7 +22,7 @@ export default class ListStreamTracking extends ApiCommand<typeof ListStreamTrac
     ...vhost,
     all: Flags.boolean({summary: 'List both (default)'}),
     offset: Flags.boolean({summary: 'List only consumer offsets'}),
-    writer: Flags.boolean({summary: 'List only publishing ids'}),
+    writer: Flags.boolean({summary: 'List only publishing IDs'}),
   }
   static override defaultFormatter = 'pretty_table' as const
   static override effect = 'read' as const

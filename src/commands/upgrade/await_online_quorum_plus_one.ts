@@ -8,7 +8,7 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 600']
   static override section = 'Upgrade'
   static override guides = ['quorum-queues', 'upgrade']
-  static override limitation = 'works only for the node that answers'
+  static override limitation = 'works only for the serving node'
   static override access = 'the monitoring tag'
   static override defaultTimeout = 120
 

@@ -9,7 +9,7 @@ export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof Aw
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 600']
   static override section = 'Upgrade'
   static override guides = ['ha', 'upgrade']
-  static override limitation = 'works only for the node that answers'
+  static override limitation = 'works only for the serving node'
   static override access = 'the monitoring tag'
   static override defaultTimeout = 120
 

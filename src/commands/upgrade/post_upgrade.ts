@@ -9,7 +9,7 @@ export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
   static override section = 'Upgrade'
   static override guides = ['upgrade']
   static override limitation =
-    'the API does not report when it has finished, so the counts are printed once no leader moves any more'
+    'the API does not report when it has finished, so the counts are printed once the leaders stop moving'
   static override access = 'the administrator tag'
   static override verifyWith = 'list_queues name leader'
   static override effect = 'write' as const

@@ -131,7 +131,7 @@ function verifyEdit(text: string, expected: Tables, location: string): string {
   } catch (error) {
     if (!(error instanceof TomlError)) throw error
   }
-  throw new ConfigError(`${location} has a notation that rmqctl cannot edit safely: change it by hand.`)
+  throw new ConfigError(`${location} uses TOML syntax that rmqctl cannot edit safely: edit it manually.`)
 }
 
 /** The parser's objects have no prototype, so they would not compare equal to object literals. */

@@ -41,7 +41,7 @@ export async function rewriteFile(
     const options = {until: Boolean, intervalMs: () => 10 + Math.random() * 40, timeoutMs: lockTimeoutMs}
     if (!(await poll(() => tryReplace(shutdown, target, lockDirectory, edit), options))) {
       throw new ToolError(
-        `Another rmqctl is changing the file. If that is not so, remove ${lockDirectory}.`,
+        `Another rmqctl process has locked the file. If the lock is stale, remove ${lockDirectory}.`,
         'temporary',
       )
     }
@@ -61,7 +61,7 @@ async function resolveSymlinks(file: string): Promise<string> {
     if (!stats?.isSymbolicLink()) return realpath(path).catch(() => path)
     path = resolve(dirname(path), await readlink(path))
   }
-  throw new ConfigError(`The file ${file} is a circular link.`)
+  throw new ConfigError(`The file ${file} is a symlink loop.`)
 }
 
 /** Returns false if another writer holds the lock. */

@@ -55,7 +55,7 @@ export function convertV1Profile(section: ReadonlyMap<string, string>, location:
   const cacert = resolvePath(getString('ssl_ca_cert_file'))
   const timeout = getString('request_timeout')
   if (timeout !== undefined && !/^\d{1,9}$/.test(timeout))
-    throw new ConfigError(`${describeKey('request_timeout', location)} must be a whole number of seconds.`)
+    throw new ConfigError(`${describeKey('request_timeout', location)} must be an integer number of seconds.`)
 
   const prefix = conversion.normalizePrefix(getString('path_prefix') ?? '')
   const values: SettingValues = {

@@ -35,7 +35,7 @@ function formatMessageCounts(queue: QueueDescription['queue']): string {
   if (messages === 0) return 'none'
   const {messages_unacknowledged: unacked = messages - ready} = queue
   const deadLetters = queue.messages_dlx ? `, ${formatQuantity(queue.messages_dlx, 'unconfirmed dead letter')}` : ''
-  return `${formatCount(messages)}: ${formatCount(ready)} ready, ${formatCount(unacked)} held by consumers${deadLetters}`
+  return `${formatCount(messages)}: ${formatCount(ready)} ready, ${formatCount(unacked)} unacknowledged${deadLetters}`
 }
 
 const getRates = ({message_stats: stats}: QueueDescription['queue']) => ({
@@ -48,7 +48,7 @@ function toSummaryEntries(description: QueueDescription): DescriptionListItem[] 
   const {queue, policy, operatorPolicy, ineffectivePolicies, deadLetters, growth} = description
   const features = [queue.type, queue.durable ? 'durable' : 'transient']
   if (queue.exclusive) features.push('exclusive')
-  if (queue.auto_delete) features.push('deleted after its last consumer')
+  if (queue.auto_delete) features.push('auto-delete')
   const {publish, deliver_get: deliver, ack} = getRates(queue)
   const summary: (DescriptionListItem | undefined)[] = [
     ['type', features.join(', ')],
@@ -58,10 +58,10 @@ function toSummaryEntries(description: QueueDescription): DescriptionListItem[] 
     [
       'per second',
       description.hasKnownActivity
-        ? `${formatPerSecond(publish)} arrive, ${formatPerSecond(deliver)} are delivered, ${formatPerSecond(ack)} are acknowledged`
+        ? `${formatPerSecond(publish)} published, ${formatPerSecond(deliver)} delivered, ${formatPerSecond(ack)} acknowledged`
         : 'unknown',
     ],
-    ['keeps', formatRetention(description)],
+    ['limits', formatRetention(description)],
     ['policy', [policy, operatorPolicy && `operator policy ${operatorPolicy}`].filter(Boolean).join(', ') || 'none'],
     ...ineffectivePolicies.map(({name, reason}): DescriptionListItem => ['not in effect', `${name}: ${reason}`]),
     ['arguments', formatArguments(queue.arguments) || 'none'],
@@ -77,21 +77,21 @@ function formatState({queue}: QueueDescription): string {
   const followers = replicas.map((member) =>
     online?.includes(member) === false ? `${member} (${offlineLabel})` : member,
   )
-  return `${state} on ${leader}${followers.length > 0 ? `, with ${followers.join(', ')}` : ''}`
+  return `${state} on ${leader}${followers.length > 0 ? `, replicas on ${followers.join(', ')}` : ''}`
 }
 
 function formatGrowth(growth: number): string {
   if (Math.abs(growth) < 0.05) return 'none in the last minute'
-  return `${growth > 0 ? '' : 'shrinks by '}${formatPerSecond(Math.abs(growth))} a second in the last minute`
+  return `${growth > 0 ? '' : 'shrinks by '}${formatPerSecond(Math.abs(growth))} per second in the last minute`
 }
 
 const limitFormatters: Partial<Record<RetentionLimit, (value: number) => string>> = {
   'max-length': (value) => `at most ${formatQuantity(value, 'message')}`,
   'max-length-bytes': (value) => `at most ${formatSize(value)}`,
-  'message-ttl': (value) => `each message for ${formatDuration(value)}`,
-  'max-age': (value) => `each message for ${formatDuration(value)}`,
-  'delivery-limit': (value) => `each message for up to ${formatQuantity(value + 1, 'delivery').replace(/ys$/, 'ies')}`,
-  expires: (value) => `itself for ${formatDuration(value)} without use`,
+  'message-ttl': (value) => `message TTL ${formatDuration(value)}`,
+  'max-age': (value) => `maximum age ${formatDuration(value)}`,
+  'delivery-limit': (value) => `delivery limit ${value}`,
+  expires: (value) => `queue expires after ${formatDuration(value)} unused`,
 }
 
 function formatRetention({retention, deadLetters}: QueueDescription): string {
@@ -99,12 +99,12 @@ function formatRetention({retention, deadLetters}: QueueDescription): string {
     const value = retention.limit(name as RetentionLimit)
     return Number.isFinite(value) ? [format(value)] : []
   })
-  if (limits.length === 0) return 'all messages'
+  if (limits.length === 0) return 'none'
   if (!Number.isFinite(retention.limit('max-length')) && !Number.isFinite(retention.limit('max-length-bytes')))
     return limits.join(', ')
   const overflowText = retention.dropsOldest
-    ? `the oldest ${deadLetters ? 'become dead letters' : 'are dropped'}`
-    : 'new ones are refused'
+    ? `the oldest ${deadLetters ? 'are dead-lettered' : 'are dropped'}`
+    : 'publishes are rejected'
   return `${limits.join(', ')}; when it is full, ${overflowText}`
 }
 
@@ -116,8 +116,8 @@ const formatArguments = (queueArguments: JsonObject) =>
 function formatDeadLettering({exchange, routingKey: key, queues, arrival}: DeadLetterRoute): string {
   const exchangeText = exchange === '' ? 'the default exchange' : `exchange ${exchange}`
   const keyText = key === undefined ? '' : ` with routing key ${key}`
-  const route = `by ${exchangeText}${keyText}`
-  if (arrival === 'never') return `to no queue ${route}`
+  const route = `via ${exchangeText}${keyText}`
+  if (arrival === 'never') return `unroutable ${route}`
   if (arrival === 'certainly') return `to ${queues.join(', ')} ${route}`
   return `possibly to ${queues.join(', ') || 'a queue'} ${route}; those that match no binding are unroutable`
 }
@@ -126,16 +126,16 @@ function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescrip
   const {consumer_tag: tag, ack_required: isAckRequired, prefetch_count: prefetchCount, active} = consumer
   const unackedText = unackedCount === undefined ? '' : formatUnacked(unackedCount, prefetchCount)
   const customTag = tag.startsWith('amq.ctag-') ? '' : `tag ${tag}`
-  const details = [isAckRequired ? unackedText : 'does not acknowledge', active ? '' : 'waits for its turn', customTag]
+  const details = [isAckRequired ? unackedText : 'automatic acknowledgement', active ? '' : 'on standby', customTag]
   return [client ? formatApplication(client) : 'unknown', details.filter(Boolean).join(', ')]
 }
 
 /** The broker counts unacknowledged messages per channel, and the channel may have other consumers. */
 function formatUnacked(unackedCount: number, prefetchCount: number): string {
-  if (prefetchCount === 0) return `holds ${formatCount(unackedCount)}`
+  if (prefetchCount === 0) return `${formatCount(unackedCount)} unacknowledged`
   return unackedCount > prefetchCount
-    ? `its channel holds ${formatCount(unackedCount)}`
-    : `holds ${formatCount(unackedCount)} of at most ${formatCount(prefetchCount)}`
+    ? `${formatCount(unackedCount)} unacknowledged on its channel`
+    : `${formatCount(unackedCount)} unacknowledged, prefetch ${formatCount(prefetchCount)}`
 }
 
 /** Converts a queue description to its machine-readable form, with field names in the style of the HTTP API. */

@@ -49,7 +49,7 @@ export function formatFindings(findings: readonly Finding[], {width, colorize, i
       if (command) lines.push(`${indent}  ${formatCommand(command)}`)
     }
     const omittedCount = ruleFindings.length - visibleFindings.length
-    if (omittedCount > 0) lines.push(`${indent}… and ${omittedCount} more like these: --verbose shows all`)
+    if (omittedCount > 0) lines.push(`${indent}… and ${omittedCount} more similar findings: use --verbose to show all`)
   }
   return lines.map((line) => `${line}\n`).join('')
 }

@@ -64,10 +64,10 @@ export async function declareLink(
   const liveValue = live && toMap(live.value)
   if (liveValue) {
     const differences = compare({value: normalize(kind, link.value)}, {value: normalize(kind, liveValue)})
-    if (differences.length === 0) return `The ${noun} was already there`
+    if (differences.length === 0) return `The ${noun} already exists`
     if (!options.replace)
       throw new ToolError(
-        `${noun} '${link.name}' already exists with other settings: ${differences.map(describeDifference).join(', ')}. To overwrite it, add --replace.`,
+        `${noun} '${link.name}' already exists with different settings: ${differences.map(describeDifference).join(', ')}. To overwrite it, add --replace.`,
         'dataError',
       )
   }

@@ -40,7 +40,7 @@ export const shovel: LinkKind = {
     await assertNoLoop(client, link)
     const risk = await findDestinationRisk(client, link)
     if (risk || liveValue?.['src-exchange'] === undefined) return risk
-    return 'the present shovel buffers the messages of its source exchange in a temporary queue, which would be deleted'
+    return 'the existing shovel buffers the messages of its source exchange in a temporary queue, which would be deleted'
   },
 }
 

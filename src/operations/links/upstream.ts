@@ -20,6 +20,6 @@ export const upstream: LinkKind = {
     if (!affected) return undefined
     const owner =
       affected.vhost === vhost ? 'the upstream' : `the upstream of the same name in vhost '${affected.vhost}'`
-    return `the broker would restart ${links ? 'the' : 'any'} exchange links of ${owner}, which may delete the messages that wait for them`
+    return `the broker would restart ${links ? 'the' : 'any'} exchange links of ${owner}, which may delete their buffered messages`
   },
 }

@@ -89,7 +89,7 @@ export class OldCluster {
     const [listener] = preferredProtocols.flatMap((name) =>
       listeners.filter((candidate) => candidate.protocol === name),
     )
-    if (!listener) throw new ToolError(`${this.name} does not tell its AMQP port: add --from-amqp.`, 'unavailable')
+    if (!listener) throw new ToolError(`${this.name} does not report its AMQP port: add --from-amqp.`, 'unavailable')
     return `${listener.protocol === 'amqp' ? 'amqp' : 'amqps'}://${hostname}:${listener.port}`
   }
 }
@@ -124,7 +124,10 @@ export async function assertDistinctClusters(oldCluster: OldCluster, newClient: 
     ),
   )
   if (oldIdentity.id === newIdentity.id && hasCommonNode)
-    throw new ToolError(`${oldCluster.name} is the new cluster itself: name another one with --from or --to.`, 'usage')
+    throw new ToolError(
+      `${oldCluster.name} is the new cluster itself: select another one with --from or --to.`,
+      'usage',
+    )
 }
 
 /** The global parameter in which the new cluster records the cluster that it is migrating from. */
@@ -188,7 +191,7 @@ export async function assertMarkerMatches(oldCluster: OldCluster, newClient: Htt
   const {id, nodes} = await fetchClusterIdentity(oldCluster.client)
   if (marker.id === id && nodes.some(({name}) => marker.nodes.includes(name))) return
   throw new ToolError(
-    `the new cluster is connected with ${marker.nodes.join(', ')}, and not with ${oldCluster.name}: name the right one with --from, or finish that migration first.`,
+    `the new cluster is connected with ${marker.nodes.join(', ')}, and not with ${oldCluster.name}: specify the correct cluster with --from, or finish that migration first.`,
     'usage',
   )
 }

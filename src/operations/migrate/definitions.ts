@@ -112,7 +112,7 @@ function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): s
       if (item.type === 'stream') return [`${name} is a stream: its messages stay on the old cluster`]
       const settings = listPossibleSettings({queue: toQueueDefinition(item), rules})
       if (settings.every(({overflow = 'drop-head'}) => overflow === 'drop-head')) return []
-      return [`${name} refuses messages when it is full, but publishers on the other cluster notice that only later`]
+      return [`${name} rejects publishes when it is full, but publishers on the other cluster notice that only later`]
     })
   })
 }
@@ -148,7 +148,9 @@ function translateExchange(item: JsonObject, {exchangeTypes}: MigrationTarget): 
 
 function translateParameter(item: JsonObject): ItemTranslation {
   if (item.component !== 'shovel' && !String(item.component).startsWith('federation')) return {item}
-  return {note: 'is left out, since it would carry messages at once: create it when the migration is finished'}
+  return {
+    note: 'is skipped, because it would start moving messages immediately: create it when the migration is finished',
+  }
 }
 
 /** An existing user keeps its password, because clients, including this command, may authenticate with it. */
@@ -157,16 +159,18 @@ function translateUser(item: JsonObject, {users}: MigrationTarget): ItemTranslat
   if (!users.has(name)) return {item}
   return users.get(name) === item.password_hash
     ? {}
-    : {note: 'is on the new cluster already: it keeps its password there, and gets the permissions of the old one'}
+    : {note: 'already exists on the new cluster: it keeps its password there, and gets the permissions of the old one'}
 }
 
 function translateQueue(item: JsonObject, target: MigrationTarget): ItemTranslation {
   const {version, rejectsTransientQueues} = target
   const {durable, auto_delete, exclusive} = item
   if (exclusive === true) return {}
-  if (auto_delete === true) return {note: 'is left to its clients, since it is auto-delete'}
+  if (auto_delete === true) return {note: 'must be declared by its clients, because it is auto-delete'}
   if (durable !== true && rejectsTransientQueues)
-    return {note: 'is left to its clients: the new cluster refuses queues that are neither durable nor exclusive'}
+    return {
+      note: 'must be declared by its clients: the new cluster rejects queues that are neither durable nor exclusive',
+    }
   const isConverted =
     resolveQueueType(target, item.vhost) === 'quorum' &&
     item.type === 'classic' &&
@@ -178,7 +182,7 @@ function translateQueue(item: JsonObject, target: MigrationTarget): ItemTranslat
 
   return {
     item: {...desired, arguments: omitFields(queueArguments, rejectedArguments)},
-    note: `loses ${formatList(rejectedArguments)}, which RabbitMQ ${version} refuses`,
+    note: `loses ${formatList(rejectedArguments)}, which RabbitMQ ${version} rejects`,
   }
 }
 
@@ -187,8 +191,8 @@ function translatePolicy(item: JsonObject, {version}: MigrationTarget): ItemTran
   const entries = Object.entries(item.definition as JsonObject)
   const acceptedEntries = entries.filter(([setting]) => !isRejected(setting))
   if (acceptedEntries.length === entries.length) return {item}
-  const rejectionText = `${formatList(entries.map(([setting]) => setting).filter(isRejected))}, which RabbitMQ ${version} refuses`
+  const rejectionText = `${formatList(entries.map(([setting]) => setting).filter(isRejected))}, which RabbitMQ ${version} rejects`
   return acceptedEntries.length > 0
     ? {item: {...item, definition: Object.fromEntries(acceptedEntries)}, note: `loses ${rejectionText}`}
-    : {note: `is left out: it has only ${rejectionText}`}
+    : {note: `is skipped: it has only ${rejectionText}`}
 }

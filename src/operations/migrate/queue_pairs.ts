@@ -114,7 +114,7 @@ export const findFloodReason = ({retention, deadLetterQueues: [deadLetterQueue]}
 export function findSwitchBlocker(source: PairedQueue, target: PairedQueue, isGradual: boolean): string | undefined {
   if (target.isDown) return 'is not running'
   const deadLetterQueue = source.deadLetterQueues.find((name) => !target.deadLetterQueues.includes(name))
-  if (deadLetterQueue !== undefined) return `does not send its dead letters to '${deadLetterQueue}'`
+  if (deadLetterQueue !== undefined) return `does not dead-letter to '${deadLetterQueue}'`
   const changes = [
     ...compareSettings(source.state, target.state),
     ...compareTypes(source.state, target.state, source.hasConsumer),

@@ -31,7 +31,7 @@ export async function listShovelsToStop(
   const userShovels = (await listShovelsUsingItems(client, items)).filter(isUserShovel)
   if (userShovels[0] && !session.isAdministrator(caller))
     throw new ToolError(
-      `the shovel '${userShovels[0].name}' uses a replaced queue, and only an administrator can be sure to start it again: '${caller.name}' is none.`,
+      `the shovel '${userShovels[0].name}' uses a replaced queue, and restarting it requires the administrator tag, which '${caller.name}' lacks.`,
       'noPermission',
     )
   return userShovels
@@ -92,7 +92,7 @@ export async function blockClients(
   await saveJournal()
   for (const {vhost, name} of runningShovels) await removeShovel(client, {vhost, name})
   await finishPendingMoves(client, journal.items)
-  const reason = await connections.toCloseReason(client, 'rmqctl replaces queues: connect again in some seconds')
+  const reason = await connections.toCloseReason(client, 'rmqctl is replacing queues: reconnect in a few seconds')
   for (const {user} of journal.keptOut) {
     await limits.setForUser(client, user, {[connectionLimitName]: 0})
     await connections.closeForUser(client, user, reason)

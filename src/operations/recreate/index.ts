@@ -127,7 +127,7 @@ async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessages
   const onItemDone = ({name}: ReplacementItem, error?: ToolError) => {
     if (error instanceof LeftoverMessagesError) leftoverError = error
     else if (error && !(error instanceof IncompleteReplacementError))
-      io.warn(`Warning: ${isPartialFailure(error) ? '' : `'${name}' stays as it was: `}${error.message}`)
+      io.warn(`Warning: ${isPartialFailure(error) ? '' : `'${name}' is unchanged: `}${error.message}`)
   }
   await assertRequirements(run.client, toResumeRequirements(run.journal))
   await blockClients(run.client, run.journal, run.saveJournal)

@@ -25,7 +25,7 @@ const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
       const blockedClause = users.length > 0 ? `, and ${formatList(users, 3)} cannot connect` : ''
       return {
         objects: [vhostSubject(vhost)],
-        message: `is half changed, since apply or convert_queues was interrupted while it replaced ${formatList(names, 3)}. Until you run that command again or abort it, messages may wait in temporary queues${blockedClause}`,
+        message: `is partially changed, because apply or convert_queues was interrupted while it replaced ${formatList(names, 3)}. Until you run that command again or abort it, messages may wait in temporary queues${blockedClause}`,
         command: ['apply', '--abort', '-p', vhost],
       }
     }),
@@ -54,7 +54,7 @@ const interruptedDeletionRule: DiagnosticRule<readonly deletionMarks.DeletionMar
   find: (marks) =>
     marks.map(({vhost, name}) => ({
       objects: [{kind: 'exchange', vhost, name}],
-      message: 'cannot be created again, since its deletion was interrupted: the broker ignores declarations of it',
+      message: 'cannot be created again, because its deletion was interrupted: the broker ignores declarations of it',
       command: deletionMarks.toClearCommandArgs({vhost, name}),
     })),
 }

@@ -11,7 +11,7 @@ export class LeftoverMessagesError extends ToolError {}
 export class QueueVanishedError extends ToolError {
   constructor(name: string) {
     super(
-      `'${name}' had expired or been deleted before its turn. It was declared again, without its messages and bindings.`,
+      `'${name}' had expired or been deleted before it could be replaced. It was declared again, without its messages and bindings.`,
       'partial',
     )
   }
@@ -24,7 +24,7 @@ export class ForeignRunError extends ToolError {}
 export class LeaseLostError extends ToolError {
   constructor() {
     super(
-      'this run did not reach the broker for so long that another one may have taken over: run the command again.',
+      'the lease expired while the broker was unreachable, so another run may have taken over: run the command again.',
       'partial',
     )
   }
@@ -65,7 +65,7 @@ export async function replaceOrRollBack(
 /** @param error why the replacement failed, before its rollback failed too */
 export const createIncompleteError = ({kind, name}: ReplacementItem, error: ToolError) =>
   new IncompleteReplacementError(
-    `${error.message} The ${kind} '${name}' is half replaced. Nothing is lost: run the command again to finish it, or with --abort to roll it back and unblock its users.`,
+    `${error.message} The ${kind} '${name}' is partially replaced. No messages were lost: run the command again to finish it, or with --abort to roll it back and unblock its users.`,
     'partial',
     {cause: error},
   )

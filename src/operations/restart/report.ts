@@ -38,7 +38,7 @@ export function formatPlan(plan: RestartPlan, options: RestartOptions): string {
       plan.nodes.map(formatNode),
       plan.nodes.length,
     ),
-    formatSection('Queues with one copy, which are unavailable while their node is down', listQueues(true)),
+    formatSection('Non-replicated queues, which are unavailable while their node is down', listQueues(true)),
     formatSection('Non-durable queues, which are deleted with their bindings', listQueues(false)),
     formatSection('Messages that are lost', options.allowsLoss ? plan.losses.map(describeLoss) : []),
     formatSection('Notes', listNotes(plan, options)),
@@ -94,7 +94,7 @@ export function formatCompletion(plan: RestartPlan, result: RestartResult, conne
   if (enabled.length > 0) lines.push(`Enabled the feature flags ${formatList(enabled)}.`)
   if (pending.length > 0)
     lines.push(
-      `These feature flags are disabled: ${pending.join(', ')}. Enabling them cannot be undone. When the upgrade has proven itself, run:`,
+      `These feature flags are disabled: ${pending.join(', ')}. Enabling them cannot be undone. After you have verified the upgrade, run:`,
       `  ${formatFeatureFlagCommand(connectionArgs)}`,
     )
   return lines.map((line) => `${line}\n`).join('')
@@ -126,7 +126,7 @@ function describeAbandoned({node: {name, commands}, state}: NonNullable<RestartR
     revived: `Node ${name} was revived.`,
     drained: `Node ${name} is still drained: run ${revive}.`,
     down: `Node ${name} is down: read its log.`,
-    unknown: `The state of ${name} is unknown: read its log${commands.drain ? `, and if it is running, run ${revive}` : ''}. While it is away, use the URL of another node.`,
+    unknown: `The state of ${name} is unknown: read its log${commands.drain ? `, and if it is running, run ${revive}` : ''}. While it is down, use the URL of another node.`,
   }[state]
 }
 

@@ -62,7 +62,7 @@ class LiveRegion {
     if (outputLines.length > maxLines)
       lines.push([{text: `${outputLines.length - maxLines} more lines do not fit`, style: 'dim'}])
     if (this.#failingSince)
-      lines.push([{text: `no answer since ${formatTime(this.#failingSince)}: ${errorMessage}`, style: 'red'}])
+      lines.push([{text: `no response since ${formatTime(this.#failingSince)}: ${errorMessage}`, style: 'red'}])
     this.io.flushDeferredLine()
     // Erases line by line, because tmux saves a fully cleared screen to its history.
     const staleLineCount = Math.max(0, this.#height - lines.length)

@@ -49,10 +49,10 @@ token_command = ["sh", "-c", "false"]`
   })
 
   const faults: Array<[string, string, RegExp]> = [
-    ['pasword = "s3cret"', 'pasword', /There is no setting "pasword"/],
+    ['pasword = "s3cret"', 'pasword', /Unknown setting "pasword"/],
     ['url = "alice:s3cret@mq"', 'url', /must begin with http/],
     ['url = ["http://x", "http://a:b/s3cret@x"]', 'url', /malformed|@ in its path/],
-    ['timeout = "5"', 'timeout', /whole number of seconds/],
+    ['timeout = "5"', 'timeout', /integer number of seconds/],
     ['insecure = 1', 'insecure', /must be true or false/],
     ['endpoint_order = "any"', 'endpoint_order', /must be given, random or round-robin/],
     ['password_file = "nope"', 'password_file', /nope of password_file .* cannot be read \(ENOENT\)/],
@@ -60,16 +60,16 @@ token_command = ["sh", "-c", "false"]`
     [
       'password_command = "no-such-program x"',
       'password_command',
-      /^no-such-program of .* is not a program that this machine can run/,
+      /^no-such-program of .* was not found or is not executable/,
     ],
-    ['token_command = "./folder"', 'token_command', /is not a program/],
+    ['token_command = "./folder"', 'token_command', /is not executable/],
     ['via = "ssh {host}"', 'via', /runs ssh, which passes the command to a shell/],
     ['via = "sh {nope}"', 'via', /has the unknown placeholder \{nope\}/],
-    ['via = "no-such-program -- {host}"', 'via', /is not a program/],
+    ['via = "no-such-program -- {host}"', 'via', /is not executable/],
     ['token = "s3cret with blanks"', 'token', /has invalid characters/],
     ['cacert = "config.toml"', 'cacert', /has no valid PEM certificate/],
-    [`cert = "${one.cert}"\nkey = "${other.key}"`, '', /does not belong to the certificate/],
-    [`key = "${one.key}"`, '', /needs a certificate/],
+    [`cert = "${one.cert}"\nkey = "${other.key}"`, '', /does not match the certificate/],
+    [`key = "${one.key}"`, '', /requires a certificate/],
     ['password = "s3cret"\ntoken = "s3cret"', '', /Only one of password .* and token/],
     ['username = "a:b"', 'username', /colon/],
     ['proxy = "ftp://u:s3cret@x"', 'proxy', /must begin with http/],
@@ -78,15 +78,15 @@ token_command = ["sh", "-c", "false"]`
   it.each(faults)('fails for %s', async (text, setting, message) => {
     mkdirSync(join(config.folder, 'folder'), {recursive: true})
     const {exitCode, stderr, rows} = await check(`[a]\n${text}\n`)
-    expect({exitCode, stderr}).toEqual({exitCode: 78, stderr: 'Error: One setting cannot be used.\n'})
+    expect({exitCode, stderr}).toEqual({exitCode: 78, stderr: 'Error: 1 setting cannot be used.\n'})
     expect(rows).toContainEqual(['a', setting, 'failed', expect.stringMatching(message)])
   })
 
   const worries: Array<[string, string, number, RegExp]> = [
     ['url = "http://far"', 'url', 0o600, /http:\/\/far are not encrypted/],
-    ['insecure = true', 'insecure', 0o600, /cacert is safer/],
+    ['insecure = true', 'insecure', 0o600, /use cacert instead/],
     ['password = "s3cret"', '', 0o600, /are only for http:\/\/localhost:15672/],
-    ['url = "https://x"\npassword = "s3cret"', '', 0o644, /Others may read .*config\.toml/],
+    ['url = "https://x"\npassword = "s3cret"', '', 0o644, /Other users can read .*config\.toml/],
     ['url = "https://x"', '', 0o622, /Others can write to .*config\.toml: run chmod go-w/],
   ]
   it.each(worries)('warns of %s', async (text, setting, mode, message) => {

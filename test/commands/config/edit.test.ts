@@ -63,7 +63,7 @@ describe('config edit', () => {
       const outcome = await config.run('edit', 'prod', 'vhost=b')
       if (odd.includes('more')) expect(outcome).toMatchObject({exitCode: 0})
       else {
-        expect(outcome).toMatchObject({exitCode: 78, stderr: expect.stringMatching(/edit safely: change it by hand/)})
+        expect(outcome).toMatchObject({exitCode: 78, stderr: expect.stringMatching(/edit safely: edit it manually/)})
         expect(config.read()).toBe(odd)
       }
     }

@@ -76,7 +76,7 @@ describe('config show', () => {
 
   it('says when the user will be asked for a password', async () => {
     config.write('')
-    expect(await shown({}, '--username', 'alice')).toContain('password=**** (asked for at a terminal)')
+    expect(await shown({}, '--username', 'alice')).toContain('password=**** (interactive prompt)')
     expect(await shown({}, '-n', 'rabbit@mq')).toContain('url=http://mq:15672 (--node)')
   })
 

@@ -43,7 +43,7 @@ describe('config use', () => {
     const env = {RMQCTL_CONFIG: config.file, RMQCTL_PROFILE: 'b'}
     expect((await config.runWith(env, 'show')).stdout).toContain('\nurl\thttp://b\t')
     expect((await config.runWith({...env, RMQCTL_URL: 'http://x'}, 'use', 'b')).stderr).toBe(
-      'Warning: RMQCTL_PROFILE is set and counts more than this choice.\nWarning: RMQCTL_URL is set and counts more than this choice.\n',
+      'Warning: RMQCTL_PROFILE is set and takes precedence over the current profile.\nWarning: RMQCTL_URL is set and takes precedence over the current profile.\n',
     )
   })
 
@@ -67,7 +67,7 @@ describe('config use', () => {
     })
     expect(await config.run('remove', 'a')).toMatchObject({
       exitCode: 65,
-      stderr: 'Error: Profile "a" is the one in use: choose another one first, with config use.\n',
+      stderr: 'Error: Profile "a" is the current profile: select another one with config use first.\n',
     })
     expect(config.read()).toBe(text)
   })

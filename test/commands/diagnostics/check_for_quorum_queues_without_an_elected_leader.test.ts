@@ -72,7 +72,7 @@ describe('check_for_quorum_queues_without_an_elected_leader', () => {
     expect(await run(...words, '-q', '^a.*')).toEqual({
       exitCode: 69,
       stdout: '',
-      stderr: 'Error: RabbitMQ 3.10.8 does not have a health check for queue leaders, which came with 4.1.0.\n',
+      stderr: 'Error: RabbitMQ 3.10.8 does not have a health check for queue leaders, added in 4.1.0.\n',
     })
   })
 

@@ -52,7 +52,7 @@ describe('check_if_node_is_mirror_sync_critical', () => {
   it('says that 3.8.9 lacks the check', async () => {
     mockOverview('3.8.9')
     get().reply(404, notFound)
-    const stderr = 'Error: RabbitMQ 3.8.9 does not have health checks in its management API, which came with 3.8.10.\n'
+    const stderr = 'Error: RabbitMQ 3.8.9 does not have health checks in its management API, added in 3.8.10.\n'
     expect(await run(...words, '-s')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 })

@@ -22,7 +22,7 @@ describe('erlang_version', () => {
     expect(await run(...words, '--offline')).toEqual({
       exitCode: 69,
       stdout: 'CLI Erlang/OTP version ...\n',
-      stderr: 'Error: this tool does not run on Erlang, so it has no Erlang version of its own: leave out --offline.\n',
+      stderr: 'Error: rmqctl does not run on Erlang, so it has no local Erlang version: omit --offline.\n',
     })
   })
 })

@@ -219,7 +219,7 @@ describe('list_policies_that_match', () => {
     mockOverview('3.9.29')
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
-    expect(stderr).toMatch(/^Error: RabbitMQ 3\.9\.29 does not have the present rules .* came with 3\.10\.\n$/)
+    expect(stderr).toMatch(/^Error: RabbitMQ 3\.9\.29 does not have the current rules .* added in 3\.10\.\n$/)
   })
 
   for (const args of [[], ['q', 'more']]) {

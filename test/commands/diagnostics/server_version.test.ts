@@ -24,7 +24,7 @@ describe('server_version', () => {
       stdout: 'Asking node rabbit@two for its RabbitMQ version...\n',
     })
     expect(stderr).toBe(
-      'Error: the management API reports the version of RabbitMQ only for the node that answers (rabbit@one): use the URL of rabbit@two.\n',
+      'Error: the management API reports the version of RabbitMQ only for the serving node (rabbit@one): use the URL of rabbit@two.\n',
     )
   })
 })

@@ -17,7 +17,7 @@ describe('migrate finish', () => {
       'a queue that is active there',
       [createMigrationShovel('a', 'old')],
       {},
-      "the home of 'a' in vhost '/' is still http://blue:15672: run migrate switch",
+      "'a' in vhost '/' is still active on http://blue:15672: run migrate switch",
     ],
     [
       'a client',

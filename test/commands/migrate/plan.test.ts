@@ -22,7 +22,7 @@ describe('migrate plan', () => {
       exitCode: 0,
       changes: [expect.stringMatching(/\+ queue +jobs +classic/)],
     })
-    expect(stderr).toContain('queue "brief" is left to its clients, since it is auto-delete')
+    expect(stderr).toContain('queue "brief" must be declared by its clients, because it is auto-delete')
     expect(stderr).toContain(
       'exchange "later" cannot be created: the new cluster has no exchange type "x-delayed-message"',
     )
@@ -36,7 +36,7 @@ describe('migrate plan', () => {
 
   it.each([
     ['a missing plugin', {}, {'/api/extensions': []}, 69, /on the new cluster, .* enable rabbitmq_shovel_management/],
-    ['a missing tag', monitor, {}, 77, /on http:\/\/blue:15672, user 'guest' needs the tag administrator/],
+    ['a missing tag', monitor, {}, 77, /on http:\/\/blue:15672, user 'guest' needs the administrator tag/],
     ['the same cluster on both sides', itself, itself, 64, /is the new cluster itself/],
   ])('refuses %s, as migrate start does', async (_, blue, green, exitCode, reason) => {
     mockClusters({blue, green})
@@ -57,7 +57,7 @@ describe('migrate plan', () => {
     })
     expect((await runMigrate('plan')).stderr.match(/^Note: .*/gm)).toEqual([
       'Note: queue "log" is a stream: its messages stay on the old cluster.',
-      expect.stringContaining('queue "strict" refuses messages when it is full'),
+      expect.stringContaining('queue "strict" rejects publishes when it is full'),
     ])
   })
 
@@ -122,8 +122,10 @@ describe('migrate plan', () => {
     mockClusters({blue: withLimit(1), green: withLimit(1000)})
     const {exitCode, stdout, stderr} = await runMigrate('plan')
     expect({exitCode, changes: stdout.match(/^ {2}[-+~±].*/gm)}).toEqual({exitCode: 0, changes: null})
-    expect(stderr).toContain('queue "jobs" has another arguments.x-max-length on the new cluster, and stays as it is')
-    expect(stderr).toContain('policy "limit" has another definition.max-length on the new cluster, and stays as it is')
+    expect(stderr).toContain('queue "jobs" differs in arguments.x-max-length on the new cluster, and is left unchanged')
+    expect(stderr).toContain(
+      'policy "limit" differs in definition.max-length on the new cluster, and is left unchanged',
+    )
   })
 
   it('shows who uses which queue on the old cluster', async () => {
@@ -151,7 +153,7 @@ describe('migrate plan', () => {
       exitCode: 0,
       clients: [
         'On http://blue:15672, shop (user web, 10.0.0.1:5) consumes from queues "ä \\"b\\"", "jobs".',
-        'On http://blue:15672, feed (user web, 10.0.0.1:6) is connected, and consumes from no queue.',
+        'On http://blue:15672, feed (user web, 10.0.0.1:6) is connected, but has no consumers.',
       ],
     })
   })
@@ -164,7 +166,7 @@ describe('migrate plan', () => {
     })
     expect(await runMigrate('plan')).toMatchObject({
       exitCode: 0,
-      stderr: expect.stringMatching(/On RabbitMQ 4\.2\.5:\n.*frames below 8192 bytes.*shop/s),
+      stderr: expect.stringMatching(/On RabbitMQ 4\.2\.5:\n.*frame_max below 8192 bytes.*shop/s),
     })
   })
 

@@ -34,7 +34,7 @@ describe('migrate start', () => {
     const {exitCode, stdout} = await runMigrate('start')
     expect({exitCode, last: stdout.split('\n').at(-2)}).toEqual({
       exitCode: 0,
-      last: '2 queues are connected. What is published on the new cluster goes to http://blue:15672.',
+      last: '2 queues are connected. Messages published on the new cluster are forwarded to http://blue:15672.',
     })
     // An exchange ends with its queue, so that each run creates what is missing.
     expect(sent.flatMap(({exchanges = []}) => exchanges.map(({name}) => name)).sort()).toEqual(

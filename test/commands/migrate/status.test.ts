@@ -29,8 +29,7 @@ describe('migrate status', () => {
     expect(await runMigrate('status')).toEqual({
       exitCode: 0,
       stdout: 'vhost\tname\tactive\told\tnew\n/\ta\tnew\t3\t\n/\tb\told\t\t7\n',
-      stderr:
-        '1 of 2 queues have their home on the new cluster.\nStill on http://blue:15672: shop (user web, 10.0.0.1:5)\n',
+      stderr: '1 of 2 queues are active on the new cluster.\nStill on http://blue:15672: shop (user web, 10.0.0.1:5)\n',
     })
   })
 
@@ -40,7 +39,7 @@ describe('migrate status', () => {
       'a message of 17825792 bytes exceeds the max_message_size of 16 MiB',
     ],
     ['{noproc,{gen_server,call,[<0.2407.0>,next_publish_seqno,130000]}}', 'exceeds its max_message_size of 16 MiB'],
-    ['failed to connect to source', 'do not move: failed to connect to source.'],
+    ['failed to connect to source', 'are not being forwarded: failed to connect to source.'],
   ])('explains a shovel that has terminated with %s', async (reason, explanation) => {
     mockClusters({
       blue: {'/api/queues/%2F': [{vhost: '/', name: 'a', type: 'classic', messages: 3}]},

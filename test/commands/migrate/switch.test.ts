@@ -21,7 +21,7 @@ describe('migrate switch', () => {
     const {exitCode, stdout} = await runMigrate('switch', 'a')
     expect({exitCode, stdout}).toEqual({
       exitCode: 0,
-      stdout: "Switching queues ...\nThe consumers of 'a' can be on the new cluster now.\n",
+      stdout: "Switching queues ...\nSwitched 'a' to the new cluster.\n",
     })
     request.done()
   })
@@ -67,7 +67,7 @@ describe('migrate switch', () => {
     ['overflow changes from "reject-publish" to "drop-head"', refusing, {type: 'quorum', arguments: refusing}],
     ['delivery-limit changes from none to 20', {}, {type: 'quorum'}],
     ['is not running', {}, {state: 'down'}],
-    ["does not send its dead letters to 'failed'", letters, {}],
+    ["does not dead-letter to 'failed'", letters, {}],
     ['has no consumer yet, and drops messages with message-ttl 5000', brief, {arguments: brief}],
     ['has overflow reject-publish-dlx', {}, {arguments: {...refusing, ...letters}}],
   ])('switches even an empty queue only with --allow-data-loss if the other one %s', async (reason, before, after) => {
@@ -139,9 +139,9 @@ describe('migrate switch', () => {
   })
 
   it.each([
-    [[], 64, 'name queues, or use either --match or --all'],
-    [['a', '--all'], 64, 'name queues, or use either --match or --all'],
-    [['--all', '--rollback', '--gradual'], 64, '--rollback and --gradual exclude each other'],
+    [[], 64, 'specify exactly one of queue names, --match and --all'],
+    [['a', '--all'], 64, 'specify exactly one of queue names, --match and --all'],
+    [['--all', '--rollback', '--gradual'], 64, '--rollback and --gradual are mutually exclusive'],
     [['--match', '^'], 64, "--match '^' matches every name"],
     [['--all', '-p', 'typo'], 65, "no queue in vhost 'typo' is connected"],
     [['nosuch'], 65, "'nosuch' in vhost '/' is not connected: run migrate start."],

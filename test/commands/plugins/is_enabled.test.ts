@@ -90,7 +90,7 @@ describe('plugins is_enabled', () => {
   })
 
   it('refuses --offline', async () => {
-    const stderr = 'Error: the management API cannot read the enabled plugins file: leave out --offline.\n'
+    const stderr = 'Error: the management API cannot read the enabled plugins file: omit --offline.\n'
     expect(await run(...words('cowboy', '--offline'))).toEqual({exitCode: 69, stdout: '', stderr})
   })
 

@@ -95,6 +95,6 @@ describe('queues delete_member', () => {
     remove().reply(405, {error: 'method_not_allowed', reason: 'Broker settings disallow it.'})
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
-    expect(stderr).toMatch(/^Error: the configuration of the broker forbids changes to replicas /)
+    expect(stderr).toMatch(/^Error: the broker configuration forbids changes to replicas /)
   })
 })

@@ -127,7 +127,7 @@ describe('queues rebalance', () => {
 
   for (const pattern of ['--queue-pattern', '--vhost-pattern']) {
     it(`refuses ${pattern} before any request`, async () => {
-      const stderr = 'Error: the management API can only rebalance all queues at once: leave out the patterns.\n'
+      const stderr = 'Error: the management API can only rebalance all queues at once: omit the patterns.\n'
       expect(await run('queues', 'rebalance', 'all', pattern, '^a')).toEqual({exitCode: 69, stdout: '', stderr})
     })
   }

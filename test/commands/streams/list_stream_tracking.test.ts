@@ -69,7 +69,7 @@ describe('list_stream_tracking', () => {
       const {exitCode, stderr} = await run(...words)
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
-        'Error: RabbitMQ 3.10.8 does not have a list of the offsets that streams track, which came with 3.13.\n',
+        'Error: RabbitMQ 3.10.8 does not have a list of the offsets that streams track, added in 3.13.\n',
       )
     })
   }

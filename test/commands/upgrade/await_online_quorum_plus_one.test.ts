@@ -70,7 +70,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, nodes)
     members('rabbit@one', 'rabbit@two')
     const stderr =
-      'Error: the management API reports the outcome of this health check only for the node that answers (rabbit@one): use the URL of rabbit@two.\n'
+      'Error: the management API reports the outcome of this health check only for the serving node (rabbit@one): use the URL of rabbit@two.\n'
     const url = ['--url', 'http://localhost:15672', '-n', 'rabbit@two']
     expect(await run(...words, '-q', ...url)).toEqual({exitCode: 69, stdout: '', stderr})
   })
@@ -79,7 +79,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
     mockOverview('3.8.9')
     members('rabbit@one', 'rabbit@two')
     check().reply(404, notFound)
-    const stderr = 'Error: RabbitMQ 3.8.9 does not have health checks in its management API, which came with 3.8.10.\n'
+    const stderr = 'Error: RabbitMQ 3.8.9 does not have health checks in its management API, added in 3.8.10.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 

@@ -47,7 +47,7 @@ describe('upgrade await_online_synchronized_mirror', () => {
     const {exitCode, stderr} = await run(...words, '-q')
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(
-      /^Error: RabbitMQ 4\.3\.6 cannot mirror classic queues \(3\.13 was the last release that could\)/,
+      /^Error: RabbitMQ 4\.3\.6 cannot mirror classic queues \(3\.13 was the last version with mirroring\)/,
     )
   })
 })

@@ -287,7 +287,7 @@ async function start(installation: Installation, ports: NodePorts[], options: St
         brokers.push(attachBroker({release: version, ...info, folder: home, tools}))
         break
       }
-      if (Date.now() > deadline) failure = `it did not answer within ${startTimeoutMs / 1000} seconds`
+      if (Date.now() > deadline) failure = `it did not respond within ${startTimeoutMs / 1000} seconds`
       await sleep(100)
     }
   }

@@ -79,7 +79,7 @@ describe('@FILE', () => {
     const via = [...setGlobal, '--via', 'env', '--via-always']
     const {stdout} = await run('explain', ...via, toArgument('[1,\n  2]\n'))
     expect(stdout).toMatch(/set_global_parameter --quiet p .\[1, 2\]/)
-    const stderr = expect.stringContaining('holds a secret')
+    const stderr = expect.stringContaining('contains a secret')
     expect(await run(...via, toArgument(JSON.stringify(upstream)))).toMatchObject({exitCode: 64, stderr})
   })
 

@@ -65,8 +65,8 @@ describe.skipIf(process.platform === 'win32')('an interruption', () => {
         signal,
         stdout: '',
         stderr:
-          'Interrupted: 2 of 5 changes are done. PUT /api/permissions/c/alice was sent but not answered, so it may have taken effect. ' +
-          'The rest was not sent. Check list_permissions before you retry.\n',
+          'Interrupted: 2 of 5 changes are done. PUT /api/permissions/c/alice was sent but got no response, so it may have taken effect. ' +
+          'The remaining requests were not sent. Check list_permissions before you retry.\n',
       })
       expect(changes).toHaveLength(3)
     })
@@ -80,7 +80,7 @@ describe.skipIf(process.platform === 'win32')('an interruption', () => {
     await stuck.promise
     child.kill('SIGTERM')
     expect((await outcome).stderr).toBe(
-      'Interrupted: 0 changes are done. POST /api/definitions was sent but not answered, so it may have taken effect. ' +
+      'Interrupted: 0 changes are done. POST /api/definitions was sent but got no response, so it may have taken effect. ' +
         'Check export_definitions before you retry.\n',
     )
   })

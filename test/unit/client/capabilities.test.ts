@@ -45,14 +45,10 @@ describe('the table of capabilities', () => {
 
   it.each<[Versions, FeatureName, string | undefined]>([
     ['3.9.0', 'streams', undefined],
-    [['4.2.5', '3.8.19'], 'streams', 'RabbitMQ 3.8.19 does not have streams, which came with 3.9'],
-    [
-      '3.10.8',
-      'replicaChanges',
-      'RabbitMQ 3.10.8 does not have changes to replicas over HTTP, which came with 3.11.19',
-    ],
-    ['3.12.0', 'replicaChanges', 'RabbitMQ 3.12.0 does not have changes to replicas over HTTP, which came with 3.12.1'],
-    [['3.13.7', '4.2.5'], 'mirroring', 'RabbitMQ 4.2.5 does not have mirrored classic queues, which 4.0 removed'],
+    [['4.2.5', '3.8.19'], 'streams', 'RabbitMQ 3.8.19 does not have streams, added in 3.9'],
+    ['3.10.8', 'replicaChanges', 'RabbitMQ 3.10.8 does not have changes to replicas over HTTP, added in 3.11.19'],
+    ['3.12.0', 'replicaChanges', 'RabbitMQ 3.12.0 does not have changes to replicas over HTTP, added in 3.12.1'],
+    [['3.13.7', '4.2.5'], 'mirroring', 'RabbitMQ 4.2.5 does not have mirrored classic queues, removed in 4.0'],
   ])('explains whether %j has %s', (version, name, message) => {
     expect(describeMissing(version, name)).toBe(message)
   })
@@ -111,7 +107,7 @@ describe('a failed request', () => {
   it.each([400, 404, 405])('names the version that has the endpoint instead of %i', async (status) => {
     management().get('/api/user-limits').reply(status, notFound)
     mockOverview('3.8.9')
-    const message = 'RabbitMQ 3.8.9 does not have user limits, which came with 3.8.10.'
+    const message = 'RabbitMQ 3.8.9 does not have user limits, added in 3.8.10.'
     expect(await fail()).toMatchObject({exit: 'unavailable', message})
   })
 
@@ -137,8 +133,8 @@ describe('a failed request', () => {
   })
 
   it.each([
-    ['3.6.15', 'answered 404 to GET /api/unknown: '],
-    ['3.8.19', 'have the gateway let all paths below /api through'],
+    ['3.6.15', 'returned 404 for GET /api/unknown: '],
+    ['3.8.19', 'configure the reverse proxy to forward all paths under /api'],
   ])('with a 404 that lacks the headers of %s says: %s', async (version, message) => {
     nock(origin).get('/api/unknown').reply(404, notFound)
     management().get('/api/overview').query({columns: 'node'}).reply(200, {node: 'rabbit@one'})

@@ -115,7 +115,7 @@ describe('a profile of rabbitmqadmin 1', () => {
   const refused: Array<[string, RegExp]> = [
     ['port = s3cret', /port of profile "x" in .* must be a port number/],
     ['port = 65536', /a port number/],
-    ['request_timeout = 1.5', /request_timeout of .* whole number of seconds/],
+    ['request_timeout = 1.5', /request_timeout of .* integer number of seconds/],
     ['password = 5%', /has a % that rabbitmqadmin 1 cannot read/],
     ['base_uri = s3cret', /base_uri of .* must be a URL/],
     ['username = a | username = s3cret', /neither the INI of rabbitmqadmin 1 \(line 3\) nor the TOML/],

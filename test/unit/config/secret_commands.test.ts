@@ -88,7 +88,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
       expect(error).toMatchObject({
         exit: 'config',
         message: expect.stringMatching(
-          /^password_command of profile "default" in .*config\.toml (is run without a shell|names no)/,
+          /^password_command of profile "default" in .*config\.toml (is run without a shell|does not specify)/,
         ),
       })
     })
@@ -99,7 +99,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
       await expect(resolve(`password_command = "${shows}"`, {}, mode)).rejects.toMatchObject({
         exit: 'config',
         message: expect.stringMatching(
-          /is not run, since others can write to .*config\.toml: run chmod go-w .*config\.toml\.$/,
+          /is not run, because others can write to .*config\.toml: run chmod go-w .*config\.toml\.$/,
         ),
       })
     }
@@ -127,7 +127,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
   it('times out if it does not end', async () => {
     const path = script('hangs', 'echo s3cret; sleep 60')
     const error = await login(`timeout = 1\npassword_command = "${path}"`).catch((thrown: unknown) => thrown)
-    expect(error).toMatchObject({exit: 'temporary', message: expect.stringMatching(/did not end within 1 second\.$/)})
+    expect(error).toMatchObject({exit: 'temporary', message: expect.stringMatching(/did not exit within 1 second\.$/)})
   })
 
   it('must print a token that a header can contain', async () => {

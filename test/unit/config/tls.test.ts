@@ -78,7 +78,7 @@ describe('TLS', () => {
     ],
     ['roots that are broken', {cacert: file(broken, '--cacert')}, /has no valid PEM certificate/],
     ['a certificate without its key', {cert: file(client.cert, '--cert')}, /has no valid PEM private key/],
-    ['a key without its certificate', {key: file(client.key, '--key')}, /--key needs a certificate/],
+    ['a key without its certificate', {key: file(client.key, '--key')}, /--key requires a certificate/],
     [
       'a file that is no key',
       {cert: file(client.cert, '--cert'), key: file(garbage, 'RMQCTL_KEY')},
@@ -87,12 +87,12 @@ describe('TLS', () => {
     [
       'the key of another',
       {cert: file(client.cert, '--cert'), key: file(other.key, '--key')},
-      /other.key of --key does not belong to .*client.pem of --cert/,
+      /other.key of --key does not match .*client.pem of --cert/,
     ],
     [
       'an encrypted key without its passphrase',
       {cert: file(client.cert, '--cert'), key: file(encrypted, '--key')},
-      /encrypted\.key of --key is encrypted: give its passphrase in RMQCTL_KEY_PASSPHRASE/,
+      /encrypted\.key of --key is encrypted: set its passphrase in RMQCTL_KEY_PASSPHRASE/,
     ],
     [
       'another passphrase',
@@ -101,7 +101,7 @@ describe('TLS', () => {
         key: file(encrypted, '--key'),
         passphrase: file('wr0ng', 'RMQCTL_KEY_PASSPHRASE'),
       },
-      /^The passphrase of RMQCTL_KEY_PASSPHRASE does not open the key in .*encrypted\.key of --key\.$/,
+      /^The passphrase of RMQCTL_KEY_PASSPHRASE does not decrypt the key in .*encrypted\.key of --key\.$/,
     ],
   ]
   for (const [name, files, message] of cases) {

@@ -29,7 +29,7 @@ it('finds a program in Path with an extension of PATHEXT', () => {
   const check = (name: string, PATHEXT: string) => () => checkExecutable({Path, PATHEXT}, name, name, '--via')
   expect(check('vault', '.EXE;.CMD')).not.toThrow()
   expect(check('vault.cmd', '.EXE;.CMD')).not.toThrow()
-  expect(check('vault', '.EXE')).toThrow('is not a program')
+  expect(check('vault', '.EXE')).toThrow('is not executable')
 })
 
 it('does not search the working directory', () => {

@@ -67,7 +67,7 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
     )
     const loop = fresh('loop')
     symlinkSync('loop', loop)
-    await expect(rewriteFile(new Shutdown(), loop, (text) => text)).rejects.toThrow(/is a circular link/)
+    await expect(rewriteFile(new Shutdown(), loop, (text) => text)).rejects.toThrow(/is a symlink loop/)
   })
 
   it('has the changes of six programs that write at once', async () => {

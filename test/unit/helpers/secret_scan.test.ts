@@ -40,22 +40,22 @@ describe('a secret of the tests', () => {
 
   it('causes an error that says where it was, but not what', () => {
     const found = () => assertNoSecrets({stdout: 'a\n', stderr: 'b\nalice:s3cret\n'})
-    expect(found).toThrow(/^line 2 of stderr holds a secret of the tests, as it is$/)
+    expect(found).toThrow(/^line 2 of stderr contains a secret of the tests, as it is$/)
     expect(found).not.toThrow(/alice/)
   })
 
   it('is found in the output of a run', async () => {
-    await expect(run('delete_vhost', 's3cret', '--dry-run')).rejects.toThrow('line 1 of stdout holds a secret')
+    await expect(run('delete_vhost', 's3cret', '--dry-run')).rejects.toThrow('line 1 of stdout contains a secret')
     management()
       .get('/api/vhosts')
       .query(true)
       .reply(200, [{name: base64('hunter2')}])
-    await expect(run('list_vhosts', '-q')).rejects.toThrow('line 2 of stdout holds a secret of the tests, in Base64')
+    await expect(run('list_vhosts', '-q')).rejects.toThrow('line 2 of stdout contains a secret of the tests, in Base64')
   })
 
   it('is found in a trace that the test does not see', async () => {
     management().get('/api/users/s3cret').reply(404)
-    await expect(run('set_user_tags', 's3cret', '-q')).rejects.toThrow('line 1 of stderr holds a secret')
+    await expect(run('set_user_tags', 's3cret', '-q')).rejects.toThrow('line 1 of stderr contains a secret')
   })
 })
 

@@ -211,7 +211,7 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
         expect(outcome).toMatchObject({exitCode: 78, stdout: ''})
         expect(outcome.stderr).toMatch(
           new RegExp(
-            `^Error: ${key} of profile "default" in .* is not run, since .*(others can write to|belongs to another user).*: `,
+            `^Error: ${key} of profile "default" in .* is not run, because .*(others can write to|belongs to another user).*: `,
           ),
         )
         expect(existsSync(trail())).toBe(false)
@@ -220,7 +220,7 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
         expect(check.stdout).toMatch(/(Others can write to|belongs to another user).*, so its commands are not run: /)
         expect(await run(file, 'config', 'edit', 'default', 'vhost=x')).toMatchObject({
           exitCode: 78,
-          stderr: expect.stringMatching(/is not changed, since /),
+          stderr: expect.stringMatching(/is not changed, because /),
         })
       })
     }
@@ -245,7 +245,7 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
     const runHalt = () => runAs('rmqctl', {}, '--aliases-file', file, 'halt')
     expect(await runHalt()).toMatchObject({
       exitCode: 78,
-      stderr: expect.stringMatching(/alias halt is not run, since others/),
+      stderr: expect.stringMatching(/alias halt is not run, because others/),
     })
     expect(await runAs('rmqctl', {}, '--aliases-file', file, 'lv', '--dry-run')).toMatchObject({exitCode: 0})
     expect(existsSync(trail())).toBe(false)

@@ -62,7 +62,7 @@ describe('preflight', () => {
   it.each<[string, Partial<Requirements>, Responses, number]>([
     ['RabbitMQ 3.8.19 does not have streams', {features: ['streams']}, overview({rabbitmq_version: '3.8.19'}), 69],
     ['a way to close all connections of a user', {blockedUsers: ['web']}, overview({rabbitmq_version: '3.8.19'}), 69],
-    ["user 'guest' needs the tag policymaker to test", {tag: 'policymaker'}, user('monitoring'), 77],
+    ["user 'guest' needs the policymaker tag to test", {tag: 'policymaker'}, user('monitoring'), 77],
     ["run set_permissions -p '/' 'guest'", readsOrders, restricted, 77],
     [
       "run set_permissions -p 'web' 'guest'",
@@ -115,7 +115,7 @@ describe.each([
   it.each([
     ['rabbitmq-plugins enable rabbitmq_shovel', noShovels, 69],
     ['has a memory alarm', alarm('memory'), 69],
-    ['needs the tag policymaker', user('management'), 77],
+    ['needs the policymaker tag', user('management'), 77],
   ])('refuses, also in a dry run: %s', async (reason, responses, exitCode) => {
     respond(responses)
     const stderr = expect.stringMatching(new RegExp(`^Error: nothing was changed: .*${reason}`, 'm'))
@@ -159,7 +159,7 @@ describe('a failed apply', () => {
     broker.on(/^PUT \/queues\/orders/, (body) =>
       JSON.stringify(body).includes('quorum') ? [400, {error: 'bad_request', reason: 'refused'}] : undefined,
     )
-    const stdout = expect.stringContaining('but empty')
+    const stdout = expect.stringContaining('but is empty')
     expect(await runLine('apply FILE --replace --allow-data-loss')).toMatchObject({...partial, stdout})
   })
 

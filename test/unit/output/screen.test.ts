@@ -131,7 +131,7 @@ describe('the screen of top', () => {
     expect(lines).toContain('mq1 MEMORY ALARM memory 91% disk 12 GB')
     expect(lines).toContain('READY▼')
     expect(lines).toMatch(/^>\/ +long +classic +12 /m)
-    expect(lines).toContain('no rates: the broker has no statistics')
+    expect(lines).toContain('no rates: message statistics are unavailable')
   })
 
   it('says how much space a disk alarm wants, and which queue nobody reads', () => {
@@ -184,7 +184,7 @@ describe('the screen of top', () => {
       {seconds: 5},
       {columns: 120, rows: 20, isAscii: false},
     )
-    expect(renderLine(lines[2] ?? [], 120, false)).toMatch(/^ a second +4\.0 in +0 out .* ▁▅██ {2}1 min $/)
+    expect(renderLine(lines[2] ?? [], 120, false)).toMatch(/^ msg\/s +4\.0 in +0 out .* ▁▅██ {2}1 min $/)
   })
 
   it('has only ASCII if the terminal shows nothing else, in every view', () => {
@@ -200,6 +200,6 @@ describe('the screen of top', () => {
 
   it('says since when the broker has not answered', () => {
     const outage = {reason: 'http://mq refused the connection', since: new Date(2026, 0, 1, 18, 4, 5)}
-    expect(text(pressAll(), 120, false, {outage}).join('\n')).toContain('no answer since 18:04:05: http://mq refused')
+    expect(text(pressAll(), 120, false, {outage}).join('\n')).toContain('no response since 18:04:05: http://mq refused')
   })
 })

@@ -70,7 +70,7 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
   const {context} = batch
   const unparsed = await findCommand(context, await parseCommandLine(argv), batch.invocation)
   const {command, name, options} = unparsed
-  if (!command) throw new ToolError(`there is no command '${redactCommandName(name, argv)}'`, 'usage')
+  if (!command) throw new ToolError(`unknown command '${redactCommandName(name, argv)}'`, 'usage')
   if (command.id === batch.invocation.name) throw new ToolError('a batch cannot contain another batch', 'usage')
   if (isNagiosMode(unparsed.tokens)) throw new ToolError('a batch cannot contain --formatter nagios', 'usage')
   const batchWideFlag = batchWideFlags.find((flag) => options.has(flag))
@@ -89,7 +89,7 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
   if (invocation.options.get('help') === true)
     return new BatchJob(number, access, false, {invocation, context}, ({context}) => printHelp(context.io, invocation))
   if (Class.viaReason !== undefined || (batch.connection.settings.isViaAlways && Class.prototype instanceof ApiCommand))
-    throw new ToolError("a batch cannot run commands that need the node's own tool", 'usage')
+    throw new ToolError("a batch cannot run commands that need the node's CLI tool", 'usage')
   const recording = batch.recording && {recorder: batch.recording.recorder}
   const create = (config: CommandConfig) => createCommand(Class, {...config, recording, parent: batch.connection})
   // The check sees the same kind of streams as the run.

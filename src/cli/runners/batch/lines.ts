@@ -39,12 +39,12 @@ function splitLine(line: string): string[] | string {
     isInArg = !isBlank
     const arg = argv.at(-1)
     if (isBlank || !arg) continue
-    if (text === "'" || text === '"') return 'a quote is not closed'
-    if (text === '\\') return describeShellSyntax('a backslash at the end')
+    if (text === "'" || text === '"') return 'unterminated quote'
+    if (text === '\\') return describeShellSyntax('a trailing backslash')
     const isBare = !/^['"\\]/.test(text)
     const expanded = isBare ? text : text.startsWith('"') ? text.replace(/\\./gs, '') : ''
     if (/\$[\w{]/.test(expanded)) return describeShellSyntax('a variable')
-    if (/\$\(|`/.test(expanded)) return describeShellSyntax('a command within a word')
+    if (/\$\(|`/.test(expanded)) return describeShellSyntax('command substitution')
     arg.text += isBare ? text : unquote(text)
     // Text in quotes is never an operator.
     arg.bare += isBare ? text : 'x'

@@ -22,19 +22,18 @@ export async function printCurl(Class: CommandClass, config: CommandConfig): Pro
   const {recorder, route, error} = await recordCommand(Class, config)
   io.print(formatScript(recorder, new SecretVariables(io.redactor)).join(''))
   if (error) throw error
-  if (route !== 'http')
-    throw new ToolError(`${config.invocation.name} makes no requests that curl could make.`, 'usage')
+  if (route !== 'http') throw new ToolError(`${config.invocation.name} has no curl equivalent.`, 'usage')
 }
 
 function formatScript({requests, polledRequest}: Recorder, secrets: SecretVariables): string[] {
   // A GET before a change need not be repeated. Its response may have been 404, on which curl would fail.
   const isPrecondition = ({method}: RecordedRequest) =>
     method === 'GET' && requests.some((each) => each.method !== 'GET')
-  const formatComment = (request: RecordedRequest) => `# asked: GET ${request.endpoint.buildUrl(request)}\n`
+  const formatComment = (request: RecordedRequest) => `# already sent: GET ${request.endpoint.buildUrl(request)}\n`
   const lines = requests.map((request) =>
     isPrecondition(request) ? formatComment(request) : formatCurlCommand(request, secrets),
   )
-  const last = polledRequest ? [`# repeat the last request until the answer is as expected\n`] : []
+  const last = polledRequest ? [`# repeat the last request until the response is as expected\n`] : []
   return [...secrets.comments, ...lines, ...last]
 }
 
@@ -94,7 +93,7 @@ class SecretVariables {
   }
 
   /** Formats JSON or a URL as a shell argument, or as the text of a here-document. */
-  substitute(json: string, isArgument: boolean, notation = 'as it stands in quotes in JSON'): string {
+  substitute(json: string, isArgument: boolean, notation = 'escaped as in a JSON string'): string {
     const delimiter = randomUUID()
     const toPlaceholder = (name: string, secret: string) =>
       `${delimiter}${this.#variable('RMQCTL_SECRET', `${name}, ${notation}`, secret)}${delimiter}`

@@ -9,12 +9,12 @@ const maxBodyLength = 2000
 
 /** Describes what would serve a command, with which requests or which command line, and why. */
 export function formatExplanation(name: string, entry: ManifestEntry, {route, call, recorder}: Recording): string {
-  if (route === 'local') return `${name} is answered by this program: nothing is sent to a broker or a node.`
+  if (route === 'local') return `${name} runs locally: nothing is sent to a broker or a node.`
   if (!call) {
-    const limitation = entry.limitation ? [`Over HTTP: ${entry.limitation}.`] : []
+    const limitation = entry.limitation ? [`HTTP API limitations: ${entry.limitation}.`] : []
     return [`${name} is served by the management API.`, ...formatRequests(recorder), ...limitation].join('\n')
   }
-  const heading = `${name} is served by the node's own tool, reached by ${call.source}, ${call.rationale}:`
+  const heading = `${name} is served by the node's CLI tool, reached by ${call.source}, ${call.rationale}:`
   const stdin = call.stdin === undefined ? [] : ['The password goes to its standard input.']
   return [heading, shellJoin(call.redactedArgv), ...stdin].join('\n')
 }
@@ -26,7 +26,7 @@ function formatRequests({requests, polledRequest}: Recorder): string[] {
     return `${method} ${endpoint.buildUrl(request)}${note}${body === undefined ? '' : `\n    ${truncateBody(redactSecrets(body))}`}`
   })
   return polledRequest
-    ? [...lines, `GET ${polledRequest.endpoint.buildUrl(polledRequest)}  (repeated until the answer is as expected)`]
+    ? [...lines, `GET ${polledRequest.endpoint.buildUrl(polledRequest)}  (repeated until the response is as expected)`]
     : lines
 }
 

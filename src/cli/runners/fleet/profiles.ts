@@ -26,7 +26,7 @@ export async function matchProfiles(
   // With a misspelt `!name`, a change would reach the cluster that was meant to be excluded.
   const missing = requested.map(stripNegation).find((each) => !known.some((name) => wildcardsToRegExp(each).test(name)))
   if (matches.length > 0 && missing === undefined) return matches
-  const names = known.length > 0 ? `there are ${known.join(', ')}` : 'there are none'
+  const names = known.length > 0 ? `available profiles are ${known.join(', ')}` : 'no profiles are configured'
   throw new ConfigError(`No profile matches '${missing ?? requested.join("', '")}': ${names}.`)
 }
 

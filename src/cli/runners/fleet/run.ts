@@ -85,19 +85,21 @@ export async function runFleet(Class: CommandClass, {invocation, context}: Comma
     ? 'formatter nagios'
     : singleClusterFlags.find((flag) => options.has(flag))
   if (singleClusterFlag)
-    throw new UsageError(`--${singleClusterFlag} is for one cluster: leave it out, or name a single profile`)
+    throw new UsageError(`--${singleClusterFlag} applies to one cluster: omit it, or select a single profile`)
   if (Class.singleClusterReason !== undefined)
-    throw new UsageError(`${name} works with one cluster at a time, since ${Class.singleClusterReason}`)
+    throw new UsageError(`${name} works with one cluster at a time, because ${Class.singleClusterReason}`)
   const [file = '-'] = invocation.args
   if (Class.writesFile && file !== '-')
-    throw new UsageError(`${file} has room for one cluster: use - for standard output, or name a single profile`)
+    throw new UsageError(
+      `${file} can hold the output of only one cluster: use - for standard output, or select a single profile`,
+    )
   const patterns = getRequestedProfiles(invocation, env)
   const profiles = await matchProfiles(patterns, context, lastValue(options, 'config'))
   // With --match or --where, the command itself previews its changes.
   const isPreview = options.get('dry-run') === true || selectsObjects(Class, options)
   const isChange = Class.effect === 'write' && !isPreview
   if (isChange && options.get('yes') !== true)
-    throw new NothingChanged(`this is for ${profiles.join(', ')}. Add --yes to do it.`)
+    throw new NothingChanged(`this would change ${profiles.join(', ')}. Add --yes to confirm.`)
   // A variable must not send the credentials of one cluster to the others.
   const isolated = omitClusterVariables(context)
   const openStdin = shareStdin(io)
@@ -114,7 +116,7 @@ export async function runFleet(Class: CommandClass, {invocation, context}: Comma
 async function runAll({io, shutdown}: Context, runs: readonly ClusterRun[]): Promise<void> {
   const listFinished = () => runs.filter(({exitCode}) => exitCode !== undefined).map(({profile}) => profile)
   const removeHook = shutdown.addHook(() => io.error(`Interrupted. Done: ${listFinished().join(', ') || 'none'}.`))
-  const describe = () => `${listFinished().length} of ${runs.length} clusters have answered`
+  const describe = () => `${listFinished().length} of ${runs.length} clusters have responded`
   await io.withProgress({kind: 'work', describe}, () => consumeConcurrently([...runs], (run) => run.run()))
   removeHook()
 }

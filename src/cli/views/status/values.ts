@@ -67,7 +67,7 @@ function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails
 /** Lists the values that the API does not report, as phrases for a warning. */
 export function listUnreported(values: StatusValues): string[] {
   const {fd_used, fd_total, uptime} = values.node
-  const openFiles = `how many files RabbitMQ itself counts as open (the system: ${fd_used ?? ''} of ${fd_total ?? ''})`
+  const openFiles = `its open file count (operating system count: ${fd_used ?? ''} of ${fd_total ?? ''})`
   const statistics = values.overview.disable_stats
     ? `its statistics, plugins and listeners (${statisticsDisabledReason})`
     : 'its statistics (check that rabbitmq_management_agent runs on the node)'
@@ -78,9 +78,9 @@ export function listUnreported(values: StatusValues): string[] {
     'its crypto library': values.cryptoLibrary,
     'whether it is under maintenance': values.isUnderMaintenance,
     'its tags': values.hasNodeTags ? values.tags : [],
-    'the file of its enabled plugins': values.pluginsFile,
+    'its enabled plugins file': values.pluginsFile,
     'its Raft data directory': values.raftDirectory,
-    'the memory high watermark as it was set': undefined,
+    'the configured memory high watermark': undefined,
     [openFiles]: values.showsFileDescriptors ? undefined : 0,
   })
   return valuesByDescription.flatMap(([description, value]) => (value === undefined ? [description] : []))

@@ -137,7 +137,7 @@ async function applyPolicyChanges(client: HttpClient, changes: Change[], options
     const isLeftBehind = creation.result === 'done' && removal.result !== 'done'
     if (creation.result === 'failed') Object.assign(change, {result: 'failed', error: creation.error})
     if (isLeftBehind && change.result === 'done')
-      Object.assign(change, {result: 'failed', error: `its former version is still there as ${creation.item.name}`})
+      Object.assign(change, {result: 'failed', error: `its previous version still exists as ${creation.item.name}`})
   }
 }
 

@@ -21,7 +21,7 @@ export async function declare(client: HttpClient, kind: FindableKind, desired: J
   const format = (value: unknown) => (value === undefined ? 'none' : toCanonicalJson(value as never))
   const summary = differences.map(({path, from, to}) => `${path} is ${format(from)} and not ${format(to)}`).join(', ')
   throw new ToolError(
-    `${kind.name} ${JSON.stringify(desired.name)} already exists with other properties: ${summary}.`,
+    `${kind.name} ${JSON.stringify(desired.name)} already exists with different properties: ${summary}.`,
     'dataError',
   )
 }

@@ -15,7 +15,7 @@ export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: 
     expected = (await parseUserJson(reviewedJson)) as JsonObject
     if (expected.format !== 1 || !Array.isArray(expected.changes)) throw new SyntaxError()
   } catch {
-    throw new ToolError('the file of --expect is no plan: make one with diff --formatter json.', 'dataError')
+    throw new ToolError('the --expect file is not a plan: create one with diff --formatter json.', 'dataError')
   }
 
   const expectedLossKeys = new Set(((expected.losses ?? []) as JsonObject[]).map(toQueueKey))
@@ -30,7 +30,7 @@ export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: 
     (actual.losses as JsonObject[]).every((loss) => expectedLossKeys.has(toQueueKey(loss)))
   )
     return
-  throw new NothingChanged('the plan differs from the one of --expect. Run diff to see it.')
+  throw new NothingChanged('the plan differs from the --expect file. Run diff to see it.')
 }
 
 const toQueueKey = ({vhost, name}: JsonObject) => toCanonicalJson([vhost, name] as Json)

@@ -28,7 +28,8 @@ export async function verifyChanges(client: HttpClient, comparison: Comparison, 
   for (const change of changes) {
     if (change.result !== 'done' || !keys.has(keyOf(change.kind, change.item))) continue
     change.result = 'failed'
-    change.error = 'the broker accepted the change, but the object is not as wanted. Run diff to see what it has.'
+    change.error =
+      'the broker accepted the change, but the object does not match the desired state. Run diff to see the differences.'
   }
 }
 

@@ -46,7 +46,7 @@ async function revalidateQueueDeletions(client: HttpClient, deletions: readonly 
     for (const change of group) {
       const currentUsage = usage.get(String(change.item.name))
       if (currentUsage && mayLoseData(currentUsage))
-        failChange(change, describeLoss(currentUsage, 'it is in use since the plan was made'))
+        failChange(change, describeLoss(currentUsage, 'it has come into use since the plan was made'))
     }
   }
 }
@@ -55,7 +55,7 @@ async function revalidateVhostDeletions(client: HttpClient, deletions: readonly 
   for (const change of deletions.filter(({kind}) => kind === vhost)) {
     const contents = await fetchVhostContents(client, String(change.item.name))
     const newItem = contents.find(({kind, item}) => !change.contents?.has(keyOf(kind, item)))
-    if (newItem) failChange(change, `it holds the ${describeItem(newItem)} since the plan was made`)
+    if (newItem) failChange(change, `it has gained the ${describeItem(newItem)} since the plan was made`)
   }
 }
 
@@ -68,7 +68,7 @@ async function revalidateVhostDeletions(client: HttpClient, deletions: readonly 
 export async function assertVhostUnused(client: HttpClient, name: string): Promise<void> {
   const usedQueue = [...(await fetchQueueUsage(client, name)).values()].find(mayLoseData)
   if (!usedQueue) return
-  const reason = describeLoss(usedQueue, 'its queues are in use since the plan was made')
+  const reason = describeLoss(usedQueue, 'its queues have come into use since the plan was made')
   throw new ToolError(`${reason}. Run the command again.`, 'differs')
 }
 
@@ -84,7 +84,7 @@ export async function revalidateQueueLosses(client: HttpClient, changes: readonl
     for (const loss of await addPolicyEffects(client, name, group))
       for (const change of group)
         if (change.kind !== queue || change.item.name === loss.name)
-          failChange(change, describeLoss(loss, `the queue ${quote(loss.name)} would lose messages by now`))
+          failChange(change, describeLoss(loss, `the queue ${quote(loss.name)} would now lose messages`))
 }
 
 function failChange(change: Change, reason: string): void {

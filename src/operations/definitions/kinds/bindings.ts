@@ -17,8 +17,8 @@ export const binding: Kind = {
   },
   schema: itemSchema(['source', 'destination'], {
     vhost: {$ref: '#/definitions/vhost'},
-    source: {type: 'string', description: 'An exchange'},
-    destination: {type: 'string', description: 'A queue, or another exchange'},
+    source: {type: 'string', description: 'Source exchange'},
+    destination: {type: 'string', description: 'Destination queue or exchange'},
     destination_type: {enum: ['queue', 'exchange'], default: 'queue'},
     routing_key: {type: 'string', default: ''},
     arguments: {$ref: '#/definitions/map'},

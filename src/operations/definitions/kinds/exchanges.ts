@@ -15,10 +15,10 @@ export const exchange: FindableKind = {
   schema: itemSchema(['name'], {
     vhost: {$ref: '#/definitions/vhost'},
     name: {type: 'string'},
-    type: {type: 'string', default: 'direct', description: 'direct, fanout, topic, headers or that of a plugin'},
+    type: {type: 'string', default: 'direct', description: 'direct, fanout, topic, headers or a plugin type'},
     durable: {type: 'boolean', default: true},
-    auto_delete: {type: 'boolean', default: false, description: 'Delete it when its last binding is gone'},
-    internal: {type: 'boolean', default: false, description: 'Take messages only from other exchanges'},
+    auto_delete: {type: 'boolean', default: false, description: 'Delete the exchange when its last binding is removed'},
+    internal: {type: 'boolean', default: false, description: 'Accept messages only from other exchanges'},
     arguments: {$ref: '#/definitions/exchange_arguments'},
   }),
   // RabbitMQ 3.10 reports `auto_delete` as the string `undefined` for an exchange that was imported without it.

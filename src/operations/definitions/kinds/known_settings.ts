@@ -18,7 +18,7 @@ const leaderLocators = ['client-local', 'balanced', 'random', 'least-leaders']
 /** Settings that exist both as a policy key and, with the prefix `x-`, as a queue argument. */
 const sharedSettings = {
   'message-ttl': {...atLeast(0), description: 'In milliseconds'},
-  expires: {...atLeast(1), description: 'Delete the queue when nobody has used it for so many milliseconds'},
+  expires: {...atLeast(1), description: 'Delete the queue after it has been unused for this many milliseconds'},
   'max-length': atLeast(0),
   'max-length-bytes': atLeast(0),
   'max-in-memory-length': atLeast(0),
@@ -93,7 +93,7 @@ export const policyFields = {
   priority: {
     type: 'integer',
     default: 0,
-    description: 'Of the policies that match, the one with the highest number counts',
+    description: 'The matching policy with the highest priority applies',
   },
 }
 

@@ -27,7 +27,7 @@ function createPolicyOperations(kind: policies.PolicyKind) {
     findObjection({definition}: JsonObject, _live: unknown, version: string) {
       const mirroringKeys = Object.keys(toMap(definition)).filter((key) => key.startsWith('ha-'))
       if (mirroringKeys.length === 0 || supports(version, 'mirroring')) return undefined
-      return `RabbitMQ ${version} has no mirrored queues and refuses ${mirroringKeys.join(', ')}`
+      return `RabbitMQ ${version} has no mirrored queues and rejects ${mirroringKeys.join(', ')}`
     },
     isLeftover: ({name}: JsonObject) => String(name).startsWith(temporaryPolicyPrefix),
     create: set,

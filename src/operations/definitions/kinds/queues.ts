@@ -29,9 +29,12 @@ export const queue: FindableKind = {
   schema: itemSchema(['name'], {
     vhost: {$ref: '#/definitions/vhost'},
     name: {type: 'string', minLength: 1},
-    type: {type: 'string', description: 'classic, quorum or stream; by default that of the virtual host'},
+    type: {
+      type: 'string',
+      description: 'classic, quorum or stream; defaults to the default queue type of the virtual host',
+    },
     durable: {type: 'boolean', default: true},
-    auto_delete: {type: 'boolean', default: false, description: 'Delete it when its last consumer is gone'},
+    auto_delete: {type: 'boolean', default: false, description: 'Delete the queue when its last consumer unsubscribes'},
     arguments: {
       $ref: '#/definitions/queue_arguments',
       description: 'Such as x-dead-letter-exchange; a policy can be changed later',
@@ -96,11 +99,11 @@ export const queue: FindableKind = {
     isPluginQueue(String(name)),
   findObjection({type, arguments: args}, live, version) {
     if (live?.auto_delete === true)
-      return 'an auto-delete queue ends with its last consumer and cannot be replaced: let its clients declare it again'
+      return 'an auto-delete queue is deleted with its last consumer and cannot be replaced: let its clients declare it again'
     if (live?.type === 'quorum' && toMap(live.arguments)['x-single-active-consumer'] === true)
       return 'a quorum queue with a single active consumer rejects basic.get, so it cannot be proven empty and replaced: use a policy instead'
     const unsupportedArgs = listRejectedArguments(String(type), toMap(args), version)
-    return unsupportedArgs.length > 0 ? `RabbitMQ ${version} refuses ${unsupportedArgs.join(', ')}` : undefined
+    return unsupportedArgs.length > 0 ? `RabbitMQ ${version} rejects ${unsupportedArgs.join(', ')}` : undefined
   },
   isImportable: true,
   create(client, item) {

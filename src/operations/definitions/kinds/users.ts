@@ -27,7 +27,7 @@ export const user: Kind = {
     password: {
       type: 'string',
       minLength: 1,
-      description: 'Better a reference to a variable or a file than the password itself',
+      description: 'Prefer a reference to an environment variable or a file over a literal password',
     },
     password_hash: {
       type: 'string',

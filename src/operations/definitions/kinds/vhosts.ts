@@ -26,7 +26,11 @@ export const vhost: Kind = {
   schema: itemSchema(['name'], {
     name: {type: 'string', minLength: 1},
     ...metadataSchemas,
-    metadata: {type: 'object', properties: metadataSchemas, description: 'The same members, as exports have them'},
+    metadata: {
+      type: 'object',
+      properties: metadataSchemas,
+      description: 'The same fields, nested as in exported definitions',
+    },
     limits: {description: 'Ignored, as by RabbitMQ: a parameter vhost-limits sets them'},
   }),
   normalize({name, metadata, ...topLevelFields}) {

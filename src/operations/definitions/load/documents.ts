@@ -52,11 +52,11 @@ async function expandWildcards(path: string): Promise<string[]> {
 async function listFiles(path: string): Promise<string[]> {
   if (path === '-' || !(await stat(path).catch(() => undefined))?.isDirectory()) return [path]
   const entries = await readdir(path, {recursive: true}).catch(({code}: NodeJS.ErrnoException) => {
-    throw fileError(path, `the folder cannot be read (${code}).`)
+    throw fileError(path, `the directory cannot be read (${code}).`)
   })
   const isHidden = (name: string) => name.split(sep).some((part) => part.startsWith('.'))
   const names = entries.filter((name) => /\.(json|ya?ml)$/i.test(name) && !isHidden(name)).sort()
-  if (names.length === 0) throw fileError(path, 'the folder has no file that ends in .json, .yaml or .yml.')
+  if (names.length === 0) throw fileError(path, 'the directory has no file that ends in .json, .yaml or .yml.')
   return names.map((name) => join(path, name))
 }
 
@@ -92,7 +92,7 @@ async function parseJsonStrictly(file: string, text: string): Promise<unknown> {
   return lossless.parse(text, undefined, {
     parseNumber: json.parseNumber,
     onDuplicateKey({key, position: offset}) {
-      throw fileError(file, `the key ${JSON.stringify(key)} is there twice.`, json.formatPosition(text, offset))
+      throw fileError(file, `the key ${JSON.stringify(key)} is duplicated.`, json.formatPosition(text, offset))
     },
   })
 }
@@ -150,7 +150,7 @@ function toPlainValue(file: string, document: {toJS: (options: {maxAliasCount: n
   try {
     return document.toJS({maxAliasCount: 1000})
   } catch {
-    throw fileError(file, 'an alias (*name) or a merge (<<) in the YAML leads to nothing, or to too much.')
+    throw fileError(file, 'an alias (*name) or a merge (<<) in the YAML is unresolved or expands too far.')
   }
 }
 
@@ -163,9 +163,7 @@ const floatTag = {
 
 /** The parser's message cannot be used, because it quotes the file. */
 const describeYamlError = (code: string) =>
-  code === 'DUPLICATE_KEY'
-    ? 'a key is there twice.'
-    : `the YAML is broken here (${code.toLowerCase().replaceAll('_', ' ')}).`
+  code === 'DUPLICATE_KEY' ? 'a key is duplicated.' : `invalid YAML (${code.toLowerCase().replaceAll('_', ' ')}).`
 
 /** Integers are parsed as bigints to preserve precision. Converts one in the safe range back to a number. */
 const narrowBigInt = (value: Json) =>
@@ -173,5 +171,5 @@ const narrowBigInt = (value: Json) =>
 
 function requireObject(file: string, value: unknown): JsonObject {
   if (json.isObject(value)) return value
-  throw fileError(file, 'the file has no definitions: a member such as "queues" is expected at its top.')
+  throw fileError(file, 'the file has no definitions: expected a top-level field such as "queues".')
 }

@@ -99,7 +99,7 @@ class DesiredStateBuilder {
     const definitions = value as JsonObject
     registerSecrets(io.redactor, definitions, replaced, this.fileNames)
     for (const {path, message, isSyntaxError} of unresolved) {
-      const hint = path[0] === 'users' ? '. Set it, or leave the password out to keep the one that the user has' : ''
+      const hint = path[0] === 'users' ? '. Set it, or omit the password to keep the current one' : ''
       if (isSyntaxError) await this.#addProblem(document, path, message)
       else if (!this.options.isValidationOnly) await this.#addProblem(document, path, `${message}${hint}`)
       else this.#desired.notes.push(`${await formatLocation(document, path)}: ${message}`)
@@ -160,7 +160,7 @@ class DesiredStateBuilder {
     const named = this.options.vhost ?? fromFile
     // Otherwise, an export of one virtual host could be applied to a different one.
     if (isExport && isSingleVhost && named === undefined && !this.options.isValidationOnly)
-      await addProblem([], 'this is an export of one virtual host: name the one to compare with --vhost')
+      await addProblem([], 'this is an export of one virtual host: specify the target with --vhost')
     return {named, owns: await this.#readOwns(document)}
   }
 
@@ -171,7 +171,7 @@ class DesiredStateBuilder {
         await this.#addProblem(
           document,
           path,
-          `${describeField(document.value, path)} has a reference, but in an export nothing is replaced. Delete rabbit_version and rabbitmq_version from the file to use references`,
+          `${describeField(document.value, path)} has a reference, but references are not interpolated in exports. Delete rabbit_version and rabbitmq_version from the file to use references`,
         )
   }
 
@@ -181,7 +181,7 @@ class DesiredStateBuilder {
       return pattern === undefined ? undefined : new RegExp(pattern, 'u')
     } catch {
       const path = ['rmqctl', 'owns', 'name']
-      await this.#addProblem(document, path, `${quote(pattern ?? '')} is not a regular expression`)
+      await this.#addProblem(document, path, `${quote(pattern ?? '')} is not a valid regular expression`)
       return undefined
     }
   }
@@ -239,9 +239,9 @@ class DesiredStateBuilder {
         desired.notes.push(`${await where()}: ${describeItem(desiredItem)}: ${typo}`)
     if (isOverriding) this.#recordOverride(desiredItem, listChangedFields(item, existingItem.item))
     else if (existingItem && toCanonicalJson(existingItem.item) !== toCanonicalJson(item)) {
-      const hint = existingItem.file === file ? '' : '. To replace them, name the later file with --override'
+      const hint = existingItem.file === file ? '' : '. To replace them, pass the later file with --override'
       const location = await existingItem.where()
-      await addProblem(`${describeItem(desiredItem)} is also in ${location}, with other members${hint}`)
+      await addProblem(`${describeItem(desiredItem)} is also in ${location}, with different fields${hint}`)
     }
     items.set(key, desiredItem)
     // The last file decides whether the object is present or absent.
@@ -262,7 +262,7 @@ class DesiredStateBuilder {
       const presentItem = present.get(key)
       if (presentItem)
         this.#problems.push(
-          `${await absentItem.where()}: ${describeItem(absentItem)} is to be absent, but ${await presentItem.where()} lists it.`,
+          `${await absentItem.where()}: ${describeItem(absentItem)} is marked absent, but ${await presentItem.where()} lists it.`,
         )
     }
     const {length} = this.#problems
@@ -307,7 +307,7 @@ function describeMissingField({kind, item, raw, layer}: DesiredItem): string | u
   const missingField = layer > 0 && (kind.schema.required as string[]).find((field) => !(field in raw))
   if (!missingField) return undefined
   const vhostClause = isInVhost(kind) ? ` in vhost ${quote(String(item.vhost))}` : ''
-  return `it has no ${missingField}, and no file before lists it${vhostClause}`
+  return `it has no ${missingField}, and no earlier file lists it${vhostClause}`
 }
 
 /** Returns the `vhost` and `owns` settings if all files agree on them, otherwise `{}`. */

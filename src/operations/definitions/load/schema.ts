@@ -10,7 +10,7 @@ import type {DocumentPath} from '../kinds/values.js'
 
 /** RabbitMQ-specific string formats. Editors do not validate them. */
 const formats: Readonly<Record<string, {isValid: (text: string) => boolean; message: string}>> = {
-  'rabbitmq-pattern': {isValid: isValidBytePattern, message: 'is not a regular expression'},
+  'rabbitmq-pattern': {isValid: isValidBytePattern, message: 'is not a valid regular expression'},
   'rabbitmq-age': {
     isValid: (text) => parseMaxAgeMs(text) !== undefined,
     message: 'must be a number with Y, M, D, h, m or s, such as 7D',
@@ -18,7 +18,7 @@ const formats: Readonly<Record<string, {isValid: (text: string) => boolean; mess
   // MD5, SHA-256 and SHA-512 digests, each preceded by a four-byte salt.
   'rabbitmq-password-hash': {
     isValid: (text) => /^(?:[a-z\d+/]{27}=|[a-z\d+/]{48}|[a-z\d+/]{91}=)?$/i.test(text),
-    message: 'is not a hash, as hash_password prints it: for the password itself, use the member password',
+    message: 'is not a hash from hash_password: for a plaintext password, use the password field',
   },
 }
 for (const [name, {isValid}] of Object.entries(formats)) format[name] = isValid
@@ -45,8 +45,8 @@ const settingsSchema = {
   type: 'object',
   additionalProperties: false,
   properties: {
-    cluster: {type: 'string', description: 'Refuse to touch a cluster of another name'},
-    vhost: {type: 'string', minLength: 1, description: 'Virtual host of all items that name none; -p overrides it'},
+    cluster: {type: 'string', description: 'Apply only to the cluster with this name'},
+    vhost: {type: 'string', minLength: 1, description: 'Default virtual host of all items; -p overrides it'},
     owns: {
       type: 'object',
       description: 'The part of the virtual host that these files own',
@@ -58,7 +58,7 @@ const settingsSchema = {
     },
     absent: {
       type: 'object',
-      description: 'Objects to delete if they are there, each with the members that identify it',
+      description: 'Objects to delete if they exist, each with its identifying fields',
       additionalProperties: false,
       properties: Object.fromEntries(
         categories.map((category) => [category, {type: 'array', items: identitySchema(category)}]),
@@ -83,7 +83,7 @@ const exportMetadataFields = [
 /** The JSON Schema of a definitions file. It is also published, for completion and validation in editors. */
 export const schema = {
   $schema: 'http://json-schema.org/draft-07/schema#',
-  title: 'Definitions of a RabbitMQ broker, as rmqctl apply takes them',
+  title: 'RabbitMQ definitions for rmqctl apply',
   type: 'object',
   additionalProperties: false,
   properties: {
@@ -92,7 +92,7 @@ export const schema = {
     ...Object.fromEntries(exportMetadataFields.map((name) => [name, {description: 'Part of an export'}])),
   },
   definitions: {
-    vhost: {type: 'string', minLength: 1, description: 'By default that of rmqctl.vhost'},
+    vhost: {type: 'string', minLength: 1, description: 'Defaults to rmqctl.vhost'},
     map,
     policy_settings: {...map, properties: policySettings},
     queue_arguments: {...map, properties: queueArguments},
@@ -153,14 +153,14 @@ const toDocumentPath = ({instanceLocation}: OutputUnit): DocumentPath =>
 const typeDescriptions: Readonly<Record<string, string>> = {
   array: 'a list',
   boolean: 'true or false',
-  integer: 'a whole number',
+  integer: 'an integer',
   object: 'an object',
   string: 'a string',
 }
 
 /** Messages for fields that users commonly put in the wrong place. */
 const misplacedFieldHints: Readonly<Record<string, string>> = {
-  '#/absent': 'belongs below rmqctl',
+  '#/absent': 'must be nested under rmqctl',
   '#/vhosts/*/limits': 'is ignored by RabbitMQ: use a parameter with the component vhost-limits and the name limits',
 }
 

@@ -62,7 +62,7 @@ export function registerSecrets(
  */
 export const redactReason = (redactor: Redactor, reason: string): string =>
   redactor.isQuotedIn(reason)
-    ? 'the broker refuses it. Its reason is not shown, because it quotes a secret.'
+    ? 'the broker rejected it. The reason is redacted, because it contains a secret.'
     : redactSecrets(reason)
 
 /** Finds passwords, hashes and similar secrets in a document, including those inside URIs. */

@@ -139,19 +139,19 @@ export function findConversionBlocker({name, durable, auto_delete, exclusive}: J
   if (exclusive === true) return 'exclusive'
   if (auto_delete === true) return 'auto-delete'
   if (durable !== true) return 'not durable'
-  return isPluginQueue(String(name)) || queue.isBuiltIn?.({name: name as Json}) ? 'made by RabbitMQ itself' : undefined
+  return isPluginQueue(String(name)) || queue.isBuiltIn?.({name: name as Json}) ? 'managed by RabbitMQ' : undefined
 }
 
 const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[]): string[] =>
   [...groupBy(unconvertibleQueues, findConversionBlocker)].map(([blocker, items]) =>
     items.length === 1
-      ? `${formatQueueNames(items)} stays classic, since it is ${blocker}`
-      : `${formatQueueNames(items)} stay classic, since they are ${blocker}`,
+      ? `${formatQueueNames(items)} stays classic, because it is ${blocker}`
+      : `${formatQueueNames(items)} stay classic, because they are ${blocker}`,
   )
 
 const describeUnchangedDefault = ({name, version, defaultType = 'classic'}: VhostInfo): string =>
   supports(version, 'defaultQueueTypeUpdate')
-    ? `the default type of ${quote(name)} stays ${defaultType}, since other classic queues stay`
+    ? `the default type of ${quote(name)} stays ${defaultType}, because other classic queues stay`
     : `RabbitMQ ${version} cannot change the default type of ${quote(name)}`
 
 const formatQueueNames = (items: readonly JsonObject[]): string =>

@@ -81,7 +81,7 @@ async function addFederationRisks(client: HttpClient, vhostName: string, changes
   ])
   if (upstreams?.every((upstream) => upstream.vhost !== vhostName)) return
   for (const change of updates.filter(({item}) => liveExchanges.some((each) => each.policy === item.name))) {
-    change.risks = ['its exchange federation links restart, which may delete the messages that wait for them']
+    change.risks = ['its exchange federation links restart, which may delete their buffered messages']
     change.needs.push('allow-data-loss')
   }
 }
@@ -163,22 +163,22 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
         ? deadLetterExchange === change.item.name
         : deadLetterExchange === '' && key === change.item.name,
     )
-    const risks = receivesDeadLetters ? ['dead letters that come meanwhile may be lost'] : []
+    const risks = receivesDeadLetters ? ['messages dead-lettered during the replacement may be lost'] : []
     if (change.kind === exchange && alternateExchanges.has(change.item.name))
-      risks.push('messages that come meanwhile may be lost, since it is an alternate exchange')
-    else if (await hasPublishActivity(change)) risks.push('messages that are published meanwhile may be lost')
+      risks.push('messages routed during the replacement may be lost, because it is an alternate exchange')
+    else if (await hasPublishActivity(change)) risks.push('messages published during the replacement may be lost')
     for (const liveBinding of change.bindings ?? [])
       for (const [argument, reason] of findUnpublishableHeaders(liveBinding.arguments as JsonObject))
-        risks.push(`a binding would not come back as it is, since its argument '${argument}' ${reason}`)
+        risks.push(`a binding cannot be restored exactly, because its argument '${argument}' ${reason}`)
     if (change.kind === queue && change.blockedUsers && expiringQueues.has(String(change.item.name)))
-      risks.push('it may expire with its messages and bindings while its clients are kept out')
+      risks.push('it may expire with its messages and bindings while its clients are blocked')
     if (change.kind === queue && !session.canMonitor(caller))
       risks.push(
-        `clients may lose messages, since ${username} does not see who they are: use a user with the monitoring tag`,
+        `clients may lose messages, because ${username} cannot list their connections: use a user with the monitoring tag`,
       )
     if (blocksCurrentUser)
       risks.push(
-        `clients of ${username} cannot be kept out and may lose messages, since you log in as ${username} too: use another user`,
+        `clients of ${username} cannot be blocked and may lose messages, because you log in as ${username} too: use another user`,
       )
     change.risks = risks
     if (blocksCurrentUser) change.blockedUsers = change.blockedUsers?.filter((user) => user !== username) ?? []

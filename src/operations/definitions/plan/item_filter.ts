@@ -18,7 +18,7 @@ export class ItemFilter {
         return {selectedKinds: names.split(',').flatMap(parseKindName), pattern: new RegExp(pattern, 'u')}
       } catch (error) {
         if (error instanceof ToolError) throw error
-        throw new ToolError(`${JSON.stringify(pattern)} of --only is not a regular expression.`, 'usage')
+        throw new ToolError(`${JSON.stringify(pattern)} of --only is not a valid regular expression.`, 'usage')
       }
     })
   }
@@ -35,5 +35,5 @@ function parseKindName(name: string): Kind[] {
   const selectedKinds = kinds.filter((kind) => [kind.plural, kind.name.replaceAll(' ', '_')].includes(name))
   if (selectedKinds.length > 0) return selectedKinds
   const names = kinds.map(({plural}) => plural).join(', ')
-  throw new ToolError(`--only takes ${names}, and not ${JSON.stringify(name)}.`, 'usage')
+  throw new ToolError(`--only expects ${names}, got ${JSON.stringify(name)}.`, 'usage')
 }

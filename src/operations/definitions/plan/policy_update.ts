@@ -48,7 +48,7 @@ export async function planPolicyUpdate(client: HttpClient, kind: Kind, update: P
   const comparison = await Comparison.fromDesiredState(client, desired, {}, new ItemFilter([kind.plural]))
   // The plan has read the policy again, and would revert a change made between the two reads.
   if (comparison.plan.changes.some((change) => toCanonicalJson(change.live) !== toCanonicalJson(live)))
-    throw new NothingChanged(`${kind.name} '${name}' is being changed by someone else. Run the command again.`)
+    throw new NothingChanged(`${kind.name} '${name}' is being changed concurrently. Run the command again.`)
   return comparison
 }
 

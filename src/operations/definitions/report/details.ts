@@ -54,7 +54,7 @@ const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 
 /** Describes what a queue loses and which settings cause the loss. */
 export function describeQueueLoss({messages, fields, outage}: QueueLoss): string {
   const losses = messages === undefined ? [] : [`loses ${describeMessages(messages)}`]
-  if (fields.some(({path}) => path === 'expires')) losses.push('is deleted when nobody uses it')
+  if (fields.some(({path}) => path === 'expires')) losses.push('is deleted when unused')
   return [losses.join(', ') || 'may lose messages', ...fields.map(formatDifference), ...formatOutage(outage)].join('; ')
 }
 
@@ -77,11 +77,11 @@ function describeEffects(change: Change): string[] {
   if (kind.name === 'queue' && !preservesMessages && live && messages === 0 && change.hasStaleCounts)
     effects.push(
       live.type === 'classic'
-        ? 'may hold messages, since counts are seconds old before 3.8'
+        ? 'may hold messages, because counts are seconds old before 3.8'
         : `may hold messages, as a ${live.type} queue`,
     )
   if (bindings.length > 0)
     effects.push(`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`)
-  if (blockedUsers.length > 0) effects.push(`keeps out clients of ${blockedUsers.join(', ')} meanwhile`)
+  if (blockedUsers.length > 0) effects.push(`temporarily blocks clients of ${blockedUsers.join(', ')}`)
   return [...effects, ...risks]
 }

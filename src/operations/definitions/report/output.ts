@@ -81,7 +81,7 @@ function formatPlanMarkdown(cluster: string, groups: Map<string, report.PlanEntr
     return lines.length > 0 ? [`**${title}**\n\n${formatCodeBlock('diff', lines)}`] : []
   }
   const sections = [
-    ...formatSection('Deletes or may lose something', ({isDestructive}) => isDestructive),
+    ...formatSection('Destructive changes', ({isDestructive}) => isDestructive),
     ...formatSection('Creates or changes', ({isDestructive}) => !isDestructive),
   ]
   const header = summaryLine === undefined ? [] : [`### Plan for ${escapeMarkdown(cluster)}\n\n${summaryLine}\n`]

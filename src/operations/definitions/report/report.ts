@@ -160,16 +160,12 @@ export function formatSummary(plan: Plan, missingFlags: readonly RequiredFlag[])
   ]
   const totals = [changes.length === 0 ? 'There is nothing to change' : counts.join(', ')]
   if (unchanged > 0) totals.push(`${unchanged} unchanged`)
-  if (unmanaged > 0)
-    totals.push(`${pluralize(unmanaged, 'other object')} on the broker ${unmanaged === 1 ? 'stays' : 'stay'}`)
+  if (unmanaged > 0) totals.push(`${pluralize(unmanaged, 'unmanaged object')} ignored`)
 
   const lines = [`${totals.filter(Boolean).join('; ')}.`]
-  for (const item of plan.protectedItems)
-    lines.push(`The ${describeItem(item)} stays, although no file lists it: it is protected.`)
-  if (builtIn > 0)
-    lines.push(`${pluralize(builtIn, 'object')} of the files left alone, which RabbitMQ or a job makes itself.`)
-  if (dangling > 0)
-    lines.push(`${pluralize(dangling, 'binding')} of the export left out, whose queue or exchange it does not have.`)
+  for (const item of plan.protectedItems) lines.push(`The ${describeItem(item)} is protected and was not pruned.`)
+  if (builtIn > 0) lines.push(`${pluralize(builtIn, 'object')} in the files ignored (managed by RabbitMQ or rmqctl).`)
+  if (dangling > 0) lines.push(`${pluralize(dangling, 'binding')} in the export ignored (queue or exchange missing).`)
   lines.push(...formatOverrides(plan.overrides))
   if (missingFlags.length > 0) lines.push(`To apply this, add ${missingFlags.map((flag) => `--${flag}`).join(' ')}.`)
   return lines

@@ -53,7 +53,7 @@ export async function checkBroker(
   } finally {
     await endpoint.close()
   }
-  const httpResult = okResult('http', `answered ${response.status} in ${Date.now() - sentAt} ms`)
+  const httpResult = okResult('http', `returned ${response.status} in ${Date.now() - sentAt} ms`)
   const clockResult = checkClock(response, sentAt)
   const versionResult = checkVersion(response)
   if (versionResult) {
@@ -109,11 +109,11 @@ function checkVersion(response: HttpResponse): CheckResult | undefined {
 function checkClock({header}: HttpResponse, sentAt: number): CheckResult {
   const serverTime = Date.parse(header('date'))
   if (Number.isNaN(serverTime))
-    return warningResult('clock', 'the answer has no date', 'nothing to do, unless you use tokens')
+    return warningResult('clock', 'the response has no Date header', 'no action is needed unless you use tokens')
   const skewSeconds = Math.round((serverTime - (sentAt + Date.now()) / 2) / 1000)
   const detail =
     Math.abs(skewSeconds) <= 2
-      ? 'agrees with this machine'
+      ? 'in sync with this machine'
       : `is ${Math.abs(skewSeconds)} s ${skewSeconds > 0 ? 'ahead of' : 'behind'} this machine`
   if (Math.abs(skewSeconds) < maxSkewSeconds) return okResult('clock', detail)
   return warningResult('clock', detail, 'synchronise both clocks with NTP: certificates and tokens depend on them')
@@ -139,9 +139,8 @@ async function checkUser(io: Io, target: Target, settings: Settings): Promise<Ch
 
 async function checkStatistics(client: HttpClient): Promise<CheckResult[]> {
   if (await statistics.areCollected(client)) return []
-  const detail = 'a node collects none any more, so the API answers 500 to whatever needs them'
-  const advice =
-    "on every node, run rabbitmqctl eval 'rabbit_mgmt_agent_sup_sup:start_child().', or start the node again"
+  const detail = 'a node has stopped collecting statistics, so requests that need them return 500'
+  const advice = "on every node, run rabbitmqctl eval 'rabbit_mgmt_agent_sup_sup:start_child().', or restart the node"
   return [failedResult('statistics', detail, advice)]
 }
 
@@ -149,10 +148,14 @@ async function checkStatistics(client: HttpClient): Promise<CheckResult[]> {
 async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<CheckResult> {
   try {
     await nodes.assertRunning(client, name)
-    return okResult('node', `${name} runs in this cluster`)
+    return okResult('node', `${name} is running in this cluster`)
   } catch (error) {
     if (!(error instanceof NodeNotRunning)) return errorToResult('node', error)
-    return failedResult('node', `${name} does not run in this cluster`, `use the URL of that node, or remove ${source}`)
+    return failedResult(
+      'node',
+      `${name} is not running in this cluster`,
+      `use the URL of that node, or remove ${source}`,
+    )
   }
 }
 
@@ -161,7 +164,7 @@ async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user:
   const name = JSON.stringify(vhost)
 
   if (!(await vhosts.exists(client, vhost))) {
-    if (!hasVhost) return okResult('vhost', `the user does not see ${name}`, 'choose another one with --vhost')
+    if (!hasVhost) return okResult('vhost', `the user cannot access ${name}`, 'choose another one with --vhost')
     if (session.canMonitor(user))
       return failedResult('vhost', `virtual host ${name} does not exist`, 'check --vhost, or run add_vhost')
     const advice = 'check --vhost, or ask an administrator to run set_permissions'

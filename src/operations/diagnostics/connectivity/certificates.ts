@@ -56,7 +56,7 @@ async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex)
     rejectUnauthorized: false,
     servername: isIP(address.host) ? '' : address.host,
   })
-  const timeoutMessage = `The TLS handshake did not end in ${timeoutMs / 1000} s.`
+  const timeoutMessage = `The TLS handshake timed out after ${timeoutMs / 1000} s.`
   const timer = setTimeout(() => socket.destroy(new TimedOut('connect', timeoutMessage)), timeoutMs)
   // Unlike `events.once`, this leaves a listener for an error that follows the handshake.
   const connected = new Promise((resolve, reject) => socket.once('secureConnect', resolve).once('error', reject))
@@ -75,7 +75,7 @@ function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: 
   return failedResult(
     'chain',
     detail,
-    tls.ca ? `${advice}: the present one did not` : `${advice}${describeUnreadableStore()}`,
+    tls.ca ? `${advice}: the configured CA did not` : `${advice}${describeUnreadableStore()}`,
   )
 }
 

@@ -37,7 +37,7 @@ async function checkTransport(target: Target, timeoutMs: number): Promise<CheckR
     const socket = await openTunnel(target, proxy, timeoutMs)
     if (socket) return checkTls(target, timeoutMs, socket)
     const proxyLabel = `the proxy ${proxy.url.origin} of ${proxy.source}`
-    const detail = `not checked, because ${proxyLabel} opens no tunnel to ${url.host}`
+    const detail = `not checked, because ${proxyLabel} did not open a tunnel to ${url.host}`
     return [warningResult('tls', detail, 'see the next check')]
   }
   if (isLoopback(url.hostname)) return [okResult('tls', 'none, which is safe on this machine')]

@@ -16,7 +16,7 @@ export function toSocketAddress({hostname, port, protocol}: URL): SocketAddress 
 
 /** Resolves a host, and returns the check result with the addresses. There are no addresses if the check fails. */
 export async function checkDns(host: string): Promise<{result: CheckResult; addresses: string[]}> {
-  if (isIP(host)) return {result: okResult('dns', `${host} is an address`), addresses: [host]}
+  if (isIP(host)) return {result: okResult('dns', `${host} is an IP address`), addresses: [host]}
   try {
     const records = await lookup(host, {all: true})
     const addresses = [...new Set(records.map(({address}) => address))]
@@ -35,9 +35,9 @@ export async function checkTcp(port: number, addresses: readonly string[], timeo
   if (unreachable.length === 0) return okResult('tcp', `port ${port} accepts connections`)
   const detail = `port ${port} does not accept connections at ${unreachable.join(', ')}`
   if (unreachable.length < addresses.length)
-    return warningResult('tcp', detail, 'remove these addresses from the name, or make the server listen on them')
+    return warningResult('tcp', detail, 'remove these DNS records, or make the server listen on them')
   const advice = errors.every((error) => error?.code === 'ECONNREFUSED')
-    ? 'check that the broker is running, that its plugin rabbitmq_management is enabled, and that this is the port of the management API'
+    ? 'check that the broker is running, that the rabbitmq_management plugin is enabled, and that this is the port of the management API'
     : 'check the network and any firewalls'
   return failedResult('tcp', detail, advice)
 }

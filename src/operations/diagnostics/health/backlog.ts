@@ -44,9 +44,9 @@ export const growingQueueRule: DiagnosticRule<ClusterView> = {
       const publishRate = Number(queue.message_stats?.publish_details?.avg_rate ?? 0)
       const consumeRate = publishRate - growth
       if (consumeRate <= 0 || newest.sample / consumeRate < maxBacklogSeconds) return []
-      const rates = `${formatPerSecond(publishRate)} a second arrive, and its consumers take ${formatPerSecond(consumeRate)}`
+      const rates = `${formatPerSecond(publishRate)} published and ${formatPerSecond(consumeRate)} consumed per second`
       return {
-        ...queueFinding(queue, `has ${formatQuantity(newest.sample, 'message')} and grows: ${rates}`),
+        ...queueFinding(queue, `has ${formatQuantity(newest.sample, 'message')} and is growing: ${rates}`),
         clients: cluster.findWorkers(queue),
       }
     }),
@@ -102,7 +102,7 @@ function judgeBacklog(
   if (successor) {
     const isRetryLoop = cluster.findDeadLetterQueues(successor).some(({name}) => name === queue.name)
     if (isRetryLoop || ttl <= maxUsualDelayMs) return undefined
-    const route = `${expiry || 'those that expire go'} to ${JSON.stringify(successor.name)}`
+    const route = `${expiry || 'expired messages go'} to ${JSON.stringify(successor.name)}`
     return {severity: 'warning', note: `${route}, so it may be a delay queue`}
   }
   if (hasBeenDrainedByPolling(queue))

@@ -37,7 +37,7 @@ export const deadLettersRule: DiagnosticRule<ClusterView> = {
       return {
         severity: deadEnd.isCertain ? 'error' : 'warning',
         objects: [deadEnd.object],
-        message: `${deadEnd.problem}, so the dead letters of queue ${JSON.stringify(firstName)}${othersSuffix} ${deadEnd.isCertain ? 'are' : 'may be'} lost`,
+        message: `${deadEnd.problem}, so dead-lettered messages from queue ${JSON.stringify(firstName)}${othersSuffix} ${deadEnd.isCertain ? 'are' : 'may be'} lost`,
         command: queueCommandArgs('describe_queue', {vhost: queue.vhost, name: firstName}),
       }
     })
@@ -98,7 +98,7 @@ function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | unde
   const doubt = route.doubts.find(({arrival}) => arrival === 'never' || isDirect)
   if (!doubt) return undefined
   const problem =
-    doubt.arrival === 'never' ? `sends ${describeKeys(doubt.messages)} to no queue` : 'routes only some routing keys'
+    doubt.arrival === 'never' ? `sends ${describeKeys(doubt.messages)} to no queue` : 'matches only some routing keys'
   return {object, problem, isCertain: false}
 }
 
@@ -108,7 +108,7 @@ function explainNoArrival(cluster: ClusterView, {vhost, name}: QueueSnapshot, ro
     return {object: {kind: 'queue', vhost, name: routingKey ?? name} as const, problem: 'does not exist'}
   const object = {kind: 'exchange', vhost, name: exchange} as const
   if (!cluster.findExchange(object)) return {object, problem: 'does not exist'}
-  if (cluster.routing(vhost).reachesQueue(exchange) === 'never') return {object, problem: 'leads to no queue'}
+  if (cluster.routing(vhost).reachesQueue(exchange) === 'never') return {object, problem: 'routes to no queue'}
   return {object, problem: `sends ${describeKeys(doubts[0]?.messages ?? {routingKey: routingKey ?? name})} to no queue`}
 }
 

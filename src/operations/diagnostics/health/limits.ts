@@ -38,7 +38,7 @@ export const queueFullRule: DiagnosticRule<ClusterView> = {
       const arrival = cluster.deadLetterRoute(queue)?.arrival ?? 'never'
       const overflowText = dropsOldest
         ? `${arrival === 'never' ? 'drops' : 'dead-letters'} its oldest message for each new one`
-        : 'refuses new messages'
+        : 'rejects publishes'
       const consumerText = queue.consumers === 0 && !isConsumed(cluster, queue) ? ' without a consumer' : ''
       return {
         ...queueFinding(queue, `has reached its limit of ${reached.text}${consumerText}, and ${overflowText}`),

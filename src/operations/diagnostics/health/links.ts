@@ -5,7 +5,7 @@ import type {DiagnosticRule} from '../finding.js'
 const failedStates = new Set(['starting', 'terminated', 'error', 'shutdown'])
 
 const describeState = (state: string, reason?: string) =>
-  state === 'starting' ? 'has not connected for some seconds' : `does not run${reason ? ` (${reason})` : ''}`
+  state === 'starting' ? 'is still connecting' : `is not running${reason ? ` (${reason})` : ''}`
 
 /** Static shovels are defined in the configuration file of a node, and have no virtual host. */
 export const shovelDownRule: DiagnosticRule<ClusterView> = {

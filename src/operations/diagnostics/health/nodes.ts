@@ -16,7 +16,7 @@ export const alarmRule: DiagnosticRule<ClusterView> = {
       const blockedConnections = cluster.snapshot.connections.filter(isBlocked)
       return {
         objects: [{kind: 'node', name: node}],
-        message: `has a ${resource} alarm${formatResourceUsage(resource, nodeStats)}, so publishers on all nodes wait`,
+        message: `has a ${resource} alarm${formatResourceUsage(resource, nodeStats)}, so publishers are blocked on all nodes`,
         clients: cluster.findApplications(blockedConnections.map(({name}) => name)),
         command:
           resource === 'memory'
@@ -42,7 +42,7 @@ export const nodeDownRule: DiagnosticRule<ClusterView> = {
   find: ({snapshot}) =>
     snapshot.nodes
       .filter(({running}) => running === false)
-      .map(({name}) => ({objects: [{kind: 'node', name}], message: 'does not run', command: ['cluster_status']})),
+      .map(({name}) => ({objects: [{kind: 'node', name}], message: 'is down', command: ['cluster_status']})),
 }
 
 export const maintenanceRule: DiagnosticRule<ClusterView> = {
@@ -93,7 +93,7 @@ export const partitionRule: DiagnosticRule<ClusterView> = {
       .filter(({partitions}) => partitions && partitions.length > 0)
       .map(({name, partitions}) => ({
         objects: [{kind: 'node', name}],
-        message: `has lost contact with ${partitions?.join(', ')}`,
+        message: `reports a network partition: it cannot reach ${partitions?.join(', ')}`,
         command: ['cluster_status'],
       })),
 }
@@ -111,7 +111,7 @@ const createNodeLimitRule = (name: string, field: 'fd' | 'proc', noun: string): 
       if (total === 0 || used < total * usageThreshold) return []
       return {
         objects: [{kind: 'node', name: node.name}],
-        message: `uses ${used} of ${total} ${noun}, and soon accepts no more connections`,
+        message: `uses ${used} of ${total} ${noun}, and will soon refuse connections`,
         command: ['list_connections', 'user', 'user_provided_name', 'peer_host', 'channels'],
       }
     }),

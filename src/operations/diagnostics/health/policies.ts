@@ -62,7 +62,7 @@ function explainIneffectivePolicy(
     if ('policy' in blocker && isFallbackFor(blocker.policy)) continue
     return {
       objects: [{kind: 'policy', vhost, name}],
-      message: `has no effect on queue ${JSON.stringify(queue.name)} or any other, since ${formatPolicyBlocker(blocker, queue.type)}`,
+      message: `has no effect on queue ${JSON.stringify(queue.name)} or any other, because ${formatPolicyBlocker(blocker, queue.type)}`,
       command: queueCommandArgs('describe_queue', {vhost, name: queue.name}),
     }
   }
@@ -73,4 +73,4 @@ function explainIneffectivePolicy(
 export const formatPolicyBlocker = (blocker: PolicyBlocker, type: string): string =>
   'setting' in blocker
     ? `${type} queues do not support its ${blocker.setting}`
-    : `policy ${JSON.stringify(blocker.policy.name)} goes before it`
+    : `policy ${JSON.stringify(blocker.policy.name)} takes precedence`

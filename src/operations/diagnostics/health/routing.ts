@@ -45,7 +45,7 @@ export const unroutableRule: DiagnosticRule<ClusterView> = {
           vhost,
           suspects.map(({name}) => name),
         ),
-        message: `${suspects.length > 1 ? 'get' : 'gets'} ${formatPerSecond(totalDropRate)} messages a second that reach no queue`,
+        message: `${suspects.length > 1 ? 'get' : 'gets'} ${formatPerSecond(totalDropRate)} unroutable messages per second, which are dropped`,
         clients: cluster.findApplications(channels.map(({connection_details: connection}) => connection?.name)),
         command: suggestCommand(vhost, suspects),
       }

@@ -29,7 +29,7 @@ export const smallFramesRule: UpgradeRule = {
       .filter(({frame_max: frameMax = 0}) => frameMax > 0 && frameMax < minFrameMaxBytes)
     if (connections.length === 0) return []
     return clusterFinding(
-      'applications ask for frames below 8192 bytes, and 4.1 closes their connections: upgrade amqplib for Node.js to 0.10.7, and set no small frame_max',
+      'applications negotiate a frame_max below 8192 bytes, and 4.1 closes their connections: upgrade amqplib for Node.js to 0.10.7, and do not set a lower frame_max',
       {clients: cluster.findApplications(connectionNames(connections))},
     )
   },
@@ -51,7 +51,7 @@ export const globalPrefetchOnMirrorsRule: UpgradeRule = {
       consumersByQueue.get(keyOf(queue))?.map(({channel_details: channel}) => channel.connection_name) ?? []
     const affectedQueues = listMirroredQueues(cluster).filter((queue) => consumersByQueue.has(keyOf(queue)))
     return toQueueFindings(cluster, affectedQueues, (queues) => ({
-      message: `${selectPlural(queues, 'has', 'have')} consumers with one prefetch limit for a whole channel (global), which quorum queues refuse before 4.3: limit each consumer instead, as Celery does from 5.5 on`,
+      message: `${selectPlural(queues, 'has', 'have')} consumers that use global QoS prefetch, which quorum queues reject before 4.3: use per-consumer prefetch instead, as Celery does from 5.5 on`,
       clients: cluster.findApplications(queues.flatMap(listConnections)),
     }))
   },
@@ -67,7 +67,7 @@ export const globalPrefetchRule: UpgradeRule = {
     const names = permittedFeatures?.has('global_qos') ? [] : listWithGlobalPrefetch(from, connections, channels)
     if (names.length === 0) return []
     return clusterFinding(
-      'applications set one prefetch limit for a whole channel (global): 4.3 applies it to each consumer, so they may get more messages at a time',
+      'applications use global QoS prefetch: 4.3 applies it to each consumer, so they may get more messages at a time',
       {clients: cluster.findApplications(names)},
     )
   },
@@ -82,7 +82,7 @@ export const amqpAddressV1Rule: UpgradeRule = {
     const connections = cluster.snapshot.connections.filter(isAmqp10Client)
     if (connections.length === 0 || permittedFeatures?.has('amqp_address_v1')) return []
     return clusterFinding(
-      'whether applications with AMQP 1.0 use old addresses, such as /queue/orders: 4.3 accepts only new ones, such as /queues/orders, which came with 4.0',
+      'whether AMQP 1.0 applications use v1 addresses, such as /queue/orders: 4.3 accepts only v2 addresses, such as /queues/orders, available from 4.0',
       {clients: cluster.findApplications(connectionNames(connections))},
     )
   },
@@ -98,7 +98,7 @@ export const amqpDurabilityRule: UpgradeRule = {
     // The plugin of 3.x treats them as transient too.
     if (connections.length === 0 || !isAtLeast(from, '4.0')) return []
     return clusterFinding(
-      'whether applications with AMQP 1.0 send messages without a header section: from 4.2 on these are transient, and a classic queue loses them when its node restarts',
+      'whether AMQP 1.0 applications send messages without a header section: from 4.2 on these are transient, and a classic queue loses them when its node restarts',
       {clients: cluster.findApplications(connectionNames(connections))},
     )
   },

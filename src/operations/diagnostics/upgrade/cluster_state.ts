@@ -56,7 +56,7 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
     unsynchronisedQueues: snapshot.unsynchronisedQueues,
     skippedChecks: [
       ...(inaccessible.length > 0
-        ? [`user '${currentUser.name}' may not see ${formatList(inaccessible)}: ask again with the administrator tag`]
+        ? [`user '${currentUser.name}' cannot see ${formatList(inaccessible)}: check again with the administrator tag`]
         : []),
       ...(snapshot.lacksStatistics
         ? [

@@ -9,12 +9,12 @@ export function adviseConversion({cluster, from}: UpgradeContext, vhost: string)
   const command = ['convert_queues', '-p', vhost]
   if (!supports(from, 'defaultQueueTypeUpdate'))
     return {
-      message: `convert to quorum queues on 3.13, since on ${from} clients would have to send x-queue-type`,
+      message: `convert to quorum queues on 3.13, because on ${from} clients would have to send x-queue-type`,
       command: [...command, '--dry-run'],
     }
   const message = 'convert the classic queues of the virtual host to quorum queues'
   const hasClients = cluster.snapshot.connections.some((connection) => connection.vhost === vhost)
   return hasClients
-    ? {message: `${message}, which locks out their clients meanwhile`, command: [...command, '--disconnect']}
+    ? {message: `${message}, which temporarily blocks their clients`, command: [...command, '--disconnect']}
     : {message, command}
 }

@@ -30,7 +30,7 @@ export const ignoredMirroringPoliciesRule: UpgradeRule = {
   source: 'release notes of 4.0.1, seen on 4.0.5',
   find: (upgrade) =>
     isSingleNode(upgrade)
-      ? toMirroringFindings(upgrade, '4.0 ignores it, and imports no definitions that have it')
+      ? toMirroringFindings(upgrade, '4.0 ignores it, and rejects definitions that contain it')
       : [],
 }
 
@@ -46,7 +46,7 @@ function toMirroringFindings({cluster, usedDeprecatedFeatures}: UpgradeContext, 
   ]
   if (groups.length === 0) {
     if (!usedDeprecatedFeatures?.includes('classic_queue_mirroring')) return []
-    const message = `a policy that this user may not see has ha-mode, so ${consequence}: check again with the administrator tag`
+    const message = `a policy that this user cannot see has ha-mode, so ${consequence}: check again with the administrator tag`
     return clusterFinding(message)
   }
   const advice = buildRemovalAdvice(cluster)
@@ -76,7 +76,7 @@ function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'co
   const hasMirrors = listMirroredQueues(cluster).length > 0
   return {
     message: hasMirrors
-      ? 'convert the mirrored queues first, then remove the ha-* keys, which ends all mirroring at once'
+      ? 'convert the mirrored queues first, then remove the ha-* keys, which stops all mirroring immediately'
       : 'remove the ha-* keys',
     command: [removeCommand],
   }

@@ -11,9 +11,9 @@ export const noUpgradePathRule: UpgradeRule = {
   source: 'https://www.rabbitmq.com/docs/upgrade#rabbitmq-version-upgradability',
   find({from, to, path}) {
     if (path) return []
-    if (isAtLeast(from, to)) return clusterFinding(`RabbitMQ cannot go back from ${from} to ${to}`)
+    if (isAtLeast(from, to)) return clusterFinding(`RabbitMQ cannot be downgraded from ${from} to ${to}`)
     const advice = `move to a new cluster with rmqctl migrate, or follow RabbitMQ's upgrade guide up to ${oldestSeries} and check again`
-    return clusterFinding(`rmqctl knows no in-place upgrade from ${from} to ${to}: ${advice}`)
+    return clusterFinding(`there is no known in-place upgrade path from ${from} to ${to}: ${advice}`)
   },
 }
 
@@ -61,7 +61,7 @@ export const erlangFirstStepRule: UpgradeRule = {
     const [nextVersion] = path ?? []
     if (nextVersion === undefined || !isErlangTooOld(erlangVersion, nextVersion)) return []
     return clusterFinding(
-      `a node runs on Erlang ${erlangVersion}, and ${nextVersion} does not start with less than ${minErlangVersion(nextVersion)}: upgrade Erlang first`,
+      `a node runs on Erlang ${erlangVersion}, and ${nextVersion} requires at least ${minErlangVersion(nextVersion)}: upgrade Erlang first`,
       {command: ['diagnostics', 'erlang_version']},
     )
   },
@@ -79,7 +79,7 @@ export const erlangLaterStepsRule: UpgradeRule = {
     )
     if (versionsNeedingErlang.length === 0) return []
     const steps = versionsNeedingErlang.map((version) => `${minErlangVersion(version)} for ${seriesOf(version)}`)
-    return clusterFinding(`Erlang has to be upgraded on the way too: ${steps.join(', ')}`)
+    return clusterFinding(`Erlang must also be upgraded along the upgrade path: ${steps.join(', ')}`)
   },
 }
 
@@ -91,7 +91,7 @@ export const majorityRule: UpgradeRule = {
   find({cluster}) {
     if (cluster.snapshot.nodes.length !== 2) return []
     return clusterFinding(
-      'from 4.3 on, nobody can create a queue in a cluster of two nodes while one of them is down: add a third node',
+      'from 4.3 on, a two-node cluster cannot declare queues while one node is down: add a third node',
       {command: ['cluster_status']},
     )
   },
@@ -107,7 +107,7 @@ export const khepriRule: UpgradeRule = {
     // The flag cannot be disabled again, and makes transient queues outlive their node, so that 4.3 does not boot.
     const isSafe = isAtLeast(upgrade.from, '4.2') && listTransientQueues(upgrade).length === 0
     return clusterFinding(
-      '4.3 moves all metadata to the store Khepri while it starts, unless you enable the feature flag khepri_db before, on 4.2, once there are no transient queues',
+      '4.3 migrates all metadata to Khepri at boot, unless you enable the khepri_db feature flag beforehand on 4.2, once there are no transient queues',
       isSafe ? {command: ['enable_feature_flag', 'khepri_db']} : {},
     )
   },
@@ -121,7 +121,7 @@ export const prematureKhepriRule: UpgradeRule = {
   find(upgrade) {
     if (seriesOf(upgrade.to) !== '4.2' || upgrade.featureFlags?.some(isKhepriEnabled)) return []
     return findingsByVhost('queue', listTransientQueues(upgrade), (queues) => ({
-      message: `${selectPlural(queues, 'is', 'are')} neither durable nor exclusive, and with the feature flag khepri_db such a queue keeps 4.3 from starting: leave out --enable-feature-flags`,
+      message: `${selectPlural(queues, 'is', 'are')} neither durable nor exclusive, and with the feature flag khepri_db such a queue keeps 4.3 from starting: omit --enable-feature-flags`,
     }))
   },
 }
@@ -176,7 +176,7 @@ export const thirdPartyPluginsRule: UpgradeRule = {
     const enabled = new Set(cluster.snapshot.nodes.flatMap(({enabled_plugins: plugins = []}) => plugins))
     const thirdPartyPlugins = [...enabled].filter((name) => !bundledPlugins.has(name)).map((name) => ({name}))
     return findingsByVhost('plugin', thirdPartyPlugins, () => ({
-      message: `${selectPlural(thirdPartyPlugins, 'does', 'do')} not come with RabbitMQ: look for ${selectPlural(thirdPartyPlugins, 'a version', 'versions')} for ${seriesOf(to)}`,
+      message: `${selectPlural(thirdPartyPlugins, 'does', 'do')} not ship with RabbitMQ: check for ${selectPlural(thirdPartyPlugins, 'a version', 'versions')} for ${seriesOf(to)}`,
       command: ['plugins', 'list', '--enabled'],
     }))
   },

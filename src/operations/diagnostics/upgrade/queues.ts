@@ -43,8 +43,7 @@ export const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeC
  * A 4.3 node does not boot while such a queue is stored. Only a single node with Mnesia discards them when it stops, so
  * that just its applications fail.
  */
-const transientProblem =
-  'neither durable nor exclusive, but 4.3 accepts no such queues, and may not even start with them'
+const transientProblem = 'neither durable nor exclusive, but 4.3 rejects such queues, and may fail to start with them'
 
 const isCeleryQueue = ({name}: Queue) => /^celeryev\.|\.celery\.pidbox$/.test(name)
 
@@ -61,7 +60,7 @@ export const transientQueuesRule: UpgradeRule = {
       'declare them as durable or exclusive, or set deprecated_features.permit.transient_nonexcl_queues = true in rabbitmq.conf'
     const isInUse = upgrade.usedDeprecatedFeatures?.includes(transientFeature)
     if (queues.length === 0 && isInUse && !upgrade.permittedFeatures?.has(transientFeature))
-      return clusterFinding(`some queues that this user may not see are ${transientProblem}: ${advice}`)
+      return clusterFinding(`some queues that this user cannot see are ${transientProblem}: ${advice}`)
     const otherQueues = queues.filter((queue) => !isCeleryQueue(queue))
     return toQueueFindings(upgrade.cluster, otherQueues, (group) => ({
       message: `${selectPlural(group, 'is', 'are')} ${transientProblem}: ${advice}`,
@@ -117,7 +116,7 @@ export const mirroredQueuesRule: UpgradeRule = {
     toQueueFindings(upgrade.cluster, listMirroredQueues(upgrade.cluster), (queues) => {
       const {message, command} = adviseConversion(upgrade, queues[0].vhost)
       return {
-        message: `${selectPlural(queues, 'is', 'are')} mirrored, but 4.0 has no mirrors, and nobody can use ${selectPlural(queues, 'it while its node is', 'them while their node is')} down: ${message}`,
+        message: `${selectPlural(queues, 'is', 'are')} mirrored, but 4.0 removes mirroring, so clients cannot use ${selectPlural(queues, 'it while its node is', 'them while their node is')} down: ${message}`,
         command,
       }
     }),
@@ -131,8 +130,7 @@ export const unsynchronisedMirrorsRule: UpgradeRule = {
   find: ({cluster, unsynchronisedQueues = []}) =>
     unsynchronisedQueues.toSorted(compareQueues).flatMap((queue) =>
       toQueueFindings(cluster, [queue], () => ({
-        message:
-          'has a mirror that lacks messages: while the node of the queue restarts, nobody can use it, or messages are lost',
+        message: 'has an unsynchronised mirror: while its node restarts, the queue is unavailable or loses messages',
         command: queueCommandArgs('sync_queue', queue),
       })),
     ),
@@ -160,7 +158,7 @@ function findRejectedArguments(
   const affected = upgrade.cluster.snapshot.queues.filter((queue) => isSelected(queue) && listNames(queue).length > 0)
   return groupValues(affected, (queue) => JSON.stringify([queue.vhost, listNames(queue)])).flatMap((group) =>
     toQueueFindings(upgrade.cluster, group, (queues) => ({
-      message: `${selectPlural(queues, 'has', 'have')} ${formatList(listNames(queues[0]))}, and 4.3 creates no ${queues[0].type} queue with that: ${consequence(queues)}`,
+      message: `${selectPlural(queues, 'has', 'have')} ${formatList(listNames(queues[0]))}, and 4.3 rejects that for ${queues[0].type} queues: ${consequence(queues)}`,
     })),
   )
 }
@@ -186,7 +184,7 @@ export const outdatedArgumentsRule: UpgradeRule = {
       upgrade,
       (queue) => !isShortLived(queue),
       (queues) =>
-        `${selectPlural(queues, 'it stays', 'they stay')}, but nobody can create ${selectPlural(queues, 'it', 'them')} again in the same way`,
+        `${selectPlural(queues, 'it stays', 'they stay')}, but clients cannot recreate ${selectPlural(queues, 'it', 'them')} with the same arguments`,
     ),
 }
 
@@ -199,7 +197,7 @@ export const deliveryLimitRule: UpgradeRule = {
     const isUnlimited = (queue: Queue) =>
       queue.type === 'quorum' && cluster.retention(queue).get('delivery-limit') === undefined
     return toQueueFindings(cluster, cluster.snapshot.queues.filter(isUnlimited), (queues) => ({
-      message: `${selectPlural(queues, 'has', 'have')} no delivery limit, and from 4.0 on it is 20: a message that comes back more often is dropped, or sent to the dead-letter exchange`,
+      message: `${selectPlural(queues, 'has', 'have')} no delivery limit, and from 4.0 on it is 20: a message that is redelivered more often is dropped or dead-lettered`,
       command: ['list_policies', '-p', queues[0].vhost],
     }))
   },

@@ -182,7 +182,7 @@ export const messageSizeRule: UpgradeRule = {
     // Any other limit was configured, and so it stays.
     if (Number(findSetting(upgrade, 'rabbit.max_message_size') ?? oldMaxMessageBytes) !== oldMaxMessageBytes) return []
     return clusterFinding(
-      'whether messages are larger than 16 MiB: 4.0 refuses them, unless max_message_size in rabbitmq.conf allows more',
+      'whether messages are larger than 16 MiB: 4.0 rejects them, unless max_message_size in rabbitmq.conf allows more',
     )
   },
 }

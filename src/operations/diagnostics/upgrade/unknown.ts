@@ -9,7 +9,7 @@ export const xDeathRule: UpgradeRule = {
     if (cluster.snapshot.queues.every((queue) => cluster.retention(queue).get('dead-letter-exchange') === undefined))
       return []
     return clusterFinding(
-      'whether applications count retries with the header x-death of messages that they publish again: 4.0 begins at 1 each time',
+      'whether applications count retries with the x-death header of republished messages: 4.0 restarts the count at 1',
     )
   },
 }

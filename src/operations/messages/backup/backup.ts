@@ -59,7 +59,7 @@ export async function backUpMessages(
   }
   if (drain.missedCount > 0)
     io.warn(
-      `Warning: ${drain.missedCount} of these messages had left '${name}' before they could be removed, so somebody else may have them too.`,
+      `Warning: ${drain.missedCount} of these messages had left '${name}' before they could be removed, so another consumer may also have received them.`,
     )
 }
 
@@ -68,17 +68,17 @@ async function reportInterruption(io: Io, drain: Drain, name: string, destinatio
   await drain.stop()
   const recovered = await drain.recoveryBuffer.writeToFile()
   const {removed} = drain
-  const remainderText = `are still in '${name}', also if the output has more.`
+  const remainderText = `are still in '${name}', even if they appear in the output.`
   io.error(
     removed === 0
-      ? `No message was taken: all ${remainderText}`
-      : `${pluralize(removed, 'message')} ${removed === 1 ? 'was' : 'were'} taken. All others ${remainderText}`,
+      ? `No message was removed: all ${remainderText}`
+      : `${pluralize(removed, 'message')} ${removed === 1 ? 'was' : 'were'} removed. All others ${remainderText}`,
   )
   if (!recovered) return
   const {count, file, lines} = recovered
   const recoveryText =
     file === undefined
-      ? `No disk takes them, so here they are:\n${lines}`
+      ? `A recovery file could not be written, so the messages follow:\n${lines}`
       : `They are also in ${file}, which publish_message --from restores.`
   io.error(`${destination} may have missed the last ${count} of them. ${recoveryText}`)
 }

@@ -33,6 +33,6 @@ export async function createCapacityCheck(client: HttpClient, vhost: string, nam
     const reason = await findDropReason(limits, {messages: totalCount, bytes: async () => bytes}, current)
     isOverflowDeadLettered = reason !== undefined && (await fetchDeadLetterPredicate(client, vhost))(limits)
     if (reason !== undefined && !isOverflowDeadLettered)
-      throw new ToolError(`${reason}. To publish the message all the same, add --allow-data-loss.`, 'differs')
+      throw new ToolError(`${reason}. To publish the message anyway, add --allow-data-loss.`, 'differs')
   }
 }

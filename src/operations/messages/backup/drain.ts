@@ -115,7 +115,7 @@ export class Drain {
       if (!isOutcomeUnknown) throw this.#addProgressToError(error)
       const {message, exit} = (UnknownOutcome.findInCauses(error)?.cause ?? error) as ToolError
       throw new ToolError(
-        `${message} The last ${count === 1 ? 'message' : pluralize(count, 'message')} of the output may still be in '${name}' too: look there before you use them.`,
+        `${message} The last ${count === 1 ? 'message' : pluralize(count, 'message')} of the output may still be in '${name}' too: check for duplicates before you restore them.`,
         exit,
       )
     })
@@ -131,7 +131,7 @@ export class Drain {
   #addProgressToError(error: unknown): unknown {
     if (this.removed === 0 || !(error instanceof ToolError)) return error
     const {message, exit} = error
-    return new ToolError(`${this.removed} messages were taken, then: ${message}`, exit, {cause: error})
+    return new ToolError(`${this.removed} messages were removed, then: ${message}`, exit, {cause: error})
   }
 }
 

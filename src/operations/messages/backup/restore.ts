@@ -108,7 +108,7 @@ export class MessageRestorer {
       const route = await pendingRoute.catch(() => undefined)
       await route?.close().catch(() => {
         this.client.warn(
-          `the exchange ${route.exchange} could not be deleted and is of no more use: run delete_exchange.`,
+          `the exchange ${route.exchange} could not be deleted and is no longer needed: run delete_exchange.`,
         )
       })
     }

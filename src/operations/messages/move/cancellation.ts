@@ -29,14 +29,14 @@ export async function withCancellation<T>(
   const controller = new AbortController()
   const cancelTimer = timeout ? clock.setTimer(() => controller.abort(), timeout * 1000) : undefined
   const stopDeferring = shutdown.defer(() =>
-    io.warn('Waiting for the messages that are on their way. Interrupt again to leave them to the broker.'),
+    io.warn('Waiting for in-flight messages. Interrupt again to leave them to the broker.'),
   )
   const report = (summary: string, isComplete: boolean) => {
     if (signal.aborted) {
       io.error(`Interrupted: ${summary}`)
       shutdown.reraise()
     } else if (controller.signal.aborted && !isComplete) {
-      throw new ToolError(`the time of --timeout ${timeout} is over: ${summary}`, 'temporary')
+      throw new ToolError(`timed out (--timeout ${timeout}): ${summary}`, 'temporary')
     }
     return signal.aborted
   }

@@ -162,7 +162,7 @@ export async function findLossReason(
   const {name, retention} = queue
   const expires = retention.limit('expires')
   if (isIdle && Number.isFinite(expires))
-    return `'${name}' is deleted with its messages when nobody has used it for ${formatDuration(expires)}`
+    return `'${name}' is deleted with its messages after being unused for ${formatDuration(expires)}`
   const ttl = retention.limit('message-ttl')
   const reason =
     isIdle && Number.isFinite(ttl)

@@ -139,7 +139,7 @@ async function assertReceiversAvailable(client: HttpClient, {source, route, rece
     const summary = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'
     const remainderText = source.mayDropOnRequeue
       ? `'${source.name}' has dropped or dead-lettered those that reached its delivery limit meanwhile, and has the rest.`
-      : `The rest is still in '${source.name}'.`
-    throw new ToolError(`${summary}, since ${error.message} ${remainderText}`, 'partial')
+      : `The remaining messages are still in '${source.name}'.`
+    throw new ToolError(`${summary}, because ${error.message} ${remainderText}`, 'partial')
   })
 }

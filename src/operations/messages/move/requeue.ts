@@ -84,11 +84,11 @@ export function formatRequeueResult(
   const stayedText =
     takenCount === undefined
       ? pluralize(stayed, 'message')
-      : `${stayed} of the ${pluralize(takenCount, 'message')} taken`
+      : `${stayed} of the ${pluralize(takenCount, 'message')} processed`
   const requeuedCounts = [...countsByQueue].filter(([name, count]) => name !== source.name && count > 0)
-  const lines = requeuedCounts.map(([name, count]) => `${pluralize(count, 'message')} went back to '${name}'\n`)
+  const lines = requeuedCounts.map(([name, count]) => `${pluralize(count, 'message')} requeued to '${name}'\n`)
   return {
-    text: `${lines.join('')}${stayedText} stayed in '${source.name}'\n`,
+    text: `${lines.join('')}${stayedText} remained in '${source.name}'\n`,
     object: fromJson({queues: Object.fromEntries(requeuedCounts), remaining: stayed}),
     rows: [...requeuedCounts, [source.name, stayed] as const].map(([queue, count]) => [
       ['queue', queue] as const,

@@ -129,7 +129,7 @@ export class RequeueTopology {
     await consumeConcurrently([...this.#originExchanges], async ([queue, exchange]) => {
       if (counts?.get(queue) === 0 || (await bindings.listBySource(this.client, vhost, exchange)).length > 0) return
       throw new ToolError(
-        `queue '${queue}' was deleted during the move. The messages that had not gone back to it yet are still in '${source}'.`,
+        `queue '${queue}' was deleted during the move. The messages that had not been requeued yet are still in '${source}'.`,
         'partial',
       )
     })

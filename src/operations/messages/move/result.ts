@@ -35,16 +35,16 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
     const destinationText =
       destinationCount === undefined ? '' : ` and ${describeMessages(destinationCount)} in '${name}'`
     throw new ToolError(
-      `the broker or its shovel failed during the move. There are ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. Those that were on their way may be in both.`,
+      `the broker or its shovel failed during the move. There are ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. In-flight messages may be in both.`,
       'partial',
     )
   }
   if (rejected > 0) {
     const reason = queue
-      ? `'${name}' takes no more`
+      ? `'${name}' rejects publishes`
       : destination
-        ? `no binding of '${name}' matches the others, or a queue takes no more`
-        : 'a queue takes no more'
+        ? `no binding of '${name}' matches the others, or a queue rejects publishes`
+        : 'a queue rejects publishes'
     throw new ToolError(
       `only ${moved} of ${pluralize(total, 'message')} could be moved, because ${reason}. The others are still in '${source.name}'.`,
       'partial',
@@ -57,6 +57,6 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   )
   if (isInterrupted) return undefined
   if (isStarved)
-    return `At most ${pluralize(moved, 'message')} moved: somebody else has taken messages of '${source.name}' too`
+    return `At most ${pluralize(moved, 'message')} moved: another consumer has taken messages from '${source.name}' too`
   return `${pluralize(moved, 'message')} moved`
 }

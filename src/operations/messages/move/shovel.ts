@@ -200,12 +200,12 @@ async function removeIdleShovel(client: HttpClient, source: ResourceRef, shovel:
   const reason = await fetchReasonSuffix(client, shovel)
   await removeShovel(client, shovel)
   if (depth.messages_ready > 0)
-    throw new ToolError(`the broker moves no messages out of '${source.name}'${reason}.`, 'unavailable')
+    throw new ToolError(`the shovel is not moving messages out of '${source.name}'${reason}.`, 'unavailable')
 }
 
 const moveInProgressError = (cause: ToolError, {vhost, name}: ResourceRef) =>
   new MoveInProgressError(
-    `${cause.message} The broker goes on with the move when it is back. To end it then, run delete_shovel --vhost ${shellQuote(vhost)} ${name}`,
+    `${cause.message} The move resumes when the broker recovers. To cancel it then, run delete_shovel --vhost ${shellQuote(vhost)} ${name}`,
     'partial',
     {cause},
   )

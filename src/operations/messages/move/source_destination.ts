@@ -54,13 +54,10 @@ export async function fetchMoveSource(client: HttpClient, queueRef: ResourceRef)
   const queue = await fetchAvailableQueue(client, queueRef)
   const {type, auto_delete: isAutoDelete} = queue
   if (type === 'stream')
-    throw new ToolError(
-      `'${queueRef.name}' is a stream: its messages can be read again and again, but not moved.`,
-      'unavailable',
-    )
+    throw new ToolError(`'${queueRef.name}' is a stream: its messages can be read, but not moved.`, 'unavailable')
   if (isAutoDelete)
     throw new ToolError(
-      `'${queueRef.name}' is an auto-delete queue: it would end with the move, and lose the messages that are left.`,
+      `'${queueRef.name}' is an auto-delete queue: it would be deleted after the move, with any remaining messages.`,
       'unavailable',
     )
   const remainingRequeues =
@@ -140,12 +137,12 @@ async function assertCapacity(
   if (source.type !== 'quorum' || limits.retention.dropsOldest) return
   if (await capacity.mayExceedByteLimit(limits.retention, incoming, current))
     throw dataLossError(
-      `'${queue.name}' has no room for all messages, and the quorum queue '${source.name}' drops those that were refused too often`,
+      `'${queue.name}' lacks capacity for all messages, and the quorum queue '${source.name}' drops rejected messages at its delivery limit`,
     )
 }
 
 const dataLossError = (reason: string) =>
-  new ToolError(`nothing was moved: ${reason}. To move them all the same, add --allow-data-loss.`, 'differs')
+  new ToolError(`nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.`, 'differs')
 
 /**
  * Checks that the source would not drop requeued messages. A shovel prefetches more messages than it is to move, and
@@ -158,9 +155,7 @@ export function assertRequeueIsSafe(
   {mayRequeue}: MoveDestination,
 ): void {
   if (mayDropOnRequeue && mayRequeue)
-    throw dataLossError(
-      `some messages may come back, and '${name}' drops them, since it has delivered them too often${dropNote}`,
-    )
+    throw dataLossError(`some messages may be requeued, and '${name}' drops them at its delivery limit${dropNote}`)
 }
 
 /**
@@ -244,7 +239,7 @@ export async function openExchangeDestination(
     return destination
   }
   if (vhost !== source.vhost || !copyableExchangeTypes.includes(exchange.type) || !doDownstreamExchangesRouteAll)
-    throw dataLossError(`exchange '${name}' drops messages that none of its bindings matches`)
+    throw dataLossError(`exchange '${name}' drops unroutable messages`)
   const indirectReceivers = outgoingBindings.flatMap(({destination: target, destination_type: type}) =>
     type === 'queue' ? [] : [...routing.findReachableQueues(target)],
   )

@@ -20,7 +20,7 @@ export async function ensureTracing(client: HttpClient, vhost: string, mayEnable
   if (isEnabled) return (await listAutoDisableTaps(client, vhost)).length > 0 ? autoDisableTapPrefix : tapPrefix
   if (!mayEnable)
     throw new ToolError(
-      `tracing is off in vhost '${vhost}': run trace_on first, or give --enable to turn it on for as long as this command runs.`,
+      `tracing is off in vhost '${vhost}': run trace_on first, or add --enable to turn it on while this command runs.`,
       'unavailable',
     )
   await vhosts.update(client, vhost, {tracing: true})

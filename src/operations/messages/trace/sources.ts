@@ -60,7 +60,7 @@ export async function resolveExchangeSource(client: HttpClient, vhost: string, s
     new ToolError(`${reason}: use --published ${name || 'amq.default'}, which needs tracing.`, 'unavailable')
   if (name === '') throw untappableError('no queue can be bound to the default exchange')
   if (!tappableExchangeTypes.includes(type))
-    throw untappableError(`exchange '${name}' of type ${type} would give messages to one queue less`)
+    throw untappableError(`exchange '${name}' of type ${type} would divert messages from its other queues`)
   // The tap would match otherwise unroutable messages, which would then not reach the alternate exchange.
   if ((await exchanges.findAlternateExchange(client, vhost, exchange)) !== undefined)
     throw untappableError(`exchange '${name}' has an alternate exchange, which would miss messages`)
@@ -71,10 +71,7 @@ export async function resolveExchangeSource(client: HttpClient, vhost: string, s
   if (type !== 'direct') return {exchange: name, keys: ['#']}
   const keys = await fetchBindingKeys(client, vhost, name)
   if (keys.size === 0)
-    throw new ToolError(
-      `exchange '${name}' has no bindings: say which key to follow, as in ${name}:KEY.`,
-      'unavailable',
-    )
+    throw new ToolError(`exchange '${name}' has no bindings: specify a routing key, as in ${name}:KEY.`, 'unavailable')
   return {exchange: name, keys: [...keys]}
 }
 

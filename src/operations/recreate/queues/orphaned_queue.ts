@@ -37,7 +37,7 @@ export async function removeOrphanedQueue(
     (probeResult === 'dead' && action === 'delete') || ((await hasStatistics(client)) && !(await hasReportedStats()))
   if (!isEmpty)
     throw new ToolError(
-      `the queue '${name}' does not answer: if that lasts and it has no messages, delete it.`,
+      `the queue '${name}' does not respond: if this persists and it has no messages, delete it.`,
       'unavailable',
     )
   await assertMembersRunning(client, {vhost, name}, queue.members)

@@ -118,5 +118,5 @@ async function rollBackAndReport(
 function withLossNote({item, wasDeleted}: QueueReplacement, error: ToolError): ToolError {
   const isLossy = item.from.arguments['x-queue-type'] === 'stream' || item.bindings !== undefined
   if (!isLossy || !wasDeleted || isPartialFailure(error)) return error
-  return new ToolError(`${error.message} '${item.name}' is as before, but empty.`, 'partial', {cause: error})
+  return new ToolError(`${error.message} '${item.name}' was restored, but is empty.`, 'partial', {cause: error})
 }

@@ -49,11 +49,7 @@ async function moveRemainingMessages(group: QueueGroup, member: QueueReplacement
     const remainingCount = await countReady(group.client, member.tempQueue)
     if (remainingCount === 0) return
     if (remainingCount >= previousCount)
-      throw createLeftoverError(
-        member,
-        `'${member.item.name}' was replaced, but it takes no more messages`,
-        remainingCount,
-      )
+      throw createLeftoverError(member, `'${member.item.name}' was replaced, but it rejects publishes`, remainingCount)
     previousCount = remainingCount
     await moveMessages(group, member, 'back')
   }

@@ -39,7 +39,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
       (await findLossReason(group.client, limits, incoming, {...emptyVolume, isIdle: true}, fetchPredicate))
     if (reason !== undefined)
       throw new ToolError(
-        `an operator policy applies to all queues, also to the one that holds the messages meanwhile: ${reason}.`,
+        `an operator policy applies to all queues, including the temporary queue: ${reason}.`,
         'unavailable',
       )
   })

@@ -44,7 +44,7 @@ describe('a timeout', () => {
       const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
       const outcome = await run('add_user', 'alice', 's3cret', '-q', '-t', '1', '--url', url)
       const doubt =
-        'PUT /api/users/alice was sent but not answered, so it may have taken effect. Check list_users before you retry.'
+        'PUT /api/users/alice was sent but got no response, so it may have taken effect. Check list_users before you retry.'
       expect(outcome).toEqual({
         exitCode: 75,
         stdout: '',
@@ -67,7 +67,7 @@ describe('a timeout', () => {
 
 describe('an answer without an error text in the command', () => {
   for (const [status, exitCode, stderr] of [
-    [400, 65, 'Error: http://localhost:15672 answered 400 to GET /api/users?columns=name%2Ctags: No.\n'],
+    [400, 65, 'Error: http://localhost:15672 returned 400 for GET /api/users?columns=name%2Ctags: No.\n'],
     [
       401,
       77,
@@ -78,13 +78,13 @@ describe('an answer without an error text in the command', () => {
       77,
       'Error: http://localhost:15672 does not let the user "guest" GET /api/users?columns=name%2Ctags (403): No.\n',
     ],
-    [408, 75, 'Error: http://localhost:15672 answered 408 to GET /api/users?columns=name%2Ctags: No.\n'],
-    [409, 65, 'Error: http://localhost:15672 answered 409 to GET /api/users?columns=name%2Ctags: No.\n'],
-    [412, 65, 'Error: http://localhost:15672 answered 412 to GET /api/users?columns=name%2Ctags: No.\n'],
-    [429, 75, 'Error: http://localhost:15672 answered 429 to GET /api/users?columns=name%2Ctags: No.\n'],
-    [500, 69, 'Error: http://localhost:15672 answered 500 to GET /api/users?columns=name%2Ctags: No.\n'],
-    [503, 69, 'Error: http://localhost:15672 answered 503 to GET /api/users?columns=name%2Ctags: No.\n'],
-    [504, 75, 'Error: http://localhost:15672 answered 504 to GET /api/users?columns=name%2Ctags: No.\n'],
+    [408, 75, 'Error: http://localhost:15672 returned 408 for GET /api/users?columns=name%2Ctags: No.\n'],
+    [409, 65, 'Error: http://localhost:15672 returned 409 for GET /api/users?columns=name%2Ctags: No.\n'],
+    [412, 65, 'Error: http://localhost:15672 returned 412 for GET /api/users?columns=name%2Ctags: No.\n'],
+    [429, 75, 'Error: http://localhost:15672 returned 429 for GET /api/users?columns=name%2Ctags: No.\n'],
+    [500, 69, 'Error: http://localhost:15672 returned 500 for GET /api/users?columns=name%2Ctags: No.\n'],
+    [503, 69, 'Error: http://localhost:15672 returned 503 for GET /api/users?columns=name%2Ctags: No.\n'],
+    [504, 75, 'Error: http://localhost:15672 returned 504 for GET /api/users?columns=name%2Ctags: No.\n'],
   ] as const) {
     it(`of ${status} exits with ${exitCode}, with any formatter`, async () => {
       for (const [options, stdout] of [

@@ -95,7 +95,7 @@ it('diff says how to see what no file lists, if --prune would delete it', async 
     return (await run('diff', file)).stderr
   }
   expect(await noteWith(createClassicQueue('b'))).toBe(
-    'Note: add --prune to see what is on the broker and not in the files.\n',
+    'Note: add --prune to show objects that exist only on the broker.\n',
   )
   expect(await noteWith(createClassicQueue('b', {auto_delete: true}))).toBe('')
 })
@@ -107,14 +107,14 @@ it('names the command that checks a connection, with its options', async () => {
     management().get('/api/users').query(true).replyWithError(error)
     return (await runAs(tool, {RMQCTL_CONFIG: config.file}, '--profile', 'prod', 'list_users')).stderr
   }
-  const advice = "\n'rmqctl --profile prod doctor' checks a connection step by step.\n"
+  const advice = "\n'rmqctl --profile prod doctor' diagnoses connection problems.\n"
   expect(await refusedAs('rmqctl')).toContain(advice)
   expect(await refusedAs('rabbitmqctl')).not.toContain('doctor')
 })
 
 describe('RMQCTL_URL beside RMQCTL_PROFILE', () => {
   const warning =
-    'Warning: RMQCTL_URL counts more than the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.\n'
+    'Warning: RMQCTL_URL takes precedence over the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.\n'
   const list = async (program: string, ...words: string[]) => {
     writeFileSync(config.file, '[prod]\nurl = "http://localhost:15672"\n[bare]\nvhost = "x"\n', {mode: 0o600})
     management()

@@ -144,7 +144,7 @@ describe('a list on a terminal', () => {
     queues({name: 'invoices', messages: 1, ...known})
     whoami()
     const {stdout} = await runAs('rmqctl', plain, 'list_queues')
-    expect(stdout).toContain('No queues in vhost /. Others have some: add --all-vhosts.\n')
+    expect(stdout).toContain('No queues in vhost /. To include other virtual hosts, add --all-vhosts.\n')
   })
 
   it('says that the user has no permissions', async () => {
@@ -154,7 +154,7 @@ describe('a list on a terminal', () => {
     api.get('/api/exchanges').query(true).reply(200, [])
     const {stdout} = await runAs('rmqctl', plain, 'list_connections')
     expect(stdout).toContain(
-      "No connections. User 'watcher' has no permissions in any virtual host, so it sees nothing there. Grant them with set_permissions.\n",
+      "No connections. User 'watcher' has no permissions in any virtual host, so its objects are not visible. Grant them with set_permissions.\n",
     )
   })
 
@@ -221,7 +221,7 @@ describe('options that people know from other tools', () => {
     const {exitCode, stderr} = await runAs('rmqctl', {}, 'get_messages', '-n', '5', 'invoices')
     expect({exitCode, stderr}).toEqual({
       exitCode: 64,
-      stderr: expect.stringContaining('-n names a node: for a number, use --count 5'),
+      stderr: expect.stringContaining('-n selects a node: for a number, use --count 5'),
     })
   })
 

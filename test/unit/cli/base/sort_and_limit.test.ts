@@ -124,14 +124,14 @@ describe('a list', () => {
   })
 
   for (const [words, reason] of [
-    [['--match', 'a', '--match=b'], '--match can be given once'],
-    [['--where', 'messages==0'], 'has an equals sign too many'],
+    [['--match', 'a', '--match=b'], '--match can be specified only once'],
+    [['--where', 'messages==0'], 'has an extra equals sign'],
     [['--match', ''], "--match '' matches every name"],
     [['--where', 'consumer=0'], 'Did you mean consumers?'],
     [['--sort', 'size'], 'Info key(s) size are not supported'],
-    [['--sort', 'name,type'], '--sort takes one column'],
+    [['--sort', 'name,type'], '--sort accepts one column'],
     [['--sort'], '--sort needs a value'],
-    [['--all-vhosts', '-p', 'orders'], '--vhost and --all-vhosts exclude each other'],
+    [['--all-vhosts', '-p', 'orders'], '--vhost and --all-vhosts are mutually exclusive'],
     [['--limit', '-1'], 'invalid value for --limit: -1'],
   ] as const) {
     it(`refuses ${words.join(' ')}`, async () => {

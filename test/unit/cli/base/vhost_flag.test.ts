@@ -55,7 +55,7 @@ describe('--vhost', () => {
     it(`is refused by ${words.join(' ')}, which acts in all virtual hosts`, async () => {
       const {exitCode, stdout, stderr} = await run(...words, '-p', 'orders')
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
-      expect(stderr).toMatch(/^Error: \w+ acts in all virtual hosts: leave out --vhost\.\n/)
+      expect(stderr).toMatch(/^Error: \w+ applies to all virtual hosts: omit --vhost\.\n/)
     })
   }
 })

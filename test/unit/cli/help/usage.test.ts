@@ -69,21 +69,21 @@ describe('rmqctl alone', () => {
     expect(lines.length).toBeLessThanOrEqual(24)
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80)
     expect(stderr).toContain('\n  list_queues      List queues and their properties\n')
-    expect(stderr).toContain('\nCommands go to http://localhost:15672 as guest.\n')
+    expect(stderr).toContain('\nTarget: http://localhost:15672 as guest.\n')
   })
 
   it('names the settings of variables and options, without secrets', async () => {
     const env = {RMQCTL_URL: 'https://bob:s3cret@mq:15671,https://mq2:15671'}
-    expect((await runAs('rmqctl', env)).stderr).toContain('\nCommands go to https://mq:15671 (and 1 more) as bob.\n')
+    expect((await runAs('rmqctl', env)).stderr).toContain('\nTarget: https://mq:15671 (and 1 more) as bob.\n')
     expect((await runAs('rmqctl', env, '--url', 'http://x', '--token', 's3cret')).stderr).toContain(
-      '\nCommands go to http://x with a token.\n',
+      '\nTarget: http://x with a token.\n',
     )
   })
 
   it('says why no command can connect', async () => {
     const {exitCode, stderr} = await run('--profile', 'nope')
     expect(exitCode).toBe(64)
-    expect(stderr).toContain('\nCommands cannot connect yet: The profile "nope" of --profile is not in ')
+    expect(stderr).toContain('\nInvalid connection settings: The profile "nope" of --profile is not in ')
   })
 })
 
@@ -94,7 +94,7 @@ describe('the help of a command', () => {
       stderr: '',
       stdout: `Usage: rmqctl add_vhost <vhost> [--description <description> --tags "<tag1>,<tag2>,<...>" --default-queue-type <quorum|classic|stream>]
 
-Create a virtual host; one that exists is left unchanged.
+Create a virtual host. An existing one is left unchanged.
 
 Arguments
   <vhost>  Name of the virtual host
@@ -102,15 +102,15 @@ Arguments
 Options
   -d, --description <description>  Description of the virtual host
   --tags <tags>                    Comma-separated tags
-  --default-queue-type <type>      Type of queues that are declared without one: quorum, classic or stream
+  --default-queue-type <type>      Default queue type: quorum, classic or stream
 
 Examples
   rmqctl add_vhost orders --description "Order intake" --default-queue-type quorum
 
-The user needs the administrator tag.
+Requires the administrator tag.
 
-More: https://www.rabbitmq.com/docs/vhosts
-Options of all commands: rmqctl help options
+Documentation: https://www.rabbitmq.com/docs/vhosts
+Global options: rmqctl help options
 `,
     })
   })
@@ -125,7 +125,7 @@ Options of all commands: rmqctl help options
   it('says what an option does in this command, its default, and what exit codes mean', async () => {
     const {stdout} = await run('help', 'apply')
     expect(stdout).toMatch(/\n {2}--dry-run +Print the plan and change nothing\n/)
-    expect(stdout).toMatch(/\nExit codes\n {2}2 {2}Nothing was changed.*\n {2}3 {2}Some changes were made /)
+    expect(stdout).toMatch(/\nExit codes\n {2}2 {2}Nothing was changed.*\n {2}3 {2}Only some changes were applied/)
     expect((await run('help', 'set_policy')).stdout).toMatch(/--priority <priority> .*\(default: 0\)\n/)
     expect((await run('help', 'check_queue')).stdout).toContain('\nExit codes\n  69  The check failed')
   })
@@ -429,7 +429,7 @@ describe('options without effect over HTTP', () => {
     ['--enabled-plugins-file /p', '--enabled-plugins-file'],
   ] as const) {
     it(`are ignored with one warning: ${typed}`, async () => {
-      const stderr = `Warning: ${name} means nothing over HTTP and is ignored.\n`
+      const stderr = `Warning: ${name} does not apply to the HTTP API and is ignored.\n`
       const outcome = await run('list_users', '--dry-run', ...typed.split(' '))
       expect(outcome).toEqual({exitCode: 0, stdout: 'Listing users ...\n', stderr})
     })

@@ -95,7 +95,7 @@ describe('an alias', () => {
   it('works in explain, and may stand for explain', async () => {
     const {stdout} = await run('--aliases-file', file, '--via', 'sudo', 'explain', 'sa')
     expect(stdout).toMatch(
-      /^stop_app is served by the node's own tool, .*:\nsudo rabbitmqctl stop_app --node rabbit@mq2\n$/,
+      /^stop_app is served by the node's CLI tool, .*:\nsudo rabbitmqctl stop_app --node rabbit@mq2\n$/,
     )
     management()
       .get('/api/users')
@@ -127,7 +127,7 @@ describe('an alias', () => {
   }
 
   it('is refused if a quote is open', async () => {
-    const stderr = `Error: The alias unclosed in ${file} has a quote that is not closed.\n`
+    const stderr = `Error: The alias unclosed in ${file} has an unterminated quote.\n`
     expect(await aliased('unclosed')).toEqual({exitCode: 78, stdout: '', stderr})
   })
 

@@ -41,7 +41,7 @@ describe('a secret in JSON, in any notation', () => {
       expect(refused).toMatchObject({
         exitCode: 64,
         stdout: '',
-        stderr: expect.stringMatching(/^Error: an argument holds/),
+        stderr: expect.stringMatching(/^Error: an argument contains/),
       })
       const given = await runAs('rabbitmqctl', {}, ...upstream(value), 'surplus')
       expect(given.stderr).toContain(`Arguments given:\n\tset_parameter federation-upstream up ${shown} surplus\n`)
@@ -70,7 +70,7 @@ describe('a secret in JSON, in any notation', () => {
     const folder = mkdtempSync(join(tmpdir(), 'rmqctl-secrets-'))
     const file = join(folder, 'batch')
     writeFileSync(file, `set_parameter federation-upstream up '${values[0][0]}'\n--pasword s3cret list_users\n`)
-    expect((await run('batch', file)).stderr).toBe("Error: nothing was run: line 2: there is no command '****'.\n")
+    expect((await run('batch', file)).stderr).toBe("Error: nothing was run: line 2: unknown command '****'.\n")
     writeFileSync(file, `set_parameter federation-upstream up '${values[0][0]}'\n`)
     management().put('/api/parameters/federation-upstream/%2F/up').reply(400, {
       error: 'bad_request',
@@ -104,7 +104,7 @@ describe('the value of a misspelt secret option', () => {
     const {exitCode, stderr} = await run('--pasword', 's3cret', 'list_users')
     expect({exitCode, stderr}).toEqual({
       exitCode: 64,
-      stderr: 'There is no option --pasword. Did you mean --password?\n',
+      stderr: 'Unknown option --pasword. Did you mean --password?\n',
     })
   })
 
@@ -141,7 +141,7 @@ describe('--print-curl', () => {
     async () => {
       management().get('/api/users/alice').reply(404, notFound)
       const {stdout} = await run('add_user', 'alice', 's3cret "x"', '--print-curl')
-      expect(stdout).toContain('# RMQCTL_SECRET: password, as it stands in quotes in JSON\n')
+      expect(stdout).toContain('# RMQCTL_SECRET: password, escaped as in a JSON string\n')
       const [, body] = / --data-binary (.*) '[^ ]*'\n$/.exec(stdout) ?? []
       const env = {RMQCTL_SECRET: 'hunter2 \\"x\\"'}
       const said = execFileSync('sh', ['-c', `printf %s ${body}`], {env, encoding: 'utf8'})

@@ -76,7 +76,7 @@ describe('an unknown command', () => {
 
 describe('an invalid option', () => {
   it.each([
-    ['--host mq list_queues', 'There is no option --host. Did you mean --url?'],
+    ['--host mq list_queues', 'Unknown option --host. Did you mean --url?'],
     ['list_queues --host mq', 'unknown option --host (did you mean --url?)'],
     ['list_queues --vhots orders', 'unknown option --vhots (did you mean --vhost?)'],
     ['delete_user app --idempotently', 'unknown option --idempotently (did you mean --if-exists?)'],

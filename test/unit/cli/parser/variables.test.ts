@@ -124,7 +124,9 @@ describe('the variable of each global option', () => {
 
   it('help options names those that are absent', async () => {
     const {stdout} = await runShared(['help', 'options'])
-    expect(stdout.replaceAll(/\s+/g, ' ')).toContain(`have neither: ${absent.map((name) => `--${name}`).join(', ')},`)
+    expect(stdout.replaceAll(/\s+/g, ' ')).toContain(
+      `Command line only: ${absent.map((name) => `--${name}`).join(', ')},`,
+    )
   })
 
   it('RMQCTL_PRINT_CURL does not let a change through', async () => {

@@ -100,7 +100,7 @@ describe('rabbitmqadmin connects', () => {
     expect(await list(wrong, ...trust)).toMatchObject({exitCode: 1, stderr: expect.stringContaining('is not for')})
     const {stderr, exitCode} = await list(right)
     expect(exitCode).toBe(1)
-    expect(stderr).toContain('with --ssl-ca-cert-file, or accept any certificate with --ssl-insecure')
+    expect(stderr).toContain('with --ssl-ca-cert-file, or skip verification with --ssl-insecure')
   })
 
   it('or says in one sentence why it cannot', async () => {
@@ -132,7 +132,7 @@ describe('rabbitmqadmin changes only what was named', () => {
     const {requests, listener} = empty()
     const port = String(await servers.decodingProxy(listener))
     const {stderr, exitCode} = await admin(['-P', port, 'delete', 'queue', 'name=a/b'])
-    expect({stderr, exitCode}).toEqual({exitCode: 1, stderr: expect.stringContaining('*** the gateway at')})
+    expect({stderr, exitCode}).toEqual({exitCode: 1, stderr: expect.stringContaining('*** the reverse proxy at')})
     expect(requests.filter((request) => !request.startsWith('GET'))).toEqual([])
   })
 
@@ -142,7 +142,7 @@ describe('rabbitmqadmin changes only what was named', () => {
     const args = ['-P', port, '-V', 'v', 'publish', 'routing_key=a', 'payload=b']
     const {stderr, exitCode} = await admin(args, {RMQCTL_RETRIES: '2'})
     expect(exitCode).toBe(1)
-    expect(stderr).toContain('POST /api/exchanges/v/amq.default/publish was sent but not answered')
+    expect(stderr).toContain('POST /api/exchanges/v/amq.default/publish was sent but got no response')
     expect(requests).toHaveLength(1)
   })
 

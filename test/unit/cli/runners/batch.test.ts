@@ -52,11 +52,11 @@ describe('the lines of a batch', () => {
     ['add_user x $SECRET', /a variable/],
     ['add_user x "$SECRET"', /a variable/],
     [`add_user x \${SECRET}`, /a variable/],
-    ['add_user x $(cat s3cret)', /a command within a word/],
-    ['add_user x "`cat s3cret`"', /a command within a word/],
-    ["add_user x 's3cret", /a quote is not closed/],
-    ['add_user x "s3cret', /a quote is not closed/],
-    ['add_user x \\', /backslash at the end/],
+    ['add_user x $(cat s3cret)', /command substitution/],
+    ['add_user x "`cat s3cret`"', /command substitution/],
+    ["add_user x 's3cret", /unterminated quote/],
+    ['add_user x "s3cret', /unterminated quote/],
+    ['add_user x \\', /trailing backslash/],
   ] as const) {
     it(`are refused if only a shell understands them: ${line}`, () => {
       const {lines, invalid} = splitLines(`version\n${line}\n`)

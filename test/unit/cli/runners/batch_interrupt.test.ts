@@ -31,7 +31,7 @@ describe.skipIf(process.platform === 'win32')('a batch that is interrupted', {ti
       child.kill(signal)
       expect(await once(child, 'close')).toEqual([null, signal])
       expect(stderr).toBe(
-        `Waiting for the running commands. Interrupt again to stop at once.\nError: stopped by ${signal}; done: lines 1 to 2; not run: line 3.\n`,
+        `Waiting for the running commands. Interrupt again to exit immediately.\nError: stopped by ${signal}; done: lines 1 to 2; not run: line 3.\n`,
       )
     })
   }

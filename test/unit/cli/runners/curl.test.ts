@@ -47,7 +47,7 @@ describe('--print-curl', () => {
     expect(await run('hash_password', 'x', '--print-curl')).toEqual({
       exitCode: 64,
       stdout: '',
-      stderr: 'Error: hash_password makes no requests that curl could make.\n',
+      stderr: 'Error: hash_password has no curl equivalent.\n',
     })
   })
 })

@@ -68,7 +68,7 @@ describe('--profile with a pattern', () => {
     expect(await run('--profile', '!staging', ...words)).toEqual({
       exitCode: 2,
       stdout: '',
-      stderr: 'Error: nothing was changed: this is for prod-eu, prod-us. Add --yes to do it.\n',
+      stderr: 'Error: nothing was changed: this would change prod-eu, prod-us. Add --yes to confirm.\n',
     })
   })
 
@@ -111,16 +111,20 @@ describe('--profile with a pattern', () => {
   })
 
   it.each([
-    [['--profile', 'nosuch*', 'list_vhosts'], 78, "No profile matches 'nosuch*': there are prod-eu, prod-us, staging."],
+    [
+      ['--profile', 'nosuch*', 'list_vhosts'],
+      78,
+      "No profile matches 'nosuch*': available profiles are prod-eu, prod-us, staging.",
+    ],
     [['--profile', '!prod-EU', '--yes', 'add_vhost', 'a'], 78, "No profile matches 'prod-EU'"],
-    [['--profile', 'prod-*', '--url', 'http://mq:15672', 'list_vhosts'], 64, '--url is for one cluster'],
-    [['--profile', 'prod-*', 'top'], 64, 'top works with one cluster at a time, since it fills the screen'],
-    [['--profile', 'prod-*', 'config', 'show'], 64, 'since it asks no broker'],
-    [['--profile', 'prod-*', 'export_definitions', 'all.json'], 64, 'all.json has room for one cluster'],
+    [['--profile', 'prod-*', '--url', 'http://mq:15672', 'list_vhosts'], 64, '--url applies to one cluster'],
+    [['--profile', 'prod-*', 'top'], 64, 'top works with one cluster at a time, because it is a full-screen view'],
+    [['--profile', 'prod-*', 'config', 'show'], 64, 'because it does not contact a broker'],
+    [['--profile', 'prod-*', 'export_definitions', 'all.json'], 64, 'all.json can hold the output of only one cluster'],
     [
       ['--profile', 'prod-*', 'apply', 'a.yaml', '--yes', '--undo-file', 'u.yaml'],
       64,
-      '--undo-file is for one cluster',
+      '--undo-file applies to one cluster',
     ],
   ])('refuses %j', async (words, exitCode, reason) => {
     expect(await run(...words)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})

@@ -98,7 +98,7 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
     it(`refuses to put the secret of ${words[0]} on a command line`, async () => {
       const {stdout, stderr, exitCode} = await runVia(words, {RMQCTL_VIA: tell, ...always})
       expect({stdout, exitCode}).toEqual({stdout: '', exitCode: 64})
-      expect(stderr).toMatch(/holds a secret.*--via-secrets-in-argv/)
+      expect(stderr).toMatch(/contains a secret.*--via-secrets-in-argv/)
       expect(stderr).not.toContain('s3cret')
     })
   }
@@ -112,7 +112,7 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
 describe.skipIf(process.platform === 'win32')('if the management API does not answer', () => {
   const nowhere = {RMQCTL_URL: 'http://127.0.0.1:9', RMQCTL_RETRIES: '0'}
   const env = {RMQCTL_VIA: tell, ...nowhere}
-  const note = "Note: http://127.0.0.1:9 refused the connection, so the node's own tool does it.\n"
+  const note = "Note: http://127.0.0.1:9 refused the connection, so the node's CLI tool is used.\n"
 
   it('runs the tool with what was typed, without values from the settings', async () => {
     const {stdout, stderr, exitCode} = await runVia(['list_queues', '-p', 'x', 'name'], env)
@@ -179,7 +179,7 @@ describe.skipIf(process.platform === 'win32')('the exit code of a command that -
     ],
     [['--via', folder, 'reset'], {}, 69, /cannot be run: EACCES\.\n$/],
     [['--via', 'ssh {host}', '-n', 'rabbit@mq1', 'reset'], {}, 78, /^Error: --via runs ssh/],
-    [['--via', 'ssh {host} {command}', 'reset'], {}, 64, /^Error: --via needs the name of a node/],
+    [['--via', 'ssh {host} {command}', 'reset'], {}, 64, /^Error: --via requires a node name/],
     [
       ['--via', 'ssh {host} {command}', '-n', 'rabbit', '--url', 'http://mq', 'reset'],
       {},
@@ -190,7 +190,7 @@ describe.skipIf(process.platform === 'win32')('the exit code of a command that -
       ['--via', 'ssh {host} {command}', '--url', 'http://mq', 'reset'],
       {RABBITMQ_NODENAME: 'rabbit@here'},
       64,
-      /^Error: --via needs the name of a node/,
+      /^Error: --via requires a node name/,
     ],
     [
       ['--via', 'ssh {host} {command}', '-n', 'rabbit@-oProxyCommand=x', 'reset'],

@@ -56,6 +56,6 @@ it.each([
 ])('%s sends nothing that an old broker would ignore', async (line, exitCode) => {
   const broker = new FakeBroker('3.8.19')
   const outcome = await run(...line.replace('FILE', writeDefinitionsFile(definitions)).split(' '))
-  const stderr = expect.stringContaining('RabbitMQ 3.8.19 does not have streams, which came with 3.9')
+  const stderr = expect.stringContaining('RabbitMQ 3.8.19 does not have streams, added in 3.9')
   expect({...outcome, writes: broker.writes}).toMatchObject({exitCode, stderr, writes: []})
 })

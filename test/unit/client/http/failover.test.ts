@@ -128,8 +128,8 @@ describe('several endpoints', () => {
     expect(error).not.toBeInstanceOf(HttpError)
     // Without a name server, the code is EAI_AGAIN.
     expect(error.message.replace('EAI_AGAIN', 'ENOTFOUND')).toBe(
-      `None of the endpoints answered the request: ${a} refused the connection; ` +
-        `The host nope.invalid of ${b} cannot be resolved (ENOTFOUND); ${c} answered 503 to GET /api/overview.`,
+      `All endpoints failed: ${a} refused the connection; ` +
+        `The host nope.invalid of ${b} cannot be resolved (ENOTFOUND); ${c} returned 503 for GET /api/overview.`,
     )
   })
 
@@ -219,7 +219,7 @@ describe('the time of several endpoints', () => {
     const error = await expectToolError(open([b ?? '', a ?? ''], {timeout: 1}).get('/overview'))
     expect(error.exit).toBe('temporary')
     expect(error.message).toBe(
-      `None of the endpoints answered the request: ${b} did not answer within 0.5 seconds; ${a} refused the connection.`,
+      `All endpoints failed: ${b} did not respond within 0.5 seconds; ${a} refused the connection.`,
     )
   })
 })

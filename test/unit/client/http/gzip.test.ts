@@ -68,7 +68,7 @@ describe('a compressed answer', () => {
       const error = await expectToolError((await compressed(bytes)).http.get('/queues'))
       expect(error).toMatchObject({
         exit: 'unavailable',
-        message: expect.stringMatching(/broke off its answer|not a management/),
+        message: expect.stringMatching(/sent an incomplete response|not a management/),
       })
     })
   }

@@ -76,7 +76,7 @@ describe('TLS', () => {
       const port = await serve(options)
       expect(await ask(port, {cacert, cert: file(client.cert), key: file(client.key)})).toEqual({})
       const none = await expectToolError(ask(port, {cacert}))
-      expect(none.message).toMatch(/asks for a client certificate/)
+      expect(none.message).toMatch(/requires a trusted client certificate/)
       const wrong = await expectToolError(
         ask(port, {cacert, cert: file(unknownClient.cert), key: file(unknownClient.key)}),
       )
@@ -95,7 +95,10 @@ describe('TLS', () => {
   it('suggests http if the port does not use TLS', async () => {
     const port = await servers.http((_request, response) => response.end('{}'))
     const error = await expectToolError(open(`https://127.0.0.1:${port}`).get('/overview'))
-    expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/does not speak TLS: try http:/)})
+    expect(error).toMatchObject({
+      exit: 'unavailable',
+      message: expect.stringMatching(/does not support TLS: try http:/),
+    })
   })
 
   it('suggests https if only the port uses TLS', async () => {

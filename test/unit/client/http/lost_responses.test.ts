@@ -61,8 +61,8 @@ describe('a node that is about to stop', () => {
 describe('a change whose answer is lost', () => {
   for (const [name, lose] of [
     ['the connection was reset', drop],
-    ['a gateway answered 502', gateway(502)],
-    ['a gateway answered 503', gateway(503)],
+    ['a gateway returned 502', gateway(502)],
+    ['a gateway returned 503', gateway(503)],
   ] as const) {
     it(`is sent to the next endpoint, because ${name}`, async () => {
       expect(await (await openLosing([lose])).put('/x', {})).toBe(204)
@@ -130,7 +130,7 @@ describe('a change whose answer is lost', () => {
     it(`stays in doubt if ${name}`, async () => {
       const error = await expectToolError(change(await openLosing(lost, 204, more)))
       expect(error).toBeInstanceOf(UnknownOutcome)
-      expect(error.message).toMatch(/ (PUT|POST) \/api\/x was sent but not answered, so it may have taken effect\.$/)
+      expect(error.message).toMatch(/ (PUT|POST) \/api\/x was sent but got no response, so it may have taken effect\.$/)
       expect(arrived).toHaveLength(1)
     })
   }

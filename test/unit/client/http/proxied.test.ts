@@ -120,9 +120,7 @@ describe('a request through a proxy', () => {
         expectToolError(open(`${scheme}://mq.example:1`, {proxy: await proxied(1, {status})}).get('/overview'))
       expect(await ask(407)).toMatchObject({
         exit: 'config',
-        message: expect.stringMatching(
-          /^The proxy http:\/\/127\.0\.0\.1:\d+ of HTTP_PROXY refused the user or password/,
-        ),
+        message: expect.stringMatching(/^The proxy http:\/\/127\.0\.0\.1:\d+ of HTTP_PROXY rejected the credentials/),
       })
       const proxy = await proxied(1, {status: 407})
       expect((await expectToolError(open(`${scheme}://mq.example:1`, {proxy}).put('/x', {}))).message).not.toContain(
@@ -153,9 +151,7 @@ describe('a request through a proxy', () => {
       const error = await expectToolError(
         open([`${scheme}://a.example`, `${scheme}://b.example`], {proxy}).put('/x', {}),
       )
-      expect(error.message).toMatch(
-        /^None of the endpoints answered the request: The proxy .* a\.example .* b\.example/,
-      )
+      expect(error.message).toMatch(/^All endpoints failed: The proxy .* a\.example .* b\.example/)
     })
   }
 
@@ -165,7 +161,7 @@ describe('a request through a proxy', () => {
     expect(error).toMatchObject({
       exit: 'temporary',
       limit: 'connect',
-      message: expect.stringMatching(/^The proxy .* made no connection to mq\.example within 0\.3 seconds\.$/),
+      message: expect.stringMatching(/^The proxy .* did not connect to mq\.example within 0\.3 seconds\.$/),
     })
   })
 
@@ -179,7 +175,7 @@ describe('a request through a proxy', () => {
     const error = await expectToolError(open('https://mq.example', {proxy}).get('/overview'))
     expect(error).toMatchObject({
       exit: 'unavailable',
-      message: expect.stringMatching(/^The proxy .* for mq\.example, since it closed the connection: /),
+      message: expect.stringMatching(/^The proxy .* for mq\.example, because it closed the connection: /),
     })
     expect(asked).toBe(1)
   })

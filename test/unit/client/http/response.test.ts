@@ -12,7 +12,7 @@ describe('an error of the broker', () => {
       {error: 'bad_request', reason: 'tags_not_present'},
       'dataError',
       'tags_not_present',
-      /answered 400 to GET \/api\/x: tags_not_present\.$/,
+      /returned 400 for GET \/api\/x: tags_not_present\.$/,
     ],
     [
       400,
@@ -34,7 +34,7 @@ describe('an error of the broker', () => {
       {error: 'Object Not Found', reason: 'Not Found'},
       'dataError',
       'Not Found',
-      /answered 404 to GET \/api\/x: Not Found\.$/,
+      /returned 404 for GET \/api\/x: Not Found\.$/,
     ],
     [409, {error: 'conflict'}, 'dataError', 'conflict', /409/],
     [
@@ -42,7 +42,7 @@ describe('an error of the broker', () => {
       {error: 'not_authorized', reason: 'Login failed'},
       'noPermission',
       'Login failed',
-      /refused the user "guest" or its password \(401\): name another user with --username/,
+      /refused the user "guest" or its password \(401\): set another user with --username/,
     ],
     [
       401,
@@ -73,7 +73,7 @@ describe('an error of the broker', () => {
       {error: 'internal', reason: 'boom \u001b[31m\u202e'},
       'unavailable',
       'boom \u001b[31m\u202e',
-      /500 to GET \/api\/x: boom \[31m\.$/,
+      /500 for GET \/api\/x: boom \[31m\.$/,
     ],
     [
       503,
@@ -101,8 +101,8 @@ describe('an error of the broker', () => {
   })
 
   for (const [status, exit, message] of [
-    [405, 'dataError', /answered 405 to PUT \/api\/x: this release/],
-    [500, 'unavailable', /answered 500 to PUT \/api\/x: see its log/],
+    [405, 'dataError', /returned 405 for PUT \/api\/x: this RabbitMQ version/],
+    [500, 'unavailable', /returned 500 for PUT \/api\/x: see its log/],
     [401, 'noPermission', /refused the user/],
   ] as const) {
     it(`may lack a body, ${status}`, async () => {
@@ -129,16 +129,16 @@ describe('a server that is not the management API', () => {
     ],
     ['nothing', {status: 204, headers: {}, body: ''}, (client) => client.get('/overview'), /not a management API/],
     [
-      'broken JSON',
+      'invalid JSON',
       {body: '{"s3cret": '},
       (client) => client.get('/overview'),
-      /answered GET \/api\/overview with broken JSON\.$/,
+      /responded to GET \/api\/overview with invalid JSON\.$/,
     ],
     [
       '404 with a page',
       {status: 404, headers: html, body: page},
       (client) => client.delete('/x'),
-      /404 to DELETE .* path prefix/,
+      /404 for DELETE .* path prefix/,
     ],
     [
       '404 to a collection',

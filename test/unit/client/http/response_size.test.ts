@@ -40,9 +40,7 @@ describe('an answer that would take a minute and gigabytes to read', () => {
       const {user, system} = process.cpuUsage(start)
       expect(error).toMatchObject({
         exit: 'unavailable',
-        message: expect.stringMatching(
-          /with more data than this tool can read: ask for fewer columns or for one vhost\.$/,
-        ),
+        message: expect.stringMatching(/with more data than rmqctl can read: request fewer columns or one vhost\.$/),
       })
       expect((user + system) / 1e6).toBeLessThan(5)
     })

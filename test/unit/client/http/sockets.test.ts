@@ -30,7 +30,8 @@ describe('a connection', () => {
     const port = await servers.tcp((socket) => socket.once('data', () => socket.end(count++ === 0 ? answers : '')))
     const client = open(`http://127.0.0.1:${port}`)
     expect(await client.get('/overview')).toEqual({})
-    const stopped = /(without an answer|refused the connection): it answered before, so the broker .* may have stopped/
+    const stopped =
+      /(without a response|refused the connection): it responded earlier, so the broker .* may have stopped/
     expect((await expectToolError(client.get('/overview'))).message).toMatch(stopped)
     await servers.close()
     expect((await expectToolError(client.get('/overview'))).message).toMatch(stopped)
@@ -56,43 +57,51 @@ describe('a connection', () => {
   })
 
   const broken: Array<[string, (socket: Socket) => void, RegExp]> = [
-    ['closed', (socket) => socket.once('data', () => socket.end()), /closed the connection without an answer: .*https/],
-    ['reset', (socket) => socket.once('data', () => socket.resetAndDestroy()), /without an answer \(ECONNRESET\)/],
+    [
+      'closed',
+      (socket) => socket.once('data', () => socket.end()),
+      /closed the connection without a response: .*https/,
+    ],
+    ['reset', (socket) => socket.once('data', () => socket.resetAndDestroy()), /without a response \(ECONNRESET\)/],
     [
       'that greets as AMQP',
       (socket) => socket.once('data', () => socket.end('AMQP\0\0\x09\x01')),
       /is the AMQP port of the broker/,
     ],
-    ['that answers garbage', (socket) => socket.once('data', () => socket.end('SSH-2.0-x\r\n')), /does not speak HTTP/],
+    [
+      'that answers garbage',
+      (socket) => socket.once('data', () => socket.end('SSH-2.0-x\r\n')),
+      /did not respond with HTTP/,
+    ],
     [
       'that answers a TLS alert',
       (socket) => socket.once('data', () => socket.end('\x15\x03\x01\x00\x02\x02\x16')),
-      /speaks TLS: try https/,
+      /requires TLS: try https/,
     ],
     [
       'broken off by its length',
       (socket) => socket.once('data', () => socket.end(`${head}content-length: 9\r\n\r\n[1,2]`)),
-      /broke off its answer/,
+      /sent an incomplete response/,
     ],
     [
       'broken off in chunks',
       (socket) => socket.once('data', () => socket.end(`${head}transfer-encoding: chunked\r\n\r\n5\r\n[1,2]\r\n`)),
-      /broke off its answer/,
+      /sent an incomplete response/,
     ],
     [
       'broken off without a length',
       (socket) => socket.once('data', () => socket.end(`${head}\r\n[1,2`)),
-      /broken JSON/,
+      /invalid JSON/,
     ],
     [
       'broken off in the head',
       (socket) => socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncont')),
-      /without an answer/,
+      /without a response/,
     ],
     [
       'with broken chunks',
       (socket) => socket.once('data', () => socket.write(`${head}transfer-encoding: chunked\r\n\r\nzz\r\n`)),
-      /broke off|does not speak HTTP/,
+      /incomplete response|did not respond with HTTP/,
     ],
   ]
   for (const [name, behave, message] of broken) {
@@ -112,7 +121,7 @@ describe('a connection', () => {
       if (isWhole) await client.put('/vhosts/a', {})
       else {
         expect((await expectToolError(client.put('/vhosts/a', {}))).message).toMatch(
-          / PUT \/api\/vhosts\/a was sent but not answered, so it may have taken effect\.$/,
+          / PUT \/api\/vhosts\/a was sent but got no response, so it may have taken effect\.$/,
         )
       }
       expect(requests).toBe(2)
@@ -138,7 +147,7 @@ describe('the time', () => {
     const error = await expectToolError(client.withCredentials({username: 'a', password: 'b'}).get('/overview'))
     expect(error).toBeInstanceOf(TimedOut)
     expect(error).toMatchObject({exit: 'temporary', limit: 'deadline'})
-    expect(error.message).toMatch(/did not answer within 1 seconds?\.$/)
+    expect(error.message).toMatch(/did not respond within 1 seconds?\.$/)
     expect(await expectToolError(client.get('/overview'))).toBeInstanceOf(TimedOut)
   })
 

@@ -18,7 +18,7 @@ describe('an answer with a malformed inner part', () => {
       exitCode: 69,
       stdout: '',
       stderr: expect.stringMatching(
-        /^Error: what http:\/\/localhost:15672 answered to GET \/api\/users\?columns=name%2Ctags makes no sense \(.+\): is it RabbitMQ's management API\?\n$/,
+        /^Error: the response from http:\/\/localhost:15672 to GET \/api\/users\?columns=name%2Ctags is invalid \(.+\): is it RabbitMQ's management API\?\n$/,
       ),
     })
   })

@@ -23,9 +23,9 @@ const shape = {
 
 describe('an answer that is not in the form of RabbitMQ', () => {
   const lists: Array<[body: string, message: RegExp]> = [
-    ['{"error":"x"}', /the whole is an object, not a list\.$/],
-    ['"x"', /the whole is a string, not a list\.$/],
-    ['null', /the whole is null, not a list\.$/],
+    ['{"error":"x"}', /the body is an object, not a list\.$/],
+    ['"x"', /the body is a string, not a list\.$/],
+    ['null', /the body is null, not a list\.$/],
     ['[null]', /item 1 is null, not an object\.$/],
     ['[{"name":"a"},["b"]]', /item 2 is a list, not an object\.$/],
     ['[{}]', /name of item 1 is missing, not a string\.$/],
@@ -42,9 +42,7 @@ describe('an answer that is not in the form of RabbitMQ', () => {
       const error = await expectToolError((await client({body})).list<Queue>('/queues', {}, shape))
       expect(error).toBeInstanceOf(UnexpectedResponse)
       expect(error.exit).toBe('unavailable')
-      expect(error.message).toMatch(
-        /^http:\/\/127\.0\.0\.1:\d+ answered GET \/api\/queues with JSON that RabbitMQ would not send/,
-      )
+      expect(error.message).toMatch(/^http:\/\/127\.0\.0\.1:\d+ responded to GET \/api\/queues with unexpected JSON/)
       expect(error.message).toMatch(message)
     })
   }
@@ -71,6 +69,6 @@ describe('an answer that is not in the form of RabbitMQ', () => {
 
   it('is broken JSON if it is nested too deeply', async () => {
     const body = `${'['.repeat(1_000_000)}1.0`
-    expect((await expectToolError((await client({body})).get('/x'))).message).toMatch(/ with broken JSON\.$/)
+    expect((await expectToolError((await client({body})).get('/x'))).message).toMatch(/ with invalid JSON\.$/)
   })
 })

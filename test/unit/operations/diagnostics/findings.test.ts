@@ -52,9 +52,9 @@ describe('the rules of doctor', () => {
       {name: 'a@three', running: false},
     ]
     expect(say({nodes})).toEqual([
-      'node a@three does not run',
-      'node a@one has lost contact with a@two',
-      'node a@two uses 95 of 100 file descriptors, and soon accepts no more connections',
+      'node a@three is down',
+      'node a@one reports a network partition: it cannot reach a@two',
+      'node a@two uses 95 of 100 file descriptors, and will soon refuse connections',
     ])
   })
 
@@ -70,11 +70,11 @@ describe('the rules of doctor', () => {
     [
       'only the outage of a stopped node',
       {nodes: [node('n1', '4.2.5'), {...node('n2', '3.13.7', false), being_drained: true}]},
-      /^node n2 does not run$/,
+      /^node n2 is down$/,
     ],
     ['disabled statistics', {lacksStatistics: true}, /not checked: .* management_agent\.disable_metrics_collector/],
     ['a node without statistics', {nodes: [{name: 'n1', running: true}]}, /^node n1 reports no statistics/],
-    ['an unsynchronised mirror', {unsynchronisedQueues: [queue('a')]}, /^queue "a" has a mirror that lacks messages/],
+    ['an unsynchronised mirror', {unsynchronisedQueues: [queue('a')]}, /^queue "a" has an unsynchronised mirror/],
   ])('find %s', (_, facts, sentence) => {
     expect(say(facts)).toEqual([expect.stringMatching(sentence)])
   })
@@ -231,7 +231,7 @@ describe('the rules of doctor', () => {
     // The user may not see policies, but the queue shows what they set.
     const effective_policy_definition = {'max-length': 9, overflow: 'reject-publish'}
     expect(say({queues: [queue('a', {...full, consumers: 1, effective_policy_definition})]})).toEqual([
-      'queue "a" has reached its limit of 9 messages, and refuses new messages',
+      'queue "a" has reached its limit of 9 messages, and rejects publishes',
     ])
   })
 
@@ -245,8 +245,8 @@ describe('the rules of doctor', () => {
     const binding = {source: 'dlx', vhost: '/', destination: 'a', destination_type: 'queue', routing_key: 'a.dead'}
     const bindings = [binding] as Snapshot['bindings']
     expect(say({queues, bindings, exchanges: [exchange('dlx', 'direct')]})).toEqual([
-      'exchange "dlx" sends routing key "b.dead" to no queue, so the dead letters of queue "b" are lost',
-      'exchange "dlx" sends routing key "c" to no queue, so the dead letters of queue "c" are lost',
+      'exchange "dlx" sends routing key "b.dead" to no queue, so dead-lettered messages from queue "b" are lost',
+      'exchange "dlx" sends routing key "c" to no queue, so dead-lettered messages from queue "c" are lost',
     ])
     expect(say({queues, bindings, exchanges: [exchange('dlx', 'fanout')]})).toEqual([])
     expect(say({queues, exchanges: [exchange('dlx', 'direct', {policy: 'alternate'})]})).toEqual([])
@@ -256,7 +256,7 @@ describe('the rules of doctor', () => {
     ['direct', 'order', 'direct', 'other', 'error', 'sends routing key "order" to no queue'],
     ['direct', 'order', 'direct', 'jobs', 'warning', 'sends routing key "order" to no queue'],
     ['topic', 'order.*', 'topic', 'invoice.#', 'error', 'sends routing keys "order.*" to no queue'],
-    ['fanout', '', 'direct', 'jobs', 'warning', 'routes only some routing keys'],
+    ['fanout', '', 'direct', 'jobs', 'warning', 'matches only some routing keys'],
     ['direct', 'order', 'direct', 'order'],
     ['topic', 'order.*', 'topic', 'order.#'],
     ['direct', 'order', 'x-delayed-message', 'other'],
@@ -272,14 +272,14 @@ describe('the rules of doctor', () => {
 
   it('tell a policy that another one hides from one for all other queues', () => {
     const queues = [queue('a.1'), queue('a.2'), queue('b')]
-    const hidden = (message: string) => [`policy ${message} goes before it`]
+    const hidden = (message: string) => [`policy ${message} takes precedence`]
     expect(say({queues, policies: [policy('all', '', 5), policy('a', '^a', 1)]})).toEqual(
-      hidden('"a" has no effect on queue "a.1" or any other, since policy "all"'),
+      hidden('"a" has no effect on queue "a.1" or any other, because policy "all"'),
     )
     const [, , b] = queues
     expect(say({queues: [queue('b')], policies: [policy('all', '', 1), policy('b', '^b', 5)]})).toEqual([])
     expect(say({queues: b ? [b] : [], policies: [policy('all', '', 1), policy('b', '^b', 1)]})).toEqual(
-      hidden('"b" has no effect on queue "b" or any other, since policy "all"'),
+      hidden('"b" has no effect on queue "b" or any other, because policy "all"'),
     )
   })
 
@@ -287,7 +287,7 @@ describe('the rules of doctor', () => {
     const losing = {publish_details: {avg_rate: 5}, drop_unroutable_details: {avg_rate: 5}}
     const channels: ChannelSnapshot[] = [{...held(0, 0, [], []), message_stats: losing}]
     expect(say({channels, connections: [connection]})).toEqual([
-      'vhost "/" gets 5.0 messages a second that reach no queue',
+      'vhost "/" gets 5.0 unroutable messages per second, which are dropped',
     ])
     expect(say({channels, connections: [{...connection, protocol: 'MQTT 3.1.1'}]})).toEqual([])
     const busy = (name: string, rate: number) => ({
@@ -295,7 +295,7 @@ describe('the rules of doctor', () => {
       message_stats: {publish_in_details: {avg_rate: rate}},
     })
     expect(say({channels, exchanges: [busy('', 20), busy('events', 5)]})).toEqual([
-      'exchange "events" gets 5.0 messages a second that reach no queue',
+      'exchange "events" gets 5.0 unroutable messages per second, which are dropped',
     ])
     const partly = {...losing, publish_details: {avg_rate: 7}}
     expect(say({channels: channels.map((each) => ({...each, message_stats: partly}))})).toEqual([])
@@ -309,12 +309,12 @@ describe('the text of findings', () => {
     const text = (showsAll: boolean) =>
       formatFindings(found, {width: 80, colorize: (category) => `<${category}>`, isVerbose: showsAll})
     expect(text(false).split('\n').slice(0, 4)).toEqual([
-      '<down>     node a@one does not run',
+      '<down>     node a@one is down',
       '           rmqctl cluster_status',
       '<backlog>  queue "a" has 1 message and no consumer',
       '           rmqctl describe_queue -p / a',
     ])
-    expect(text(false)).toMatch(/ … and 2 more like these: --verbose shows all\n$/)
+    expect(text(false)).toMatch(/ … and 2 more similar findings: use --verbose to show all\n$/)
     expect(text(true)).toContain('queue "g"')
     expect(formatFindings([], {width: 80, colorize: (category) => category, isVerbose: true})).toBe('')
   })

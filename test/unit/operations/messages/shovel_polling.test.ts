@@ -78,7 +78,7 @@ describe('the loop that polls a shovel', () => {
       200,
       [{name: 'shovel', vhost: '/', node: 'rabbit@one', reason: 'access refused'}],
     ])
-    await expect(followShovel()).rejects.toThrow("the broker moves no messages out of 'source': access refused.")
+    await expect(followShovel()).rejects.toThrow("the shovel is not moving messages out of 'source': access refused.")
     expect(broker.shovels.size).toBe(0)
   })
 

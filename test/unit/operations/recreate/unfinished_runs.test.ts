@@ -130,9 +130,9 @@ describe('with an interrupted run', () => {
     const abort = (...args: string[]) => run(command, '--abort', ...args)
 
     it.each([
-      ['the run has not begun', interruptAtStart, 'is as before', 'classic'],
-      ['the messages are in the temporary queue', () => interrupt(classic), 'is as before', 'classic'],
-      ['the queue is missing', () => interrupt(), 'is as before', 'classic'],
+      ['the run has not begun', interruptAtStart, 'is in its original state', 'classic'],
+      ['the messages are in the temporary queue', () => interrupt(classic), 'is in its original state', 'classic'],
+      ['the queue is missing', () => interrupt(), 'is in its original state', 'classic'],
       ['the new queue exists', () => interrupt(quorum), 'was already replaced', 'quorum'],
     ])('restores messages, bindings, shovels and users if %s', async (_, arrange, result, type) => {
       arrange()
@@ -172,8 +172,8 @@ describe('with an interrupted run', () => {
     it.each([
       ['--dry-run', 0, /^Dry run: nothing was changed\. It would abort the replacement of 'orders'/],
       ['--vhost web', 0, /^Note: the replacement of 'orders' in vhost '\/' is unfinished, but was not named/],
-      ['--disconnect', 64, /^Error: --abort and --disconnect exclude each other/],
-      ['--allow-data-loss', 64, /^Error: --abort and --allow-data-loss exclude each other/],
+      ['--disconnect', 64, /^Error: --abort and --disconnect are mutually exclusive/],
+      ['--allow-data-loss', 64, /^Error: --abort and --allow-data-loss are mutually exclusive/],
     ])('writes nothing with %s', async (args, exitCode, stderr) => {
       interrupt()
       expect(await abort(...args.split(' '))).toMatchObject({exitCode, stderr: expect.stringMatching(stderr)})
@@ -280,7 +280,7 @@ describe('with an interrupted run', () => {
 
     it('does not delete a stream that has taken the place of the queue', async () => {
       broker.addQueue('orders', createMessages(3), {'x-queue-type': 'stream'})
-      expect((await rerun()).stderr).toMatch(/'orders' stays as it was.*it needs --replace and --allow-data-loss/s)
+      expect((await rerun()).stderr).toMatch(/'orders' is unchanged.*it needs --replace and --allow-data-loss/s)
       expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual(['stream', payloads])
     })
 
@@ -289,7 +289,7 @@ describe('with an interrupted run', () => {
       ['deleted the messages', () => {}, '0 messages'],
     ])('--abort does not claim that all is as before if another client has %s', async (_, arrange, count) => {
       arrange()
-      expect((await run('apply', '--abort')).stdout).toContain(`another client, so it is not as before: ${count}`)
+      expect((await run('apply', '--abort')).stdout).toContain(`another client, so it could not be restored: ${count}`)
     })
 
     it.each([[[]], [['--dry-run']]])('names an alarm before it goes on with %j', async (args) => {
