@@ -3,7 +3,7 @@ import {parseOptions} from '../test/chaos/options.js'
 import {locateInstallationOrExit} from '../test/helpers/broker/locate.js'
 
 /**
- * Runs the chaos suite in a new network namespace. It needs root on Linux. See docs/reference/guarantees.md.
+ * Runs the chaos suite in a new network namespace. It needs root on Linux. See docs/internals/chaos-tests.md.
  *
  * Usage: npm run test:chaos [-- --seed N --rounds N --first N --broker VERSION --operations A,B --faults A,B]
  */
