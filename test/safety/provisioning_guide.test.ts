@@ -33,3 +33,17 @@ it('docs/guides/definitions.md has settings for GitHub and GitLab whose steps sh
   for (const step of gitlab) expect({step, ...(await guide.run(step))}).toMatchObject({step, exitCode: 0})
   expect((await guide.run('rmqctl diff --prune --exit-code definitions')).exitCode).toBe(0)
 })
+
+it('docs/guides/configuration-drift.md has a workflow that fails only on drift', async ({onTestFinished}) => {
+  const driftPage = pages['docs/guides/configuration-drift.md'] ?? ''
+  const runner = new GuideRunner(broker, driftPage)
+  onTestFinished(runner.remove)
+  const {jobs} = parse(parseCodeBlocks(driftPage).find(({language}) => language === 'yaml')?.text ?? '')
+  const workflow = jobs.drift.steps.flatMap(({run}: {run?: string}) => run ?? []).join('\n')
+  await runner.run('mkdir definitions\necho "{rmqctl: {vhost: orders}, policies: []}" > definitions/orders.yaml')
+  await runner.run('rmqctl apply --prune definitions')
+  expect(await runner.run(workflow)).toMatchObject({exitCode: 0})
+  await callApi(broker, 'PUT', '/policies/orders/manual', {pattern: '^debug$', definition: {'max-length': 1}})
+  expect(await runner.run(workflow)).toMatchObject({exitCode: 2})
+  expect((await runner.run('cat summary.md')).output).toContain('manual')
+})
