@@ -17,7 +17,7 @@ export function writeManPages(folder, {commands, version, options, docs}) {
     writeFileSync(join(folder, `${name}.${section}`), `${lines.join('\n')}\n`)
   }
   const read = (name) => readFileSync(join(docs, name), 'utf8').replaceAll('\r\n', '\n')
-  const exitCodes = tableRows(read('reference/exit-codes.md'), '| code | meaning |').flatMap(([code, meaning]) =>
+  const exitCodes = tableRows(read('reference/exit-codes.md'), '| Code | Meaning |').flatMap(([code, meaning]) =>
     item(code, meaning),
   )
   const general = Object.entries(options).flatMap(([title, flags]) => [
@@ -28,7 +28,7 @@ export function writeManPages(folder, {commands, version, options, docs}) {
 
   const all = Object.values(commands)
   const configuration = read('reference/configuration.md')
-  const settings = tableRows(configuration, '| flag | environment | profile key | |')
+  const settings = tableRows(configuration, '| Option | Environment variable | Profile key | Description |')
   page('rmqctl', 1, 'administer RabbitMQ over its management API', [
     ['SYNOPSIS', ['.B rmqctl', text('<command> [<arguments>] [<options>]')]],
     ['DESCRIPTION', [text(`Each command has a page of its own, such as ${pageOf('list_queues')}(1).`)]],
