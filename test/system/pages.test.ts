@@ -34,7 +34,7 @@ const prepared: Record<string, string> = {
   'docs/guides/troubleshooting.md': queues,
   'docs/guides/upgrade.md': queues,
   // The shovel is a consumer.
-  'docs/guides/terminal.md': `
+  'docs/guides/scripting.md': `
     rmqctl declare_queue --vhost orders --type quorum invoices
     rmqctl set_parameter --vhost orders shovel s '{${endpoints}, "src-queue": "invoices", "dest-queue": "paid"}'
     rmqctl await check_queue --vhost orders invoices --min consumers=1`,

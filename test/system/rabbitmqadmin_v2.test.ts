@@ -15,7 +15,7 @@ function listSubcommands(...args: string[]): string[] {
   return section.match(/(?<=^ {2})(?!help\b)\w+/gm) ?? []
 }
 
-const [, section = ''] = `${pages['docs/guides/replace-rabbitmqadmin.md']}`.split('## Commands of version 2')
+const [, section = ''] = `${pages['docs/guides/replace-rabbitmqadmin.md']}`.split('## Version 2 commands')
 
 /** The code spans in the first column of the tables. */
 const terms = (section.match(/^\|[^|]+/gm) ?? []).flatMap((cell) =>
