@@ -1,7 +1,7 @@
 import {execFile} from 'node:child_process'
-import {existsSync, mkdtempSync, rmSync} from 'node:fs'
+import {existsSync, mkdtempSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
-import {join} from 'node:path'
+import {delimiter, dirname, join} from 'node:path'
 import {promisify} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
@@ -15,20 +15,30 @@ const npm = (...args: string[]) => run('npm', [...args, '--no-audit', '--no-fund
 
 describe('the package, installed globally', () => {
   const folder = mkdtempSync(join(tmpdir(), 'rmqctl-installed-'))
-  const program = join(folder, 'bin/rmqctl')
   let archive: string
 
   beforeAll(async () => {
     const {stdout} = await npm('pack', '--json', '--pack-destination', folder)
     const [{filename}] = JSON.parse(stdout) as [{filename: string}]
     archive = join(folder, filename)
-    await npm('install', '--global', '--ignore-scripts', '--prefix', folder, archive)
+    await npm('install', '--global', '--prefix', folder, archive)
   })
   afterAll(() => rmSync(folder, {recursive: true}))
 
   it('has its manual pages where `man` looks for them', () => {
     for (const page of ['man1/rmqctl.1', 'man1/rmqctl-list_queues.1', 'man5/rmqctl.toml.5'])
       expect(existsSync(join(folder, 'share/man', page)), page).toBe(true)
+  })
+
+  it('contains its licences and every file that its pages link to', () => {
+    const installed = join(folder, 'lib/node_modules/rmqctl')
+    const files = readdirSync(installed, {recursive: true, encoding: 'utf8'})
+    expect(files).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'dist/THIRD_PARTY_LICENSES.txt']))
+    for (const page of files.filter((file) => file.endsWith('.md') && !file.startsWith('node_modules'))) {
+      const links = readFileSync(join(installed, page), 'utf8').match(/(?<=\]\(|src=")(?!https?:)[^)#"]+/g) ?? []
+      const broken = links.filter((link) => !existsSync(join(installed, dirname(page), link)))
+      expect(broken, page).toEqual([])
+    }
   })
 
   it('runs under npx without being installed', async () => {
@@ -38,14 +48,18 @@ describe('the package, installed globally', () => {
   })
 
   for (const major of [20, 22, 24, 26]) {
-    it(`runs the main commands on Node.js ${major}`, async () => {
+    it(`installs and runs the main commands on Node.js ${major}`, async () => {
       await clearState(broker)
-      const node = locateNodejs(major)
-      const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url}
-      const rmqctl = async (...args: string[]) => (await run(node, [program, ...args], {env, cwd: folder})).stdout
+      // This selects both Node.js and the npm that ships with it.
+      const PATH = [dirname(locateNodejs(major)), process.env.PATH].join(delimiter)
+      const prefix = join(folder, `node-${major}`)
+      const installArgs = ['install', '--global', '--engine-strict', '--no-audit', '--prefix', prefix, archive]
+      await run('npm', installArgs, {env: {...process.env, PATH}, cwd: folder})
+      const options = {env: {PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url}, cwd: folder}
+      const rmqctl = async (...args: string[]) => (await run(join(prefix, 'bin/rmqctl'), args, options)).stdout
       const [vhost, user] = [`${namePrefix}_v`, `${namePrefix}_u`]
 
-      expect((await run(node, ['--version'])).stdout).toMatch(new RegExp(`^v${major}\\.`))
+      expect((await run('node', ['--version'], options)).stdout).toMatch(new RegExp(`^v${major}\\.`))
       expect(await rmqctl('add_vhost', vhost)).toBe(`Adding vhost "${vhost}" ...\n`)
       expect(await rmqctl('-q', 'add_user', user, 's3cret')).toBe('')
       expect(await rmqctl('-q', 'set_permissions', '-p', vhost, user, '^a', '.*', '')).toBe('')
