@@ -3,13 +3,35 @@ import {join, relative} from 'node:path'
 
 export const separator = `\n${'-'.repeat(80)}\n\n`
 
-/** The texts for packages that ship none, and for the code that a package embeds, by the name of the package. */
-const additions = {
-  '@cfworker/json-schema': () => formatMit('Jeremy Danyow'),
-  undici: () => `undici contains llhttp (MIT)\n\n${formatMit('Fedor Indutny, 2018')}`,
+/** Copyright holders of MIT-licensed packages that ship no licence file. */
+const missingHolders = {'@cfworker/json-schema': 'Jeremy Danyow'}
+
+/** MIT-licensed code that a package embeds but does not credit in its top-level licence file, with its copyright holder. */
+const embeddedCode = {
+  '@cfworker/json-schema': {
+    'code from Ajv': 'Evgeny Poberezkin',
+    'code from Punycode.js': 'Mathias Bynens',
+    'a regular expression for URLs': 'Diego Perini',
+  },
+  undici: {
+    llhttp: 'Fedor Indutny, 2018',
+    'an implementation of fetch': '2020 Ethan Arrowood',
+    'code from formdata-polyfill': 'Jimmy Wärting',
+    'code from fetch-blob': 'David Frank',
+    'code from Node.js': 'Node.js contributors',
+  },
 }
 
-/** These are under the same terms as rmqctl. */
+/** The bundler adds these helpers, which belong to no package in the bundle. */
+const bundlerCode = {
+  'runtime helpers from rolldown': '2024-present VoidZero Inc. & Contributors',
+  'runtime helpers derived from esbuild': '2020 Evan Wallace',
+}
+
+const formatEmbedded = (container, parts = {}) =>
+  Object.entries(parts).map(([part, holder]) => `${container} contains ${part} (MIT)\n\n${formatMit(holder)}`)
+
+/** Returns the MIT licence text with another copyright holder. */
 const formatMit = (holder) =>
   readFileSync(new URL('../LICENSE', import.meta.url), 'utf8')
     .trim()
@@ -28,13 +50,16 @@ export function collectLicenses(root, chunks) {
   const findPackage = (path) => /^(?:[^:]*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path.replaceAll('\\', '/')) ?? []
   const directories = [...new Set(inputs.flatMap(findPackage))].sort()
   if (directories.length === 0) throw new Error('No package was found in the bundle.')
-  return directories.map((directory) => readLicense(join(root, directory))).join(separator)
+  const packages = directories.map((directory) => readLicense(join(root, directory)))
+  return [...packages, `${formatEmbedded('The bundle', bundlerCode).join('\n\n')}\n`].join(separator)
 }
 
 function readLicense(directory) {
   const {name, version, license} = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
   const file = readdirSync(directory).find((entry) => /^licen[cs]e/i.test(entry))
-  const texts = [file && readFileSync(join(directory, file), 'utf8').trim(), additions[name]?.()].filter(Boolean)
-  if (texts.length === 0) throw new Error(`${name} has no licence text: add it to scripts/licenses.js.`)
+  const holder = missingHolders[name]
+  const text = file ? readFileSync(join(directory, file), 'utf8').trim() : holder && formatMit(holder)
+  if (!text) throw new Error(`${name} has no licence text: add it to scripts/licenses.js.`)
+  const texts = [text, ...formatEmbedded(name, embeddedCode[name])]
   return `${name} ${version} (${license})\n\n${texts.join('\n\n')}\n`
 }

@@ -29,6 +29,11 @@ describe('the packages in the bundle', () => {
   it('come with the licences that their own files lack', () => {
     expect(licenses).toContain('Copyright (c) Jeremy Danyow')
     expect(licenses).toContain('undici contains llhttp (MIT)')
+    expect(licenses).toContain('@cfworker/json-schema contains code from Ajv (MIT)')
+  })
+
+  it.each(['undici/lib/web/fetch/LICENSE', 'rolldown/LICENSE'])('come with the copyright notice in %s', (file) => {
+    expect(licenses).toContain(/^Copyright .*/m.exec(read(`node_modules/${file}`))?.[0])
   })
 
   it('fail the build if one has no licence text', () => {
