@@ -36,7 +36,7 @@ function run(command, ...args) {
 /** Installs the packages of package-lock.json if node_modules is missing or differs. */
 export function install() {
   if (isInstalled()) return
-  console.error('Installing the packages of package-lock.json …')
+  console.error('Installing dependencies …')
   // Within `npm install --global`, npm would install these packages globally too.
   // On Windows, `npm` is a batch file, which only a shell can start.
   const npm = process.env.npm_execpath?.endsWith('npm-cli.js') ? [process.execPath, process.env.npm_execpath] : ['npm']
@@ -56,6 +56,7 @@ export function build() {
   const files = [
     'scripts/build.js',
     'scripts/licenses.js',
+    'scripts/man_pages.js',
     'scripts/manifest.js',
     'scripts/trimming.js',
     'rolldown.config.js',
