@@ -1,14 +1,14 @@
 /**
- * Builds one executable that needs no Node.js. It is a single executable application of Node.js 26, which is installed from its
- * npm package.
+ * Builds a single executable application that embeds the Node.js running this script, which must be an official build of
+ * Node.js 26 or later.
  *
- * Usage: node scripts/standalone.js [directory] [processor] (default: `standalone`, and the processor of this machine)
+ * Usage: node scripts/standalone.js [DIRECTORY] [ARM64_NODE] (default directory: `standalone`)
  *
- * On Linux for x64, the processor can be `arm64`. That needs Debian's packages qemu-user, libc6-arm64-cross,
- * libstdc++6-arm64-cross and libatomic1-arm64-cross.
+ * To cross-build on Linux x64, pass `bin/node` from the arm64 archive of the same Node.js version. This requires the Debian
+ * packages qemu-user, libc6-arm64-cross, libstdc++6-arm64-cross and libatomic1-arm64-cross.
  */
 import {spawnSync} from 'node:child_process'
-import {mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import Module from 'node:module'
 import {tmpdir} from 'node:os'
 import {join, resolve} from 'node:path'
@@ -16,16 +16,21 @@ import {join, resolve} from 'node:path'
 import {separator} from './licenses.js'
 import {build, install, root} from './setup.js'
 
+const builder = process.execPath
+const [target = join(root, 'standalone'), node = builder] = process.argv.slice(2)
+const nodeLicense = join(node, process.platform === 'win32' ? '../LICENSE' : '../../LICENSE')
+const blocker = findBlocker()
+if (blocker) {
+  console.error(`Cannot build the standalone executable: ${blocker}.`)
+  console.error('Run this script with Node.js 26 or later, unpacked from an archive from nodejs.org.')
+  process.exit(1)
+}
+
 install()
 build()
 const {build: bundle} = await import('rolldown')
 const {default: options} = await import('../rolldown.config.js')
-const {tsImport} = await import('tsx/esm/api')
-const {portableNodeOf} = await tsImport('../test/helpers/nodejs.ts', import.meta.url)
-const [target = join(root, 'standalone'), processor = process.arch] = process.argv.slice(2)
-const builder = portableNodeOf(26)
-const node = portableNodeOf(26, processor)
-const emulator = processor === process.arch ? [] : ['/usr/bin/qemu-aarch64', '-L', '/usr/aarch64-linux-gnu']
+const emulator = node === builder ? [] : ['/usr/bin/qemu-aarch64', '-L', '/usr/aarch64-linux-gnu']
 const output = resolve(target, process.platform === 'win32' ? 'rmqctl.exe' : 'rmqctl')
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-standalone-'))
 try {
@@ -55,15 +60,23 @@ try {
   mkdirSync(target, {recursive: true})
   run(builder, ['--build-sea', config])
   if (process.platform === 'darwin') run('codesign', ['--sign', '-', output])
-  const licenses = [join(root, 'dist/THIRD_PARTY_LICENSES.txt'), join(node, '../../LICENSE')]
+  const licenses = [join(root, 'dist/THIRD_PARTY_LICENSES.txt'), nodeLicense]
   const texts = licenses.map((file) => readFileSync(file, 'utf8'))
   writeFileSync(join(target, 'THIRD_PARTY_LICENSES.txt'), texts.join(separator))
+  copyFileSync(join(root, 'LICENSE'), join(target, 'LICENSE'))
   console.log(output)
 } finally {
   rmSync(folder, {recursive: true})
 }
 
-/** Removes the names of functions, a fifth of the file, if the machine has `strip`. */
+function findBlocker() {
+  if (Number.parseInt(process.versions.node, 10) < 26) return `Node.js ${process.versions.node} is too old`
+  const {node_shared: isShared, node_shared_openssl: hasSharedOpenssl} = process.config.variables
+  if (isShared || hasSharedOpenssl) return 'this Node.js build depends on shared libraries'
+  if (!existsSync(nodeLicense)) return `the Node.js licence is missing (${nodeLicense})`
+}
+
+/** Removes the symbol table, a fifth of the file, if the machine has `strip`. */
 function stripped(node) {
   const copy = join(folder, 'node')
   const {status} = process.platform === 'linux' ? spawnSync('strip', ['-o', copy, node]) : {status: 1}
@@ -72,5 +85,5 @@ function stripped(node) {
 
 function run(command, args, options) {
   const {status, error} = spawnSync(command, args, {stdio: ['ignore', 2, 2], ...options})
-  if (status !== 0) throw new Error(`${command} ${args.join(' ')} ended with ${error?.message ?? status}`)
+  if (status !== 0) throw new Error(`${command} ${args.join(' ')} failed with ${error?.message ?? status}`)
 }

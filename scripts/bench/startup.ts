@@ -54,7 +54,7 @@ export async function measureStartup(broker: Broker, runtimes: readonly NodejsRu
 export function measureStandalone(broker: Broker, runtime: NodejsRuntime): string {
   const directory = join(broker.folder, 'standalone')
   const script = join(import.meta.dirname, '../standalone.js')
-  const {status} = spawnSync(process.execPath, [script, directory], {stdio: ['ignore', 'ignore', 'inherit']})
+  const {status} = spawnSync(runtime.file, [script, directory], {stdio: ['ignore', 'ignore', 'inherit']})
   if (status !== 0) throw new Error(`scripts/standalone.js ended with ${status}.`)
   const env = buildEnv(broker.url, broker.folder)
   const {installed, single} = timeCommands(

@@ -20,16 +20,14 @@ export function locateNodejs(major: number): string {
 }
 
 /**
- * Returns the path of a self-contained Node.js binary from an npm package. conda-forge's build needs its shared
- * libraries and starts about 100 ms slower, so it suits neither standalone executables nor benchmarks.
- *
- * @param arch the target architecture, such as `arm64`
+ * Returns the path of a self-contained Node.js binary from a third-party npm package, for tests and benchmarks only.
+ * conda-forge's build needs its shared libraries and starts about 100 ms slower, so it suits neither standalone
+ * executables nor benchmarks.
  */
-export function portableNodeOf(major: number, arch: string = process.arch): string {
-  const name = `node-${process.platform === 'win32' ? 'win' : process.platform}-${arch}`
+export function portableNodeOf(major: number): string {
+  const name = `node-${process.platform === 'win32' ? 'win' : process.platform}-${process.arch}`
   const entry = join(cacheDirectory, `${name}-${major}`)
-  // npm refuses a package for another architecture without --force.
-  const flags = ['--no-audit', '--no-fund', '--ignore-scripts', '--force']
+  const flags = ['--no-audit', '--no-fund', '--ignore-scripts']
   installOnce(entry, (directory) =>
     runProgram(machine, ['npm', 'install', '--prefix', directory, `${name}@${major}`, ...flags]),
   )

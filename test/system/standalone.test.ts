@@ -1,11 +1,12 @@
 import {execFile} from 'node:child_process'
-import {mkdtempSync, rmSync, symlinkSync} from 'node:fs'
+import {mkdtempSync, readFileSync, rmSync, symlinkSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import {broker} from '../helpers/live/shared_broker.js'
+import {locateNodejs, portableNodeOf} from '../helpers/nodejs.js'
 
 const root = join(import.meta.dirname, '../..')
 const run = promisify(execFile)
@@ -17,9 +18,23 @@ describe('the executable without Node.js', () => {
   const rmqctl = join(folder, 'rmqctl')
 
   beforeAll(async () => {
-    await run(process.execPath, [join(root, 'scripts/standalone.js'), folder])
+    await run(portableNodeOf(26), [join(root, 'scripts/standalone.js'), folder])
   }, 300_000)
   afterAll(() => rmSync(folder, {recursive: true}))
+
+  it('comes with the licences of rmqctl, the bundled packages and Node.js', () => {
+    expect(readFileSync(join(folder, 'LICENSE'), 'utf8')).toContain('the rmqctl authors')
+    const licenses = readFileSync(join(folder, 'THIRD_PARTY_LICENSES.txt'), 'utf8')
+    expect(licenses).toContain(readFileSync(join(root, 'dist/THIRD_PARTY_LICENSES.txt'), 'utf8'))
+    expect(licenses).toContain('Node.js is licensed for use as follows')
+  })
+
+  it('cannot be built with an older Node.js', async () => {
+    await expect(run(locateNodejs(24), [join(root, 'scripts/standalone.js'), folder])).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('is too old'),
+    })
+  })
 
   it('prints its version', async () => {
     expect((await run(rmqctl, ['version'], options)).stdout).toMatch(/^rmqctl \d+\.\d+\.\d+(-rc\.\d+)?\n/)
