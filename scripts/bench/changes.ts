@@ -31,11 +31,11 @@ export async function measureChanges(broker: Broker, nodePath: string): Promise<
   const bareRate = changeCount / batchTimings.bare.median
   const rabbitmqctlRate = 1 / singleTimings.theirs.median
   const rates: Array<[name: string, aSecond: number]> = [
-    [`a bare loop with undici, ${changeCount} changes`, bareRate],
-    ['the same, without the start of Node.js', changeCount / loop.median()],
+    [`undici loop, ${changeCount} changes`, bareRate],
+    ['undici loop, excluding Node.js start-up', changeCount / loop.median()],
     [`rmqctl batch, ${changeCount} lines`, changeCount / batchTimings.batch.median],
-    ['rmqctl, one call per change', 1 / singleTimings.ours.median],
-    ['rabbitmqctl, one call per change', rabbitmqctlRate],
+    ['rmqctl, one process per change', 1 / singleTimings.ours.median],
+    ['rabbitmqctl, one process per change', rabbitmqctlRate],
   ]
   const rows = rates.map(([name, rate]) => [
     name,
@@ -43,10 +43,7 @@ export async function measureChanges(broker: Broker, nodePath: string): Promise<
     formatRatio(rate, bareRate),
     formatRatio(rate, rabbitmqctlRate),
   ])
-  return formatTable(
-    ['`set_permissions`', 'per second', 'compared with the bare loop', 'compared with rabbitmqctl'],
-    rows,
-  )
+  return formatTable(['`set_permissions`', 'Changes per second', 'Ratio to undici loop', 'Ratio to rabbitmqctl'], rows)
 }
 
 /**
@@ -70,7 +67,7 @@ const change = async (i) => {
   const path = '/api/permissions/%2F/' + users[i % users.length]
   const answer = await pool.request({method: 'PUT', path, headers, body})
   await answer.body.dump()
-  if (answer.statusCode >= 300) throw new Error('The broker answered ' + answer.statusCode + '.')
+  if (answer.statusCode >= 300) throw new Error('The broker returned ' + answer.statusCode + '.')
 }
 const work = async (first) => {
   for (let i = first; i < ${changeCount}; i += ${concurrency}) await change(i)

@@ -90,6 +90,15 @@ export async function measureConversion(broker: Broker, nodePath: string, worklo
       formatMegabytes(memoryMb),
     ])
   }
-  const header = ['Queues', 'messages in each', 'floor', 'rmqctl', 'rmqctl : floor', 'per queue', 'requests', 'memory']
+  const header = [
+    'Queues',
+    'Messages per queue',
+    'Lower bound',
+    'rmqctl',
+    'rmqctl : lower bound',
+    'Per queue',
+    'Requests',
+    'Memory',
+  ]
   return `RabbitMQ ${broker.release}, one run each.\n\n${formatTable(header, rows)}`
 }

@@ -37,7 +37,7 @@ const createDefinitions = (size: number) => ({
 function timeOnce([file = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): {median: number} {
   const start = performance.now()
   const {status} = spawnSync(file, args, {env, stdio: ['ignore', 'ignore', 'inherit']})
-  if (status !== 0) throw new Error(`${args.join(' ')} ended with ${status}.`)
+  if (status !== 0) throw new Error(`${args.join(' ')} exited with ${status}.`)
   return {median: (performance.now() - start) / 1000}
 }
 
@@ -73,7 +73,7 @@ export async function measureDefinitions(broker: Broker, nodePath: string, size:
     formatMegabytes(megabytes),
   ]
   return formatTable(
-    ['', 'rmqctl', 'rabbitmqctl', 'rmqctl : rabbitmqctl', 'memory of rmqctl'],
+    ['Operation', 'rmqctl', 'rabbitmqctl', 'rmqctl : rabbitmqctl', 'rmqctl memory'],
     [
       formatRow('`apply` to an empty virtual host, `import_definitions`', applyTiming, importTiming, applyMemoryMb),
       formatRow('`diff` without differences, `export_definitions`', diffTimings.ours, diffTimings.theirs, diffMemoryMb),

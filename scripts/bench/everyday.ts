@@ -91,10 +91,10 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
     return [`\`${args.find((arg) => arg !== 'diagnostics')}\``, ...times, memory, adminTime]
   })
   const scriptTimes = runtimes.flatMap(({file}) => [formatAsMs(secondsOf([file, script])), ''])
-  const header = runtimes.flatMap((runtime) => [`Node.js ${majorVersion(runtime)}`, ': ten lines'])
+  const header = runtimes.flatMap((runtime) => [`Node.js ${majorVersion(runtime)}`, 'Ratio to baseline'])
   return formatTable(
-    ['', ...header, 'peak memory', 'rabbitmqadmin v2'],
-    [['ten lines', ...scriptTimes, '', ''], ...rows],
+    ['Command', ...header, 'Peak memory', 'rabbitmqadmin v2'],
+    [['Baseline', ...scriptTimes, '', ''], ...rows],
   )
 }
 
@@ -129,7 +129,7 @@ export async function measureDescribeQueue(broker: Broker, {file}: NodejsRuntime
     ])
   }
   return formatTable(
-    ['Queues', '`describe_queue`', 'requests', 'peak memory', '`list_queues`', 'rabbitmqadmin v2'],
+    ['Queues', '`describe_queue`', 'Requests', 'Peak memory', '`list_queues`', 'rabbitmqadmin v2'],
     rows,
   )
 }

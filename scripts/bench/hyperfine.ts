@@ -55,7 +55,7 @@ export function timeCommands<Name extends string>(
         env,
         stdio: ['ignore', 'ignore', 'inherit'],
       })
-      if (status !== 0) throw new Error(`hyperfine ended with ${status}.`)
+      if (status !== 0) throw new Error(`hyperfine exited with ${status}.`)
       return (JSON.parse(readFileSync(reportFile, 'utf8')) as {results: HyperfineResult[]}).results
     })
     const timings = names.map((name, index) => {

@@ -38,13 +38,16 @@ export async function bench(filters: readonly string[]): Promise<number> {
       () => measureOnOwnBroker((own) => measureDescribeQueue(own, defaultRuntime)),
     ],
     [
-      `A single executable, Node.js ${majorVersion(latestRuntime)}, one queue`,
+      `Standalone executable, Node.js ${majorVersion(latestRuntime)}, one queue`,
       () => measureStandalone(broker, latestRuntime),
     ],
     [`Changes, Node.js ${majorVersion(defaultRuntime)}`, () => measureChanges(broker, defaultRuntime.file)],
     ['Lists', () => measureListing(broker, runtimes, [100, 1000, 10_000])],
-    ['Definitions of 10,000 queues and 10,000 bindings', () => measureDefinitions(broker, defaultRuntime.file, 10_000)],
-    ['A long list from a simulated broker', () => measureStubListing(broker, runtimes, 100_000)],
+    [
+      'Definitions with 10,000 queues and 10,000 bindings',
+      () => measureDefinitions(broker, defaultRuntime.file, 10_000),
+    ],
+    ['Large list from a simulated broker', () => measureStubListing(broker, runtimes, 100_000)],
     ['Conversion to quorum queues', () => measureConversionOnOwnBroker(defaultRuntime)],
   ]
   try {
@@ -87,7 +90,7 @@ const extractSection = (heading: string, text: string) =>
 
 function describeMachine(): string {
   const memoryGb = Math.round(totalmem() / 2 ** 30)
-  return `${cpus()[0]?.model.trim()}, ${cpus().length} processors, ${memoryGb} GB, ${type()} ${release().replace(/-.*/, '')}`
+  return `${cpus()[0]?.model.trim()}, ${cpus().length} CPUs, ${memoryGb} GB, ${type()} ${release().replace(/-.*/, '')}`
 }
 
 function describeVersions(broker: Broker, runtimes: readonly NodejsRuntime[], hyperfineVersion: string): string {

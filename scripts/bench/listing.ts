@@ -44,7 +44,7 @@ export async function measureListing(
     }
   }
   const ratios = ['rmqctl : curl', 'rmqctl : rabbitmqctl', 'curl : rabbitmqctl']
-  return formatTable(['Queues', 'Node.js', 'rmqctl', 'curl', 'rabbitmqctl', ...ratios, 'memory of rmqctl'], rows)
+  return formatTable(['Queues', 'Node.js', 'rmqctl', 'curl', 'rabbitmqctl', ...ratios, 'rmqctl memory'], rows)
 }
 
 /**
@@ -79,7 +79,7 @@ export async function measureStubListing(
       ...[rmqctlTiming, curlTiming].map(({median}) => formatAsMs(median)),
       formatMegabytes(measurePeakMemoryMb([runtime.file, program, ...listArgs], env)),
     ])
-    return formatTable(['Queues', 'Node.js', 'rmqctl', 'curl', 'memory of rmqctl'], rows)
+    return formatTable(['Queues', 'Node.js', 'rmqctl', 'curl', 'rmqctl memory'], rows)
   } finally {
     await server.terminate()
   }

@@ -33,7 +33,7 @@ process.on('exit', () => {
     const start = performance.now()
     const {status} = spawnSync(nodePath, ['--require', hook, ...args], {env, stdio: ['ignore', 'ignore', 'inherit']})
     const seconds = (performance.now() - start) / 1000
-    if (status !== 0) throw new Error(`${args.join(' ')} ended with ${status}.`)
+    if (status !== 0) throw new Error(`${args.join(' ')} exited with ${status}.`)
     return {seconds, ...JSON.parse(readFileSync(resultFile, 'utf8'))}
   } finally {
     rmSync(directory, {recursive: true})

@@ -43,9 +43,9 @@ export async function measureStartup(broker: Broker, runtimes: readonly NodejsRu
       memory,
     ]
   })
-  const header = ['Node.js', '`node -e 0`', 'ten lines', 'first call', 'rmqctl', 'rabbitmqctl']
+  const header = ['Node.js', '`node -e 0`', 'Baseline', 'Cold start', 'rmqctl', 'rabbitmqctl']
   return formatTable(
-    [...header, 'first call : ten lines', 'rmqctl : ten lines', 'rmqctl : rabbitmqctl', 'memory of rmqctl'],
+    [...header, 'Cold start : baseline', 'rmqctl : baseline', 'rmqctl : rabbitmqctl', 'rmqctl memory'],
     rows,
   )
 }
@@ -55,7 +55,7 @@ export function measureStandalone(broker: Broker, runtime: NodejsRuntime): strin
   const directory = join(broker.folder, 'standalone')
   const script = join(import.meta.dirname, '../standalone.js')
   const {status} = spawnSync(runtime.file, [script, directory], {stdio: ['ignore', 'ignore', 'inherit']})
-  if (status !== 0) throw new Error(`scripts/standalone.js ended with ${status}.`)
+  if (status !== 0) throw new Error(`scripts/standalone.js exited with ${status}.`)
   const env = buildEnv(broker.url, broker.folder)
   const {installed, single} = timeCommands(
     {installed: [runtime.file, program, ...listArgs], single: [join(directory, 'rmqctl'), ...listArgs]},
@@ -68,7 +68,7 @@ export function measureStandalone(broker: Broker, runtime: NodejsRuntime): strin
     formatRatio(standaloneSeconds, installedSeconds),
   ]
   return formatTable(
-    ['', 'installed package', 'single executable', 'single : installed'],
-    [formatRow('time', installed.median, single.median), formatRow('processor time', installed.cpu, single.cpu)],
+    ['Metric', 'npm package', 'Standalone', 'Standalone : npm package'],
+    [formatRow('Elapsed time', installed.median, single.median), formatRow('CPU time', installed.cpu, single.cpu)],
   )
 }
