@@ -9,15 +9,15 @@ const missingHolders = {'@cfworker/json-schema': 'Jeremy Danyow'}
 /** MIT-licensed code that a package embeds but does not credit in its top-level licence file, with its copyright holder. */
 const embeddedCode = {
   '@cfworker/json-schema': {
-    'code from Ajv': 'Evgeny Poberezkin',
+    'code from Ajv': '2015-2017 Evgeny Poberezkin',
     'code from Punycode.js': 'Mathias Bynens',
-    'a regular expression for URLs': 'Diego Perini',
+    'a regular expression for URLs': '2010-2013 Diego Perini',
   },
   undici: {
     llhttp: 'Fedor Indutny, 2018',
     'an implementation of fetch': '2020 Ethan Arrowood',
     'code from formdata-polyfill': 'Jimmy Wärting',
-    'code from fetch-blob': 'David Frank',
+    'code from fetch-blob': '2019 David Frank',
     'code from Node.js': 'Node.js contributors',
   },
 }
