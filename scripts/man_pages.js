@@ -31,7 +31,14 @@ export function writeManPages(folder, {commands, version, options, docs}) {
   const settings = tableRows(configuration, '| Option | Environment variable | Profile key | Description |')
   page('rmqctl', 1, 'administer RabbitMQ over its management API', [
     ['SYNOPSIS', ['.B rmqctl', text('<command> [<arguments>] [<options>]')]],
-    ['DESCRIPTION', [text(`Each command has a page of its own, such as ${pageOf('list_queues')}(1).`)]],
+    [
+      'DESCRIPTION',
+      [
+        text(
+          `rmqctl is a drop-in replacement for rabbitmqctl that uses the management HTTP API. Each command has its own manual page, such as ${pageOf('list_queues')}(1).`,
+        ),
+      ],
+    ],
     ['COMMANDS', all.flatMap(({id, summary}) => item(id.replace(':', ' '), summary))],
     ['OPTIONS', general],
     ['ENVIRONMENT', [...settings.flatMap(variableItem), ...otherVariables.flatMap(([name, use]) => item(name, use))]],
@@ -47,37 +54,37 @@ export function writeManPages(folder, {commands, version, options, docs}) {
       example.replaceAll('<%= config.bin %>', 'rmqctl').replaceAll('<%= command.id %>', words),
     )
     const limits = viaReason
-      ? `The management API cannot do this: ${viaReason}. With --via, the node's own tool does it`
+      ? `Not available through the management API: ${viaReason}. Use --via to run the command on the node`
       : limitation
     page(pageOf(id), 1, summary, [
       ['SYNOPSIS', [text(`rmqctl ${topic}${usage}`)]],
       ['DESCRIPTION', [text(`${description ?? summary}.`)]],
       ['ARGUMENTS', Object.values(args).flatMap(({name, description = ''}) => item(name, description))],
-      ['OPTIONS', [...visible(flags).flatMap(optionItem), '.PP', text('Options for all commands are in rmqctl(1).')]],
+      ['OPTIONS', [...visible(flags).flatMap(optionItem), '.PP', text('See rmqctl(1) for global options.')]],
       [
         'PERMISSIONS',
-        access ? [text(access === 'no broker' ? 'None: this needs no broker.' : `The user needs ${access}.`)] : [],
+        access ? [text(access === 'no broker' ? 'None. No broker is required.' : `Requires ${access}.`)] : [],
       ],
-      ['LIMITS', limits ? [text(`${limits}.`)] : []],
+      ['LIMITATIONS', limits ? [text(`${limits}.`)] : []],
       ['EXAMPLES', calls.flatMap((call) => ['.nf', text(call), '.fi'])],
       ['EXIT STATUS', exitCodes],
       ['SEE ALSO', ['.BR rmqctl (1),', '.BR rmqctl.toml (5)']],
     ])
   }
   const keys = settings.filter(([, , key]) => key !== '')
-  page('rmqctl.toml', 5, 'settings of rmqctl', [
+  page('rmqctl.toml', 5, 'rmqctl configuration file', [
     [
       'DESCRIPTION',
       [
         text(
-          'A TOML file with one table for each profile. --profile or RMQCTL_PROFILE chooses one, then the key current_profile above the tables, which "rmqctl config use" sets; otherwise it is the table "default". Without --config and RMQCTL_CONFIG, the file is $XDG_CONFIG_HOME/rmqctl/config.toml.',
+          'A TOML file with one table per profile. The profile is selected by --profile or RMQCTL_PROFILE, then by the top-level key current_profile, which "rmqctl config use" sets, and otherwise is "default". The file is $XDG_CONFIG_HOME/rmqctl/config.toml, unless --config or RMQCTL_CONFIG is set.',
         ),
       ],
     ],
     [
       'KEYS',
       keys.flatMap(([flag, variable, key, meaning]) =>
-        item(key, [meaning, `Also: ${[flag, variable].filter(Boolean).join('; ')}`].filter(Boolean).join('. ')),
+        item(key, [meaning, `Equivalent: ${[flag, variable].filter(Boolean).join('; ')}`].filter(Boolean).join('. ')),
       ),
     ],
     ['EXAMPLE', ['.nf', ...tomlExample(configuration).map(text), '.fi']],
@@ -99,9 +106,9 @@ const variableItem = ([flag, variable, , meaning]) =>
 
 /** Variables that are no settings of a connection. */
 const otherVariables = [
-  ['RABBITMQ_CLI_ALIASES_FILE', 'a file with aliases, one "name = command" on each line'],
-  ['RMQCTL_TAB_MS', 'how many milliseconds Tab waits for the broker (default: 500)'],
-  ['NO_COLOR, FORCE_COLOR', 'print without colours, or with colours in a pipe too'],
+  ['RABBITMQ_CLI_ALIASES_FILE', 'Alias file, with one "name = command" per line'],
+  ['RMQCTL_TAB_MS', 'Broker timeout for shell completion, in milliseconds (default: 500)'],
+  ['NO_COLOR, FORCE_COLOR', 'Disable colours, or enable them even if the output is not a terminal'],
 ]
 
 const pageOf = (id) => `rmqctl-${id.replace(':', '-')}`

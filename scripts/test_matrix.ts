@@ -9,7 +9,7 @@ import {testedVersions} from '../src/client/capabilities.js'
 const args = process.argv.slice(2)
 const unknownVersion = args.find((arg) => /^\d+(\.\d+)+$/.test(arg) && !testedVersions.includes(arg))
 if (unknownVersion) {
-  console.error(`The matrix has no RabbitMQ ${unknownVersion}. Its versions are ${testedVersions.join(', ')}.`)
+  console.error(`RabbitMQ ${unknownVersion} is not in the matrix. Available versions: ${testedVersions.join(', ')}.`)
   process.exit(1)
 }
 

@@ -14,7 +14,7 @@ function startDaemon() {
   // The daemon would call this too, but the user could not see what it installs.
   locateInstallationOrExit()
   removeStateFiles()
-  console.error('Starting a throwaway broker …')
+  console.error('Starting the demo broker …')
   mkdirSync(stateFiles.folder, {recursive: true, mode: 0o700})
   writeFileSync(stateFiles.config, '', {mode: 0o600})
   const log = openSync(stateFiles.log, 'a')
@@ -63,7 +63,7 @@ async function removeLeftovers(broker: BrokerInfo) {
   for (const [name, path] of Object.entries(createdResources)) {
     const {status} = await callApi(broker, 'GET', path)
     if (status === 404) continue
-    console.log(`The ${name} exists already. It is deleted and created anew.`)
+    console.log(`Deleting the existing ${name}, which the demo recreates.`)
     await callApi(broker, 'DELETE', path)
   }
 }
@@ -78,13 +78,13 @@ async function runDemo(broker: BrokerInfo) {
     firstFailureCode ||= exitCode
   }
   console.log(`
-RabbitMQ ${broker.release} keeps running as ${broker.node}:
+RabbitMQ ${broker.release} is still running as ${broker.node}:
   ${broker.url} (user ${broker.username}, password ${broker.password}), ${broker.amqpUrl}
-Next:
-  npm start -- list_queues -p demo name messages     run one command (npm --silent start hides npm's own lines)
-  npm run troubles                                   make a dozen things go wrong, for npm start -- doctor
+Next steps:
+  npm start -- list_queues -p demo name messages     run one command (npm --silent start hides npm's output)
+  npm run troubles                                   simulate failures to diagnose with npm start -- doctor
   npm stop                                           stop the broker and remove its data
-To type commands as above, install rmqctl with npm install -g . and make a profile for this broker:
+To run rmqctl directly, install it with "npm install -g ." and save this broker as a profile:
   rmqctl config add demo url=${broker.url} username=${broker.username} password=${broker.password}
   rmqctl --profile demo list_queues -p demo name messages`)
   return firstFailureCode
@@ -99,9 +99,9 @@ export async function trouble(hasAlarm: boolean) {
   const broker = await ensureDemoBroker()
   const cleanups = [await setUpFailureScenarios(broker, 'night')]
   if (hasAlarm) cleanups.unshift(await raiseMemoryAlarm(broker))
-  console.log(`Made ${failureScenarios.length + cleanups.length - 1} troubles. After a minute, run this in another terminal:
+  console.log(`Started ${failureScenarios.length + cleanups.length - 1} failure scenarios. Wait a minute, then run this in another terminal:
   npm start -- doctor
-Ctrl+C ends them.`)
+Press Ctrl-C to stop them and clean up.`)
   const shutDown = async () => {
     for (const cleanup of cleanups) await cleanup()
     process.exit()
