@@ -149,7 +149,7 @@ describe('a cluster of three nodes', () => {
   it('fails for a node under maintenance', async () => {
     await one.tool('rabbitmq-upgrade', ['drain'])
     const differs = {
-      reason: 'the API of a node under maintenance does not answer',
+      reason: 'the API is unavailable on a node in maintenance mode',
       exitCode: 69,
       stdout: '',
       stderr: /^Error: .* refused the connection/,

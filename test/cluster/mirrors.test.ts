@@ -108,7 +108,7 @@ describe('a cluster of two nodes', () => {
   })
 
   it('cluster_status differs only in the Erlang versions of other nodes', async () => {
-    recordDifference('the API has the Erlang version only of the serving node')
+    recordDifference('the API reports the Erlang version only for the serving node')
     const other = RegExp(`^(${two.node}: RabbitMQ .* on Erlang|Node: ${two.node}, status:) .*$`, 'gm')
     const lines = (text: string) =>
       normalizeStderr(text)

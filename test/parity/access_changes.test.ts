@@ -109,7 +109,7 @@ const limits: ParityCase[] = [
 ]
 
 const untraced = {
-  reason: 'the original says that a missing virtual host is traced',
+  reason: 'rabbitmqctl reports success for a missing virtual host',
   exitCode: 65,
   stdout: /^Starting tracing for vhost "acc_nowhere" \.\.\.\n$/,
   stderr: /^Virtual host 'acc_nowhere' does not exist\n$/,

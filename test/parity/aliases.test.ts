@@ -40,7 +40,7 @@ equals = list_queues -p a=b name
 afterAll(() => rmSync(folder, {recursive: true}))
 
 const theirOptions: KnownDifference = {
-  reason: 'rmqctl has options of its own, and the commands of its own release',
+  reason: 'rmqctl has additional options and commands',
   stdout: /^--aliases-file\n[\s\S]*--url\n/,
 }
 

@@ -37,7 +37,7 @@ function compareRefusals(broker: Broker, exitCode: number, cases: ParityCase[]) 
 }
 
 const unknownRule: KnownDifference = {
-  reason: 'the API of 3.10.8 does not say which rule rejects a password',
+  reason: 'the 3.10.8 API does not report which rule rejected a password',
   on: '3.10.8',
   stderr: /^Error:\nthe broker's credential_validator rejects the password\n$/,
 }
@@ -64,7 +64,11 @@ describe.runIf(hasVhostMax)('a virtual host above vhost_max', () => {
     {args: ['add_vhost', 'a/b "c"']},
     {
       args: ['add_vhost', 'ä'],
-      differs: {reason: 'the API answers 500 if the error has non-ASCII text', exitCode: 69, stderr: /returned 500/},
+      differs: {
+        reason: 'the API returns 500 if the error contains non-ASCII text',
+        exitCode: 69,
+        stderr: /answered 500/,
+      },
     },
   ])
 

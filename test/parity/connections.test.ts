@@ -124,7 +124,7 @@ describe('side by side: close_connection', () => {
   it.runIf(failsBeyondLatin1)(
     'tells the client the Latin-1 characters of a reason at which the original fails',
     async () => {
-      recordDifference('the original of 3.13.7 fails at a reason that is not Latin-1')
+      recordDifference('rabbitmqctl 3.13.7 fails if the reason is not Latin-1')
       const [one, other] = [await Client.open(), await Client.open()]
       const original = await runRabbitmqctl(broker, ['close_connection', await pidOf(other.name), 'schön ключ 🐰'])
       expect(original.exitCode).toBe(69)

@@ -147,9 +147,9 @@ describe('definitions', () => {
       await runRabbitmqctl(own, ['export_definitions', '-']),
     ].map(({stdout}) => JSON.parse(stdout) as Record<string, Record<string, unknown>[]>) as [Defs, Defs]
     expect(Object.keys(one).sort()).toEqual(Object.keys(other).sort())
-    if (isLossy) recordDifference('the original writes limits and operator policies as lists of pairs')
+    if (isLossy) recordDifference('rabbitmqctl exports limits and operator policies as lists of pairs')
     if (release === '4.2.5') {
-      recordDifference('the original of 4.2 exports the built-in exchange amq.rabbitmq.log')
+      recordDifference('rabbitmqctl 4.2 exports the built-in exchange amq.rabbitmq.log')
       const exchanges = other.exchanges as {name: string}[]
       other.exchanges = exchanges.filter(({name}) => name !== 'amq.rabbitmq.log')
       expect(other.exchanges).toHaveLength(exchanges.length - 1)
@@ -184,7 +184,7 @@ describe('definitions', () => {
       const before: Record<string, unknown> = await state()
       const everything = await runRmqctl(own, ['export_definitions', '-'])
       await runRmqctl(own, ['export_definitions', '-q', '-p', vhost, file])
-      recordDifference('the original exports everything, including hashes of passwords')
+      recordDifference('rabbitmqctl exports everything, including password hashes')
       expect(
         JSON.parse((await runRabbitmqctl(own, ['export_definitions', '-p', vhost, '-'])).stdout).users,
       ).not.toEqual([])
@@ -252,7 +252,7 @@ describe('definitions', () => {
     const changed = await runRmqctl(own, skip)
     expect(changed).toMatchObject({exitCode: 0, stderr: '', stdout: expect.stringContaining('Successfully')})
     expect((await callApi(own, 'GET', `/queues/${segment}/q1`)).status).toBe(200)
-    recordDifference('the original ignores the option and always imports')
+    recordDifference('rabbitmqctl ignores the option and always imports')
     expect((await runRabbitmqctl(own, skip)).stdout).toContain('Successfully')
   })
 
@@ -269,7 +269,7 @@ describe('definitions', () => {
   it('are partly imported if one fails, and the error says so', async () => {
     const bad = {name: 'x', vhost: '/', pattern: '(', definition: {'max-length': 1}}
     const partly = 'Some of the definitions may have been imported.\n'
-    recordDifference('rmqctl adds that a part may have been imported')
+    recordDifference('rmqctl warns about a partial import')
     for (const definitions of [{vhosts: [{name: 'def-new'}], policies: [bad]}, ...(isOld ? [] : [ofNoVhost])]) {
       const one = await imported(runRmqctl, definitions)
       if ('vhosts' in definitions) expect((await callApi(own, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
@@ -313,7 +313,7 @@ describe('files that cannot be used', () => {
   writeFileSync(empty, '')
   writeFileSync(list, '[]')
   const parser = {
-    reason: 'the original quotes the broken file, which may contain secrets',
+    reason: 'rabbitmqctl prints the invalid file, which may contain secrets',
     stderr: /^Error:\nFailed to deserialise input \(format: JSON\)/,
   }
   compareOutcomes(broker, [

@@ -72,7 +72,7 @@ describe('diagnostics of a healthy node', () => {
       tool,
       args: ['check_port_connectivity', '--formatter', 'json'],
       ...unlessOld({
-        reason: 'the original prints a sentence before the JSON document',
+        reason: 'rabbitmq-diagnostics prints text before the JSON document',
         stdout: /^\{"listeners":\[\{.*"result":"ok"\}\n$/,
       }),
     },
@@ -132,7 +132,7 @@ describe('diagnostics of a healthy node', () => {
   }
 
   const isLocal: KnownDifference = {
-    reason: 'the API cannot resolve names on the node, so rmqctl does it on this machine',
+    reason: 'the API cannot resolve host names, so rmqctl resolves them locally',
     stdout: 'Resolving hostname localhost to IPv4 addresses...\n127.0.0.1\n',
   }
   compareOutcomes(broker, [{tool, args: ['resolve_hostname', 'localhost'], differs: isLocal}])

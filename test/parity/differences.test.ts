@@ -27,12 +27,12 @@ describe('side by side: known differences of every formatter', () => {
   compareOutcomes(broker, [
     {
       args: ['change_password', 'dif_nobody', 's3cret', '--formatter', 'json'],
-      differs: {reason: 'the exit codes of rmqctl do not depend on the formatter', exitCode: 67},
+      differs: {reason: 'rmqctl exit codes do not depend on the formatter', exitCode: 67},
     },
     {
       args: ['list_vhost_limits', ...inVhost, '--formatter', 'csv'],
       differs: {
-        reason: 'the original crashes',
+        reason: 'rabbitmqctl crashes',
         exitCode: 0,
         stdout: '"{""max-queues"":100}"\n',
         stderr: /^$/,
@@ -51,7 +51,7 @@ describe('side by side: known differences of every command', () => {
   compareOutcomes(broker, [
     {
       args: ['set_policy', ...inVhost, 'p', '^x', '[1]'],
-      differs: {reason: 'the original prints its crash', stderr: /must be a JSON object/},
+      differs: {reason: 'rabbitmqctl prints a crash report', stderr: /must be a JSON object/},
     },
     ...(isOld
       ? []
@@ -59,15 +59,15 @@ describe('side by side: known differences of every command', () => {
           {
             args: ['set_policy', ...inVhost, 'p', '^x', '{"max-length":"ä"}'],
             differs: {
-              reason: 'the API of 4.x answers 500 if the error has non-ASCII text',
-              stderr: /returned 500/,
+              reason: 'the 4.x API returns 500 if the error contains non-ASCII text',
+              stderr: /answered 500/,
             },
           },
         ]),
     {
       args: ['enable_feature_flag', 'all', '--opt-in'],
       differs: {
-        reason: 'options and usage lines are those of newer releases',
+        reason: 'options and usage lines follow newer versions',
         on: ['3.10.8', '3.13.7'],
         stdout: 'Enabling all feature flags ...\n',
         stderr: /is not allowed when enabling all feature flags/,

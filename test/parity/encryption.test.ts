@@ -120,7 +120,7 @@ describe('lists', () => {
       // The order is different in an Erlang runtime that has run other commands.
       const other = await runRabbitmqctl(broker, [command], {stdin: ''})
       if (isSame) return expect(mine).toBe(`${other.stdout}0`)
-      recordDifference('the ciphers and hashes are those of the newest release')
+      recordDifference('ciphers and hashes follow the latest version')
       const [banner, ...list] = other.stdout.split('\n')
       expect(mine.startsWith(`${banner}\n`)).toBe(true)
       const all = namesIn(list.join('\n'))
@@ -163,7 +163,7 @@ const named = Object.entries(failing).map(
 function describeTraces() {
   for (const [command, each] of named) {
     it(`${command} prints no stack trace for a value that it cannot process`, async () => {
-      recordDifference('the original prints a stack trace on stdout')
+      recordDifference('rabbitmqctl prints a stack trace on stdout')
       for (const args of each) {
         const [one, other] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
         expect(other.stdout, args.join(' ')).toMatch(/\{RabbitMQCtl, :maybe_run_command, 3,/)
@@ -187,7 +187,7 @@ const badOptions = [
 function describeMasks() {
   for (const command of ['encode', 'decode']) {
     it(`${command} prints neither value nor passphrase in errors`, async () => {
-      recordDifference('rmqctl does not print secrets in errors')
+      recordDifference('rmqctl omits secrets from errors')
       for (const args of [[command, 'foo', 'pw', 'c'], ...badOptions.map((more) => [command, 'foo', 'pw', ...more])]) {
         const [one, other] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
         const given = `Arguments given:\n\t${args.join(' ')}\n`
@@ -214,7 +214,7 @@ describe('encode and decode', () => {
     {
       args: ['decode', `<<"${base64}">>`, 'pw'],
       differs: {
-        reason: 'the banners are those of newer releases',
+        reason: 'banners follow newer versions',
         on: ['3.10.8', '3.13.7'],
         stdout: 'Decrypting an advanced.config (Erlang term) value...\n<<"guest">>\n',
       },
@@ -284,7 +284,7 @@ describe('erlang_cookie_sources', () => {
   }
 
   it.runIf(isOld)('prints headings as 4.x does', async () => {
-    recordDifference('the headings are those of 4.x')
+    recordDifference('headings follow 4.x')
     for (const format of texts) {
       const [own, other] = await fromBoth(format)
       const plain = stripVTControlCharacters(other.stdout).replace(

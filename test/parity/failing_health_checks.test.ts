@@ -148,7 +148,7 @@ describe('a node in trouble', () => {
   it.skipIf(isOld)('reports ports that cannot be reached on an address', async () => {
     const args = ['check_port_connectivity', '--address', '127.0.0.9']
     const differs = {
-      reason: 'the original also tries IPv6, and prints that error',
+      reason: 'rabbitmq-diagnostics also tries IPv6 and prints that error',
       stdout: /^(.+\n)?(Will connect to 127\.0\.0\.9:\d+\n(Error connecting to 127\.0\.0\.9:\d+: econnrefused\n)?)+$/,
     }
     await compare({tool, args, differs})

@@ -126,7 +126,7 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
   })
 
   it('lists the deprecated feature in use', async () => {
-    recordDifference('the original calls a function that the node lacks, and lists nothing')
+    recordDifference('rabbitmqctl calls an undefined function and lists nothing')
     const {stdout} = await expectAlike(['list_deprecated_features', '--used', '-s', 'name', ...table], tool, false)
     expect(stdout).toBe(`${used.name}\n`)
     await callApi(own, 'DELETE', used.path)

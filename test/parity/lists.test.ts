@@ -148,19 +148,19 @@ interface Disagreement {
 /** Data that the API lacks: the reason, the command line, and what each tool prints. */
 const cannotAgree: Disagreement[] = [
   {
-    reason: 'the API has no pids',
+    reason: 'the API does not expose pids',
     args: ['pid', 'owner_pid'],
     theirs: /^exclusive\t<[^>]+>\t<[^>]+>$/m,
     ours: /^exclusive\t\t$/m,
   },
   {
-    reason: 'statistics are some seconds old, and some appear only with the first message',
+    reason: 'statistics lag by several seconds, and some appear only after the first message',
     args: ['disk_reads', 'memory'],
     theirs: /^tagged\t0\t\d+$/m,
     ours: /^tagged\t\t\d*$/m,
   },
   {
-    reason: 'the API has no exact number types',
+    reason: 'the API does not preserve numeric types',
     args: ['arguments', '--formatter', 'json'],
     theirs: /\["x-byte","byte",-5\].*\["x-float","float",0.5\].*\["x-int","signedint",70000\]/,
     ours: /\["x-byte","long",-5\].*\["x-float","double",0.5\].*\["x-int","long",70000\]/,
@@ -173,14 +173,14 @@ const cannotAgree: Disagreement[] = [
     ours: /^declared\t\[\{"x-a",2\},\{"x-z",1\}\]$/m,
   },
   {
-    reason: 'other releases print an object, also if it is empty',
+    reason: 'other versions print an object even if it is empty',
     on: ['4.0.5'],
     args: ['effective_policy_definition', '--formatter', 'json'],
     theirs: /"effective_policy_definition":\[\["message-ttl",60000000\]\]/,
     ours: /"effective_policy_definition":\{"message-ttl":60000000\}/,
   },
   {
-    reason: '4.x has no columns about mirrors; rmqctl keeps them for older brokers',
+    reason: '4.x has no mirroring columns, which rmqctl keeps for older brokers',
     on: newer,
     args: ['slave_pids'],
     theirs: /^$/,
@@ -228,7 +228,7 @@ describe('known differences', () => {
   }
 
   it('pretty_table: prints the same cells, with other lines and separators', async () => {
-    recordDifference('the original draws lines with control characters of the terminal, rmqctl with Unicode')
+    recordDifference('rabbitmqctl draws borders with terminal escape sequences, rmqctl with Unicode')
     const args = ['list_users', '--formatter', 'pretty_table']
     const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
     const cells = (line: string) => line.replace(/^[x│]|[x│]$| [x│] /g, '|').replace(/, |[ ]+/g, '')

@@ -29,7 +29,10 @@ describe.runIf(hasMirroring)('policies that mirror classic queues', () => {
   afterAll(() => callApi(broker, 'DELETE', `/vhosts/${segment}`))
 
   if (isComparable) {
-    const differs = {reason: 'the original prints a definition as lists of two', stdout: /"definition":\{"ha-mode":/}
+    const differs = {
+      reason: 'the RabbitMQ tool prints a definition as a list of pairs',
+      stdout: /"definition":\{"ha-mode":/,
+    }
     compareRows(broker, [
       ...lists.flatMap((name) => [
         {tool, args: [name]},

@@ -67,7 +67,7 @@ afterAll(async () => {
   await clearGlobals()
 })
 
-const path = {reason: 'the name cannot be sent in a path', exitCode: 65, stderr: /cannot be addressed/}
+const path = {reason: 'the name cannot be encoded in a URL path', exitCode: 65, stderr: /cannot be addressed/}
 
 const set = (value: string, ...more: string[]) => [
   'set_parameter',

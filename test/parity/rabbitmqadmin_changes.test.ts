@@ -137,7 +137,7 @@ const cases: RabbitmqadminCase[] = [
   {args: ['declare', 'permission', `vhost=${vhost}`, 'user=adm-user', 'configure=^a', 'write=.*', 'read=']},
   {
     args: ['declare', 'permission', `vhost=${vhost}`, 'user=adm-user', 'configure=(', 'write=.*', 'read='],
-    differs: {reason: 'the original prints text as lists of numbers', stderr: /^\*\*\* invalid_regexp: "\("/},
+    differs: {reason: 'rabbitmqadmin prints text as lists of numbers', stderr: /^\*\*\* invalid_regexp: "\("/},
   },
   {args: ['declare', 'permission', `vhost=${vhost}`, 'user=nobody', 'configure=', 'write=.*', 'read=']},
   {args: ['declare', 'permission', 'vhost=nowhere', 'user=guest', 'configure=', 'write=.*', 'read=']},
@@ -195,18 +195,21 @@ const cases: RabbitmqadminCase[] = [
   {
     ...words('get', 'queue=orders', 'ackmode=nonsense'),
     differs: {
-      reason: 'older releases do not check the ackmode',
+      reason: 'older versions do not validate ackmode',
       on: ['3.10.8', '4.0.5'],
       stderr: /^\*\*\* Invalid ackmode value: nonsense\. /,
     },
   },
   {
     ...words('-f', 'nonsense', 'get', 'queue=orders', 'ackmode=ack_requeue_false'),
-    differs: {reason: 'the original prints a stack trace', stderr: /^\nERROR: Format nonsense not recognised\n/},
+    differs: {reason: 'rabbitmqadmin prints a stack trace', stderr: /^\nERROR: Format nonsense not recognised\n/},
   },
   {
     ...words('get', 'queue=a/b ä', `payload_file=${join(workDirectory, 'none')}`),
-    differs: {reason: 'the original prints a stack trace', stderr: /^\*\*\* The queue is empty: no file was written\./},
+    differs: {
+      reason: 'rabbitmqadmin prints a stack trace',
+      stderr: /^\*\*\* The queue is empty: no file was written\./,
+    },
   },
   words('get', 'queue=orders', `payload_file=${join(workDirectory, 'payload')}`),
   words('get', 'queue=orders', 'count=2', `payload_file=${join(workDirectory, 'payload')}`),
@@ -215,7 +218,7 @@ const cases: RabbitmqadminCase[] = [
   {args: ['import', file('refused.json', '{"queues":[{"name":"x"}]}')]},
   {
     args: ['import', file('broken.json', '{"users":')],
-    differs: {reason: 'rmqctl reads the file before it sends it', stderr: /^\*\*\* The file \S+ is not valid JSON\./},
+    differs: {reason: 'rmqctl parses the file before uploading it', stderr: /^\*\*\* The file \S+ is not valid JSON\./},
   },
 ]
 

@@ -113,7 +113,7 @@ describe('rabbitmqadmin lists a virtual host', () => {
     pollComparison(async () => {
       const line = {args: ['-V', vhost, 'list', 'queues', 'name', 'policy']}
       const differs = {
-        reason: 'the original prints a stack trace where a value is null',
+        reason: 'rabbitmqadmin prints a stack trace for null values',
         exitCode: 0,
         stdout: /\| plain +\| +\|\n/,
         stderr: /^$/,

@@ -111,7 +111,7 @@ const normalizeStderr = (stderr: string) =>
     .trim()
 
 const crashDifference = {
-  reason: 'the original prints a stack trace',
+  reason: 'rabbitmqadmin prints a stack trace',
   // rmqctl prints a one-line error instead.
   stderr: /^(\nERROR: .+\n\nrabbitmqadmin --help for help\n|\*\*\* .+\n)\n$/,
 }

@@ -130,7 +130,7 @@ const files: RabbitmqadminCase[] = [
     args: ['-N', 'timed', ...list],
     ...atHome,
     differs: {
-      reason: 'the original cannot read a request_timeout in its file',
+      reason: 'rabbitmqadmin cannot read request_timeout from its configuration file',
       exitCode: 0,
       stdout: /^\| guest +\|$/m,
       stderr: /^$/,
@@ -138,7 +138,10 @@ const files: RabbitmqadminCase[] = [
   },
   {
     args: ['-c', v2, ...list],
-    differs: {reason: 'the original looks for a host in quotes', stderr: /is written for version 2 of rabbitmqadmin/},
+    differs: {
+      reason: 'rabbitmqadmin treats quotes as part of the host name',
+      stderr: /is written for version 2 of rabbitmqadmin/,
+    },
   },
 ]
 

@@ -43,7 +43,7 @@ describe('report', () => {
         runRmqctl(broker, ['report'], asRmqctl),
         runRabbitmqctl(broker, ['report']),
       ])
-      recordDifference('the API lacks the command line and the environment variables of the node')
+      recordDifference('the API does not expose the command line or environment variables')
       expect(one.exitCode).toBe(0)
       expect(one.stdout.split('\n')[0]).toBe(other.stdout.split('\n')[0])
       const [mine, its] = [one, other].map(({stdout}) => partsOf(stdout)) as [Map<string, string>, Map<string, string>]

@@ -64,7 +64,7 @@ describe('side by side: ping', () => {
       .concat({
         args: ['-n', 'nosuch', 'ping'],
         differs: {
-          reason: 'if a URL is set, a name without a host means the node behind it',
+          reason: 'with a URL, a node name without a host refers to the serving node',
           exitCode: 0,
           stdout: /\nPing succeeded\n$/,
           stderr: /^$/,
@@ -108,7 +108,7 @@ describe('side by side: cluster_status', () => {
   )
 
   it('prints the same Erlang terms, except for host names and options of the listeners', async () => {
-    recordDifference('the API lacks the host names of the listeners, and some of their options')
+    recordDifference('the API omits listener host names and some listener options')
     const args = ['-q', 'cluster_status', '--formatter', 'erlang']
     const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
     const parts = ({stdout}: CommandOutcome) =>

@@ -213,7 +213,7 @@ const asBag = (text: string) =>
 
 describe('environment', () => {
   const lacking: KnownDifference = {
-    reason: 'the API of 3.10.8 lacks the application environment',
+    reason: 'the 3.10.8 API does not expose the application environment',
     on: '3.10.8',
     exitCode: 69,
     stdout: /^(Application environment of node .* \.\.\.\n)?$/,

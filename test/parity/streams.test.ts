@@ -119,7 +119,7 @@ describe('side by side: clients of streams', () => {
     'messages_errored',
   ]
   const crashes = {
-    reason: 'the original of 3.13 and later crashes if a cell contains a map',
+    reason: 'from 3.13, the RabbitMQ tool crashes if a cell contains a map',
     on: ['3.13.7', '4.0.5', '4.2.5', '4.3'],
     exitCode: 0,
     stdout: /#\{name => group ä, x => y\}/,
@@ -253,7 +253,7 @@ describe('side by side: super streams', () => {
     {
       ...add('sup new', '--partitions', '1', '--formatter', 'json'),
       differs: {
-        reason: 'the original prints the sentence as a list of numbers, or crashes on it in 4.2',
+        reason: 'the RabbitMQ tool prints the message as a list of numbers, or crashes on 4.2',
         exitCode: 0,
         stderr: /^$/,
         stdout: '{"message":"Super stream sup new has been created"}\n',
@@ -331,7 +331,7 @@ describe('side by side: set_stream_retention_policy', () => {
     await declare('classic', {})
   })
 
-  const others = {reason: 'the API can set the retention only by a policy', exitCode: 69, stderr: /only with a policy/}
+  const others = {reason: 'the API can set retention only through a policy', exitCode: 69, stderr: /only with a policy/}
   // The original lacks the command from 4.2 on.
   const cases: ParityCase[] = [
     {args: [command, '-p', vhost, 'kept ä', '24h']},

@@ -155,7 +155,7 @@ describe('side by side: policies', () => {
 const refusedOnQuorum = {
   args: ['delete_queue', ...inVhost, 'quorum full', '-e'],
   differs: {
-    reason: '3.10.8 prints the refusal on stdout and succeeds',
+    reason: '3.10.8 prints the error on stdout and exits with 0',
     on: '3.10.8' as const,
     exitCode: 69,
     stdout: `Deleting queue 'quorum full' on vhost '${vhost}' if queue is empty ...\n`,
@@ -210,7 +210,7 @@ describe('known differences', () => {
   beforeEach(prepareQueues)
 
   it('a queue that is exclusive to another connection cannot be reached', async () => {
-    recordDifference('the API cannot reach a queue that is exclusive to a connection')
+    recordDifference('the API cannot access exclusive queues')
     for (const command of ['purge_queue', 'delete_queue']) {
       const {exitCode, stderr} = await runRmqctl(broker, [command, ...inVhost, 'exclusive'])
       expect(exitCode).toBe(65)

@@ -80,7 +80,7 @@ describe('side by side: list_web_mqtt_connections', () => {
 describe('side by side: list_amqp10_connections', () => {
   const command = 'list_amqp10_connections'
   if (hasAmqp10Plugin) {
-    const differs = {reason: 'the original of 3.10.8 finds no connections', on: '3.10.8', stdout: /guest/}
+    const differs = {reason: 'rabbitmqctl 3.10.8 finds no connections', on: '3.10.8', stdout: /guest/}
     compareRows(broker, [{args: [command, 'user', 'ssl'], differs, contains: 'guest'}])
     compareOutcomes(broker, [
       {args: [command, '--dry-run']},

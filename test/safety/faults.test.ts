@@ -109,7 +109,7 @@ async function testFault({fault, route}: Fault, kind: Kind, promised: FaultExpec
         : new RegExp(`${unknownOutcomePattern.source}.*$`),
       '',
     )
-  if (test) test.meta.fault = {fault, kind, exitCode, message, state: isDone ? 'changed' : 'as before'}
+  if (test) test.meta.fault = {fault, kind, exitCode, message, state: isDone ? 'changed' : 'unchanged'}
 
   expect({exitCode, isDone, traces: traces.length > 0}).toEqual({
     exitCode: promised.exitCode,

@@ -80,56 +80,56 @@ const shortTimeoutRoute = (handler: intercept.ProxyHandler) => async (proxy: int
 
 const socketFaults: Fault[] = [
   {
-    fault: 'no program listens on the port',
+    fault: 'connection refused',
     route: (proxy) => proxy.refuseConnections(),
     ...forReadAndChange({exitCode: 69, message: /refused the connection: is the broker running/, requests: 0}),
   },
   {
-    fault: 'the connection is accepted, but no answer comes (-t 1)',
+    fault: 'connection accepted, no response (-t 1)',
     route: async (proxy) => ({url: await proxy.tcp(), options: ['-t', '1']}),
     read: {exitCode: 75, message: timeoutPattern},
     change: {exitCode: 75, message: withUnknownOutcome(timeoutPattern)},
   },
   {
-    fault: 'the connection is closed before the request',
+    fault: 'connection closed before the request',
     route: (proxy) => proxy.resetConnections(),
     read: {exitCode: 69, message: /closed the connection without a response/, requests: 2},
     // Sending the request races with the close, so the number of attempts varies.
     change: {exitCode: 69, message: /closed the connection without a response/, requests: upTo(2 * maxAttempts)},
   },
   {
-    fault: 'the connection is closed after the request, which does not reach the broker',
+    fault: 'connection closed after the request is sent, before it reaches the broker',
     route: httpRoute(intercept.dropRequest),
     ...whenAllResponsesLost(/closed the connection without a response/, false),
   },
   {
-    fault: 'the connection is closed after the broker has handled the request, before the answer',
+    fault: 'connection closed after the broker processed the request',
     route: httpRoute(intercept.dropResponse),
     ...whenAllResponsesLost(/closed the connection without a response/, true),
   },
   {
-    fault: 'the connection is closed after the broker has handled the request, before the answer, but only once',
+    fault: 'connection closed after the broker processed the request (first attempt only)',
     route: httpRoute(intercept.onFirstRequest(intercept.dropResponse)),
     ...whenFirstResponseLost,
   },
   {
-    fault: 'the connection is closed in the headers of the answer',
+    fault: 'connection closed during the response headers',
     route: (proxy) => proxy.tcp(20),
     ...whenAllResponsesLost(/closed the connection without a response/, true),
   },
   {
-    fault: 'the connection is closed in the body of the answer',
+    fault: 'connection closed during the response body',
     route: httpRoute(intercept.truncateResponse),
     ...whenAllResponsesLost(/sent an incomplete response/, true),
   },
   {
-    fault: 'the answer is slow, but within the timeout',
+    fault: 'slow response within the timeout',
     route: httpRoute(intercept.delayResponse(300)),
     read: {exitCode: 0},
     change: {exitCode: 0, isApplied: true},
   },
   {
-    fault: 'the answer comes after the timeout (-t 1)',
+    fault: 'response after the timeout (-t 1)',
     route: shortTimeoutRoute(intercept.delayResponse(4000)),
     read: {exitCode: 75, message: timeoutPattern},
     change: {exitCode: 75, message: withUnknownOutcome(timeoutPattern), isApplied: true},
@@ -174,13 +174,13 @@ const statusFaults: Fault[] = [
     const read = {exitCode, message, requests: 2}
     return [
       {
-        fault: `${code} from a gateway`,
+        fault: `${code} from a reverse proxy`,
         route: httpRoute(intercept.respondWith(code, htmlHeaders, loginPage)),
         read,
         change: {exitCode, message: withUnknownOutcome(message), requests: code === 504 ? 1 : maxAttempts},
       },
       {
-        fault: `${code} from a gateway after the broker has handled the request`,
+        fault: `${code} from a reverse proxy after the broker processed the request`,
         route: httpRoute(intercept.replaceResponse(code, htmlHeaders, loginPage)),
         read,
         change: {
@@ -194,7 +194,7 @@ const statusFaults: Fault[] = [
         ? []
         : [
             {
-              fault: `${code} from a gateway after the broker has handled the request, but only once`,
+              fault: `${code} from a reverse proxy after the broker processed the request (first attempt only)`,
               route: httpRoute(intercept.onFirstRequest(intercept.replaceResponse(code, htmlHeaders, loginPage))),
               ...whenFirstResponseLost,
             },
@@ -211,18 +211,18 @@ const whenTooLarge: Pick<Fault, 'read' | 'change'> = {
 
 const responseFaults: Fault[] = [
   {
-    fault: 'an HTML page instead of JSON',
+    fault: 'HTML instead of JSON',
     route: httpRoute(intercept.respondWith(200, htmlHeaders, loginPage)),
     ...forReadAndChange({exitCode: 69, message: notApiPattern}),
   },
   {
-    fault: 'JSON that is cut off',
+    fault: 'truncated JSON',
     route: httpRoute(intercept.replaceResponse(200, jsonHeaders, '[{"name":"hunter2')),
     read: {exitCode: 69, message: /responded to GET \/api\/global-parameters with invalid JSON/},
     change: {exitCode: 0, isApplied: true},
   },
   {
-    fault: "JSON that is not in RabbitMQ's form",
+    fault: 'JSON with an unexpected structure',
     route: httpRoute(intercept.replaceResponse(200, jsonHeaders, '{"items":[]}')),
     read: {
       exitCode: 69,
@@ -231,15 +231,15 @@ const responseFaults: Fault[] = [
     change: {exitCode: 0, isApplied: true},
   },
   {
-    fault: 'a list whose items lack a name',
+    fault: 'list items without a name',
     route: httpRoute(intercept.replaceResponse(200, jsonHeaders, '[{"value":1}]')),
     read: {exitCode: 69, message: /name of item 1 is missing, not a string/},
     change: {exitCode: 0, isApplied: true},
   },
-  {fault: 'an answer of 200 MB', route: httpRoute(intercept.sendOversizedResponse(200e6)), ...whenTooLarge},
-  {fault: 'an answer without an end', route: httpRoute(intercept.sendOversizedResponse()), ...whenTooLarge},
+  {fault: '200 MB response', route: httpRoute(intercept.sendOversizedResponse(200e6)), ...whenTooLarge},
+  {fault: 'endless response', route: httpRoute(intercept.sendOversizedResponse()), ...whenTooLarge},
   {
-    fault: 'a compressed answer of 2 GB',
+    fault: 'response that decompresses to 2 GB',
     route: httpRoute(intercept.sendOversizedResponse(2e9, true)),
     ...whenTooLarge,
   },
@@ -248,22 +248,22 @@ const responseFaults: Fault[] = [
 const untrustedPattern = /The certificate of \S+ is not trusted \(\w+\): specify its CA with --cacert/
 const certificates: Fault[] = [
   {
-    fault: 'TLS: the certificate has expired',
+    fault: 'TLS: expired certificate',
     route: tlsRoute(({expired}) => readPair(expired)),
     ...forReadAndChange({exitCode: 78, message: /The certificate of \S+ has expired/, requests: 0}),
   },
   {
-    fault: 'TLS: the certificate is for another name',
+    fault: 'TLS: host name mismatch',
     route: tlsRoute(({misnamed}) => readPair(misnamed)),
     ...forReadAndChange({exitCode: 78, message: /is not for 127\.0\.0\.1 but for DNS:other\.example/, requests: 0}),
   },
   {
-    fault: 'TLS: the certificate is self-signed',
+    fault: 'TLS: self-signed certificate',
     route: async (proxy, {authority}) => proxy.https(readPair(authority)),
     ...forReadAndChange({exitCode: 78, message: untrustedPattern, requests: 0}),
   },
   {
-    fault: 'TLS: the server wants a client certificate and closes the connection',
+    fault: 'TLS: missing client certificate, connection closed',
     route: tlsRoute(({good, authority}) => ({
       ...readPair(good),
       ca: readPair(authority).cert,
@@ -277,7 +277,7 @@ const certificates: Fault[] = [
     }),
   },
   {
-    fault: 'TLS: the endpoint does not use TLS',
+    fault: 'TLS: plain HTTP endpoint',
     route: async (proxy) => (await proxy.http(intercept.passThrough)).replace('http:', 'https:'),
     ...forReadAndChange({exitCode: 69, message: /does not support TLS: try http:/, requests: 0}),
   },
@@ -285,7 +285,7 @@ const certificates: Fault[] = [
 
 const proxyFaults: Fault[] = [
   {
-    fault: 'the proxy is down',
+    fault: 'proxy unreachable',
     route: async (proxy) => ({
       url: 'http://broker.invalid:15672',
       options: ['--proxy', await proxy.refuseConnections()],
@@ -297,7 +297,7 @@ const proxyFaults: Fault[] = [
     }),
   },
   {
-    fault: 'the proxy closes the connection instead of opening a tunnel',
+    fault: 'proxy closes the connection instead of opening a tunnel',
     route: async (proxy) => ({
       url: 'https://broker.invalid:15671',
       options: ['--proxy', (await proxy.http(intercept.dropRequest)).replace('//', '//u:s3cret@')],
@@ -309,7 +309,7 @@ const proxyFaults: Fault[] = [
     }),
   },
   {
-    fault: 'the proxy refuses the password',
+    fault: 'proxy authentication failure',
     route: async (proxy) => ({
       url: 'http://broker.invalid:15672',
       options: ['--proxy', (await proxy.http(intercept.respondWith(407))).replace('//', '//u:s3cret@')],

@@ -30,7 +30,7 @@ describe('side by side: plugins', () => {
       {
         args: ['list', '-E', '-v', 'shovel$', '-q'],
         differs: {
-          reason: 'the API lacks the dependencies of plugins',
+          reason: 'the API does not expose plugin dependencies',
           stdout:
             /^\[E\*\] rabbitmq_shovel\n {5}Version: {5}\t\d+\.\d+\.\d+\n {5}Dependencies:\t\n {5}Description: \tData Shovel for RabbitMQ\n$/,
         },

@@ -188,7 +188,7 @@ export function compareRows(broker: Broker, cases: ParityCase[]) {
 export const canPrintListsAsCsv = !isVersionAtLeast('4.2')
 
 export const csvListDifference: KnownDifference = {
-  reason: 'from 4.2 on, the original cannot print a list as CSV',
+  reason: 'from 4.2, rabbitmqctl cannot print a list as CSV',
   on: ['4.2.5', '4.3'],
   exitCode: 0,
   stdout: /^.*"\[.*\]".*$/m,

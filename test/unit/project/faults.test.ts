@@ -4,7 +4,7 @@ const {faultsPage} = await import(new URL('../../../scripts/faults.js', import.m
 
 const met = (kind: string, message: string, status = 'passed') => ({
   status,
-  meta: {fault: {fault: 'a | b', kind, exitCode: 69, message, state: 'as before'}},
+  meta: {fault: {fault: 'a | b', kind, exitCode: 69, message, state: 'unchanged'}},
 })
 
 describe('the page on faults', () => {
@@ -16,10 +16,10 @@ describe('the page on faults', () => {
   ])
   const rows = page.split('\n').filter((line) => line.startsWith('| a '))
 
-  it('has a row for each fault, and marks results that were not as promised', () => {
+  it('has a row for each fault, and marks failed tests', () => {
     expect(rows).toEqual([
-      "| a \\| b | read | 69 | `It said 'no' \\| &lt;x>.` | as before | as promised |",
-      '| a \\| b | change | 69 |  | as before | NOT AS PROMISED |',
+      "| a \\| b | read | 69 | `It said 'no' \\| &lt;x>.` | unchanged | passed |",
+      '| a \\| b | change | 69 |  | unchanged | FAILED |',
     ])
   })
 })

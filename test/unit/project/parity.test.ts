@@ -35,8 +35,8 @@ describe('the page on parity', () => {
 
   it('lists commands of the same name by tool, and marks those that a release lacks', () => {
     expect(row(page, '`grow`')).toEqual([
-      '| `grow` | queues | in part |  |  |  |',
-      '| `grow` | streams | no | not there | 1 of 1 |  |',
+      '| `grow` | queues | partial |  |  |  |',
+      '| `grow` | streams | no | n/a | 1 of 1 |  |',
     ])
   })
 
@@ -46,7 +46,7 @@ describe('the page on parity', () => {
 
   it('has a table for rabbitmqadmin', () => {
     expect(row(page, '`declare`')).toEqual(['| `declare` | 1 of 2 |  | a stack trace |'])
-    expect(row(page, 'options alone')).toEqual(['| options alone | 1 of 1 |  |  |'])
+    expect(row(page, 'options only')).toEqual(['| options only | 1 of 1 |  |  |'])
     expect(row(page, 'all')[1]).toBe('| all | 2 of 3 |  | a stack trace |')
   })
 })
