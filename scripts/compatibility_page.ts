@@ -31,7 +31,7 @@ const featureTable = () =>
   )
 
 const externalUserRow = {
-  works: 'All commands. `migrate start` requires `--make-user`.',
+  works: 'All commands. `migrate start` requires `--create-user`.',
   refused: '`--disconnect` for clients that authenticate as external users',
 }
 

@@ -69,7 +69,7 @@ PUT ${origin}/api/permissions/orders%2Feu/alice  (not sent)
   it('says which setting is missing to reach the node', async () => {
     const {exitCode, stdout, stderr} = await run('explain', 'stop_app')
     expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
-    expect(stderr).toMatch(/^Error: stop_app needs the node's own rabbitmqctl, .*--via.*\n$/)
+    expect(stderr).toMatch(/^Error: stop_app must run rabbitmqctl on the node, .*--via.*\n$/)
   })
 
   it('says when a command needs neither the API nor a node', async () => {

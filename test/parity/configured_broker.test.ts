@@ -67,7 +67,7 @@ describe.runIf(hasVhostMax)('a virtual host above vhost_max', () => {
       differs: {
         reason: 'the API returns 500 if the error contains non-ASCII text',
         exitCode: 69,
-        stderr: /answered 500/,
+        stderr: /returned 500/,
       },
     },
   ])

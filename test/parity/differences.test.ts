@@ -60,7 +60,7 @@ describe('side by side: known differences of every command', () => {
             args: ['set_policy', ...inVhost, 'p', '^x', '{"max-length":"ä"}'],
             differs: {
               reason: 'the 4.x API returns 500 if the error contains non-ASCII text',
-              stderr: /answered 500/,
+              stderr: /returned 500/,
             },
           },
         ]),
