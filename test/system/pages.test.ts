@@ -24,11 +24,10 @@ const isNew = 'rmqctl config remove default'
 
 /** What the readers of a page have already. */
 const prepared: Record<string, string> = {
-  'README.md': `
-    rmqctl declare_queue --vhost orders --argument x-dead-letter-exchange=failed invoices
-    rmqctl declare_queue --vhost orders failed
-    rmqctl dump --vhost orders orders.yaml
-    ${isNew}`,
+  'README.md': `${queues}
+    export BILLING_PASSWORD=bunny
+    ${isNew}
+    export RMQCTL_URL=https://mq.example`,
   'docs/getting-started.md': isNew,
   'docs/guides/replace-rabbitmqctl.md': queues,
   'docs/guides/troubleshooting.md': queues,
@@ -54,7 +53,7 @@ for (const [page, text] of Object.entries(pages)) {
       expect(await guide.run(prepared[page] ?? '')).toMatchObject({exitCode: 0})
     })
     afterEach(async () => {
-      await callApi(broker, 'DELETE', '/vhosts/orders')
+      for (const path of ['/vhosts/orders', '/vhosts/shop', '/users/billing']) await callApi(broker, 'DELETE', path)
       guide.remove()
     })
 

@@ -59,6 +59,9 @@ const interruptedDeletionRule: DiagnosticRule<readonly deletionMarks.DeletionMar
     })),
 }
 
+/** The rules that `findInterrupted` runs. */
+export const interruptionRules = [interruptedReplacementRule, leftoverMessagesRule, interruptedDeletionRule]
+
 /**
  * Returns `doctor` findings for interrupted replacements that no run is finishing, messages left in temporary queues,
  * and interrupted exchange deletions.

@@ -46,6 +46,11 @@ it('docs/README.md leads to every page of the folder', () => {
   )
 })
 
+it.each(Object.entries(pages))('%s cites tests that exist', (_, text) => {
+  const cited = [...text.matchAll(/`(test\/[a-z\d_/.]+)`/g)].map(([, path = '']) => path)
+  expect(cited.filter((path) => !existsSync(new URL(path, root)))).toEqual([])
+})
+
 it('README.md has at most 100 lines', () => expect(pages['README.md']?.split('\n').length).toBeLessThanOrEqual(101))
 
 it.each(Object.entries(pages))('%s names commands that exist', (_, text) => {

@@ -1,8 +1,8 @@
 import {readFileSync} from 'node:fs'
 import {expect, it} from 'vitest'
-
 import {failureScenarios} from '../../../../scripts/demo/failure_scenarios.js'
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
+import {interruptionRules} from '../../../../src/operations/recreate/interrupted.js'
 import {unstagedFindings} from '../../../helpers/unstaged_findings.js'
 
 const read = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8')
@@ -26,8 +26,7 @@ const exemptions: Record<string, string> = {
 }
 
 it('every rule of doctor has a test that runs its command on a broker, or a reason why not', () => {
-  const interruptedRules = read('src/operations/recreate/interrupted.ts').match(/(?<=name: ')[\w-]+(?=',\s+category:)/g)
-  const rules = [...healthRules.map(({name}) => name), ...(interruptedRules ?? [])]
+  const rules = [...healthRules, ...interruptionRules].map(({name}) => name)
   const covered = [
     ...failureScenarios.map(({rule}) => rule),
     ...[unstagedFindings, testFiles, exemptions].flatMap(Object.keys),
