@@ -13,7 +13,7 @@ export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
   static override section = 'Cluster'
   static override guides = ['clustering', 'cluster-formation']
   static override limitation =
-    'the Erlang version is shown only for the serving node, and so is the maintenance status up to 3.x'
+    'the Erlang version is shown only for the serving node, and so is the maintenance status before 3.11.19'
   static override access = 'the monitoring tag; on 3.10 the administrator tag to see feature flags'
   static override flags = {...timeout, ...watchFlag}
   static override defaultTimeout = 60

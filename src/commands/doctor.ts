@@ -69,8 +69,11 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const settings = await resolveSettings(this.flags, this.context)
     const checks = await this.checkConnectivity(settings)
     const failures = checks.filter(({status}) => status === 'failed')
-    const {findings, hidden} = failures.length === 0 ? await this.checkCluster(settings) : {findings: [], hidden: []}
-    if (this.isNagios) return finishCheck(this.io, toDoctorStatus(checks, findings, hidden))
+    // An unreachable URL may belong to a node that is down, which the other nodes can tell.
+    const targets = settings.targets.filter((target) => !failures.some(({endpoint}) => endpoint === toEndpoint(target)))
+    const report = targets.length > 0 ? await this.checkCluster({...settings, targets}) : undefined
+    if (this.isNagios) return finishCheck(this.io, toDoctorStatus(checks, report))
+    const {findings = [], hidden = []} = report ?? {}
     const results = checks.map(({isAccessDenied: _, ...result}) => result)
     await this.printResultAs({
       text: describeChecks(this.io.stdout, checks, this.flags.verbose) + this.describe(findings, failures.length === 0),
@@ -92,8 +95,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const checks: Check[] = fileFindings.map(({message}) => ({endpoint: '', ...messageToResult('config', message)}))
     for (const target of settings.targets) {
       const results = await checkEndpoint(this.io, target, settings)
-      const endpoint = `${target.url.origin}${target.url.pathname.replace(/\/$/, '')}`
-      checks.push(...results.map((result) => ({endpoint, ...result})))
+      checks.push(...results.map((result) => ({endpoint: toEndpoint(target), ...result})))
     }
     return checks
   }
@@ -124,11 +126,13 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     }
   }
 
-  private describe(findings: readonly Finding[], isClusterChecked: boolean): string {
-    if (findings.length === 0) return isClusterChecked ? 'No problems found.\n' : ''
+  private describe(findings: readonly Finding[], hasPassedChecks: boolean): string {
+    if (findings.length === 0) return hasPassedChecks ? 'No problems found.\n' : ''
     return formatFindingsBySeverity(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
   }
 }
+
+const toEndpoint = ({url}: {url: URL}) => `${url.origin}${url.pathname.replace(/\/$/, '')}`
 
 type Row = Record<keyof Omit<Check, 'isAccessDenied'> | 'severity', string>
 

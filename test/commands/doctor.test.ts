@@ -123,6 +123,17 @@ describe('doctor', () => {
     expect(detail(rows, 'node')).toContain('another node may be frozen')
   })
 
+  it.each([
+    ['string', 69, /failed +tcp.*node two is down/s],
+    ['nagios', 2, /CRITICAL.* 2 errors.*node two is down.*tcp: /s],
+  ])('examines the cluster through the URLs that work, with --formatter %s', async (formatter, exitCode, text) => {
+    const closed = `http://127.0.0.1:${await findUnusedPort()}`
+    const open = await serve({nodes: [node('one', '4.3.6'), {name: 'two', running: false}]})
+    const args = ['doctor', '--url', closed, '--url', open, '--formatter', formatter]
+    const outcome = await resident.run({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
+    expect(outcome).toMatchObject({exitCode, stdout: expect.stringMatching(text)})
+  })
+
   it('checks each endpoint', async () => {
     const closed = `http://127.0.0.1:${await findUnusedPort()}`
     const open = await serve()

@@ -7,18 +7,18 @@ import type {PluginResult} from '../../output/nagios.js'
 /**
  * Summarizes a run of `doctor` for `--formatter nagios`. The status is UNKNOWN if the cluster could not be examined.
  *
- * @param hidden what the user may not see
+ * @param report the findings and what the user may not see; `undefined` if no endpoint was usable
  */
 export function toDoctorStatus(
   checks: readonly CheckResult[],
-  findings: readonly Finding[],
-  hidden: readonly string[],
+  report: {findings: readonly Finding[]; hidden: readonly string[]} | undefined,
 ): PluginResult {
   const describeChecks = (status: CheckResult['status']) =>
     checks.filter((each) => each.status === status).map(({check, detail}) => `${check}: ${detail}`)
   const failures = describeChecks('failed')
-  if (failures.length > 0) return {status: 'UNKNOWN', message: failures.join('\n')}
-  const errors = findings.filter(isError).map(formatFindingSentence)
+  if (!report) return {status: 'UNKNOWN', message: failures.join('\n')}
+  const {findings, hidden} = report
+  const errors = [...findings.filter(isError).map(formatFindingSentence), ...failures]
   if (errors.length === 0 && hidden.includes('nodes'))
     return {status: 'UNKNOWN', message: 'the nodes were not checked: the user needs the monitoring tag.'}
   const warnings = [
