@@ -123,6 +123,11 @@ Notes:
       expect(cluster.events).toEqual([])
     })
 
+    it('warns that an old version drops publishes to non-replicated queues', async () => {
+      for (const host of ['mq1', 'mq2', 'mq3']) cluster.node(host).version = '3.12.13'
+      expect((await start('--dry-run')).stdout).toContain('can confirm and drop messages')
+    })
+
     it('names the quorum queues of an old version and Khepri as having no visible lag', async () => {
       cluster.featureFlags = [{name: 'khepri_db', state: 'enabled', stability: 'stable'}]
       cluster.node('mq3').version = '3.12.13'

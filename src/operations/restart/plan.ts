@@ -2,6 +2,7 @@ import {createHash} from 'node:crypto'
 import * as features from '../../client/api/features.js'
 import * as overview from '../../client/api/overview.js'
 import {queueStatisticsDelayMs} from '../../client/api/statistics.js'
+import {treatsDownQueuesAsMissing} from '../../client/api/unavailable_queues.js'
 import {supports} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
@@ -64,6 +65,8 @@ export interface RestartPlan {
   apiNode: string | undefined
   /** The queues that are unavailable while their node is down, or do not survive that if they are not durable. */
   singleCopyQueues: QueueState[]
+  /** Whether the broker confirms and drops messages for these queues while they are unavailable. */
+  dropsPublishes: boolean
   losses: MessageLoss[]
   /** What is replicated without the API showing its lag, such as `streams`. */
   withUnknownLag: string[]
@@ -110,6 +113,7 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
     singleCopyQueues: queues.filter(
       (queue) => hasSingleCopy(queue, nodeNames) && !queue.exclusive && pendingNames.includes(queue.node ?? ''),
     ),
+    dropsPublishes: await treatsDownQueuesAsMissing(client),
     losses: listLosses(queues, nodeNames, pendingNames),
     withUnknownLag: listUnknownLag(states, queues, usesKhepri),
     refusals: [
