@@ -14,7 +14,7 @@ export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['quorum-queues']
   static override limitation =
-    'up to 3.13.6 the API shows only which replicas are online and which one leads; the other columns are empty'
+    'up to 3.13.6, and while a member is down, the API shows only which replicas are online and which one leads; the other columns are empty'
   static override access = 'the management tag and access to the virtual host'
   static override args = {queue: Args.string({required: true, description: 'Name of the quorum queue'})}
   static override flags = vhost
@@ -40,7 +40,7 @@ export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
     if (isPartial) {
       const {rabbitmq_version: version} = await overview.get(this.client)
       await this.warnOfLimitation(
-        `of RabbitMQ ${version} shows only which replicas are online and which one leads`,
+        `of RabbitMQ ${version} reports only the leader and the online replicas of this queue`,
         '; the other columns are empty',
       )
     }

@@ -81,7 +81,7 @@ describe('queues quorum_status', () => {
       stdout: 'a@x\tleader\t\t\t\t\t\nb@x\tfollower\t\t\t\t\t\nc@x\t\t\t\t\t\t\n',
     })
     expect(stderr).toMatch(
-      /^Warning: the management API of RabbitMQ 3\.10\.8 shows only .*; the other columns are empty\.\n$/,
+      /^Warning: the management API of RabbitMQ 3\.10\.8 reports only .*; the other columns are empty\.\n$/,
     )
   })
 
