@@ -25,6 +25,7 @@ const isNew = 'rmqctl config remove default'
 /** What the readers of a page have already. */
 const prepared: Record<string, string> = {
   'README.md': `${queues}
+    rmqctl set_cluster_name production
     export BILLING_PASSWORD=bunny
     ${isNew}
     export RMQCTL_URL=https://mq.example`,
