@@ -78,7 +78,7 @@ export interface ClientHooks {
   /**
    * Wraps each attempt to send a request.
    *
-   * @param description for example `Waiting for URL to answer GET /api/vhosts`
+   * @param description for example `Waiting for URL to respond to GET /api/vhosts`
    */
   onRequest?<T>(description: string, send: () => Promise<T>): Promise<T>
   /**

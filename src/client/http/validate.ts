@@ -9,7 +9,7 @@ type FieldType = 'string' | 'number' | 'boolean' | 'list' | 'object'
  */
 export type ResponseShape<T> = {readonly [field in keyof T]?: FieldType | `${FieldType}?`}
 
-/** The start of an error message, such as `http://mq:15672 answered GET /api/overview`. */
+/** The start of an error message, such as `http://mq:15672 responded to GET /api/overview`. */
 export type ResponseSource = string
 
 /**

@@ -110,7 +110,7 @@ const leakThreshold = 200
 
 const toFilter = ({name, host}: ClientApplication) => (name === '' ? `peer_host=${host}` : `user_provided_name=${name}`)
 
-export const manyConnectionsRule: DiagnosticRule<ClusterView> = {
+export const connectionLeakRule: DiagnosticRule<ClusterView> = {
   name: 'connection-leak',
   category: 'leak',
   find: ({snapshot}) =>
@@ -126,7 +126,7 @@ export const manyConnectionsRule: DiagnosticRule<ClusterView> = {
     ),
 }
 
-export const manyChannelsRule: DiagnosticRule<ClusterView> = {
+export const channelLeakRule: DiagnosticRule<ClusterView> = {
   name: 'channel-leak',
   category: 'leak',
   find: (cluster) =>

@@ -1,7 +1,7 @@
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
 import {growingQueueRule, noConsumerRule} from './backlog.js'
-import {manyChannelsRule, manyConnectionsRule, stuckConsumerRule, uncheckedConsumersRule} from './clients.js'
+import {channelLeakRule, connectionLeakRule, stuckConsumerRule, uncheckedConsumersRule} from './clients.js'
 import {deadLettersRule, stuckDeadLettersRule} from './dead_letters.js'
 import {channelLimitRule, limitReachedRule, queueFullRule} from './limits.js'
 import {federationLinkDownRule, shovelDownRule} from './links.js'
@@ -39,8 +39,8 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   growingQueueRule,
   fileDescriptorsRule,
   erlangProcessesRule,
-  manyConnectionsRule,
-  manyChannelsRule,
+  connectionLeakRule,
+  channelLeakRule,
   noConsumerRule,
   ineffectivePolicyRule,
   unsynchronisedMirrorRule,

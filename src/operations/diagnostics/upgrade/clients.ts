@@ -18,7 +18,7 @@ const isAmqp10Client = ({protocol}: Connection) => /^AMQP 1[.-]0$/.test(protocol
 
 const minFrameMaxBytes = 8192
 
-export const smallFramesRule: UpgradeRule = {
+export const frameMaxRule: UpgradeRule = {
   name: 'frame-max',
   category: 'breaking',
   since: '4.1',

@@ -10,7 +10,7 @@ import * as permissions from './permissions.js'
 import * as policies from './policies.js'
 import * as queueTypes from './queue_types.js'
 import * as queues from './queues.js'
-import {readinessRules, singleMemberRule, unfinishedUpgradeRule} from './readiness.js'
+import {readinessRules, tooFewMembersRule, unfinishedUpgradeRule} from './readiness.js'
 import {crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
 import * as settings from './settings.js'
 import * as unknown from './unknown.js'
@@ -19,7 +19,7 @@ import * as unknown from './unknown.js'
 export const upgradeRules: readonly UpgradeRule[] = [
   ...readinessRules,
   nodes.noUpgradePathRule,
-  nodes.earlyKhepriRule,
+  nodes.experimentalKhepriRule,
   nodes.featureFlagsRule,
   nodes.erlangFirstStepRule,
   settings.rejectedSettingsRule,
@@ -32,11 +32,11 @@ export const upgradeRules: readonly UpgradeRule[] = [
   queues.unsynchronisedMirrorsRule,
   queueTypes.undefinedQueueTypeRule,
   permissions.passiveDeclaresRule,
-  clients.smallFramesRule,
+  clients.frameMaxRule,
   nodes.delayedMessagesRule,
   queues.rejectedArgumentsRule,
   unfinishedUpgradeRule,
-  singleMemberRule,
+  tooFewMembersRule,
   mirroring.ignoredMirroringPoliciesRule,
   policies.inapplicablePoliciesRule,
   queueTypes.undefinedDefaultTypeRule,
@@ -45,7 +45,7 @@ export const upgradeRules: readonly UpgradeRule[] = [
   clients.globalPrefetchRule,
   queues.outdatedArgumentsRule,
   policies.locatorPoliciesRule,
-  nodes.majorityRule,
+  nodes.twoNodeClusterRule,
   settings.partitionHandlingRule,
   nodes.khepriRule,
   nodes.erlangLaterStepsRule,
@@ -54,7 +54,7 @@ export const upgradeRules: readonly UpgradeRule[] = [
   clients.amqpAddressV1Rule,
   clients.amqpDurabilityRule,
   permissions.possiblePassiveDeclaresRule,
-  settings.unknownSettingsRule,
+  settings.uncheckedSettingsRule,
   nodes.thirdPartyPluginsRule,
   unknown.skippedChecksRule,
 ]
@@ -73,7 +73,7 @@ export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
 /** The rules about applications, which also hold if they move to a new cluster instead. */
 const applicationRules: readonly UpgradeRule[] = [
   permissions.passiveDeclaresRule,
-  clients.smallFramesRule,
+  clients.frameMaxRule,
   clients.globalPrefetchRule,
   unknown.xDeathRule,
   clients.amqpAddressV1Rule,

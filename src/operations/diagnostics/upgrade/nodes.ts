@@ -18,7 +18,7 @@ export const noUpgradePathRule: UpgradeRule = {
 }
 
 /** Khepri was experimental in 3.13, and no later version can read its data. 4.2.5 boots all the same. */
-export const earlyKhepriRule: UpgradeRule = {
+export const experimentalKhepriRule: UpgradeRule = {
   name: 'experimental-khepri',
   category: 'blocker',
   since: '4.0',
@@ -83,7 +83,7 @@ export const erlangLaterStepsRule: UpgradeRule = {
   },
 }
 
-export const majorityRule: UpgradeRule = {
+export const twoNodeClusterRule: UpgradeRule = {
   name: 'two-node-cluster',
   category: 'change',
   since: '4.3',

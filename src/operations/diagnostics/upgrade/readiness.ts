@@ -18,7 +18,7 @@ export const unfinishedUpgradeRule: UpgradeRule = {
 }
 
 /** A quorum queue needs three members to keep its majority while one node restarts. */
-export const singleMemberRule: UpgradeRule = {
+export const tooFewMembersRule: UpgradeRule = {
   name: 'too-few-members',
   category: 'change',
   source,

@@ -149,7 +149,7 @@ export const rejectedSettingsRule: UpgradeRule = {
  * Seeing no problem proves nothing: the API shows one node, omits disabled plugins, whose settings are validated all the
  * same, and does not tell a default from an explicit value.
  */
-export const unknownSettingsRule: UpgradeRule = {
+export const uncheckedSettingsRule: UpgradeRule = {
   name: 'unchecked-settings',
   category: 'unknown',
   source: rejectedSettingsRule.source,
