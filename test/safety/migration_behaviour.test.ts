@@ -106,6 +106,30 @@ describe('with random policies, operator policies and arguments', {timeout: 900_
 })
 
 describe('migrate', {timeout: 300_000}, () => {
+  it('switch --gradual forwards only what the consumers on the old cluster do not take', async ({onTestFinished}) => {
+    await createVhost(blue, 'gradual')
+    await sendRequest(blue, 'PUT', '/queues/gradual/jobs', {durable: true})
+    const connection = await amqp.connect(`${blue.amqpUrl}/gradual`)
+    onTestFinished(() => connection.close())
+    const channel = await connection.createConfirmChannel()
+    const onBlue: string[] = []
+    await channel.prefetch(10)
+    await channel.consume('jobs', (message) => onBlue.push(String(message?.content)))
+
+    expect(await runMigrate('start')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '-p', 'gradual', '--gradual', 'jobs')).toMatchObject({exitCode: 0})
+    const ids = Array.from({length: 30}, (_, index) => String(index))
+    for (const id of ids) channel.sendToQueue('jobs', Buffer.from(id))
+    await channel.waitForConfirms()
+
+    const onGreen: string[] = []
+    const collect = async () => {
+      onGreen.push(...(await drainQueue(green, 'gradual', 'jobs')))
+      return {onBlue, onGreen}
+    }
+    await expect.poll(collect).toEqual({onBlue: ids.slice(0, 10), onGreen: ids.slice(10)})
+  })
+
   it('names the limit when a message is too large for the new cluster, and loses nothing', async () => {
     await createVhost(blue, 'large')
     await sendRequest(blue, 'PUT', '/queues/large/files', {durable: true})
