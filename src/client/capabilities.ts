@@ -45,14 +45,14 @@ export const features = {
     source: 'release notes of 3.7.0',
   },
   vhostRestart: {
-    description: 'virtual hosts that can be restarted',
+    description: 'support for restarting virtual hosts',
     since: '3.7',
     endpoint: /^\/api\/vhosts\/[^/]+\/start\//,
     source: 'release notes of 3.7.0',
   },
   rejectPublish: {description: 'the overflow behaviour reject-publish', since: '3.7', source: 'release notes of 3.7.0'},
   messageRejection: {
-    description: 'a way to reject messages over HTTP',
+    description: 'support for rejecting messages over HTTP',
     since: '3.7',
     source: 'rabbit_mgmt_wm_queue_get.erl',
   },
@@ -62,7 +62,7 @@ export const features = {
     source: 'release notes of 3.7.0',
   },
   shovelRestart: {
-    description: 'a way to restart a shovel',
+    description: 'support for restarting shovels',
     since: '3.7.15',
     endpoint: /^\/api\/shovels\/vhost\/[^/]+\/[^/]+\/restart/,
     source: 'rabbit_shovel_mgmt.erl',
@@ -97,7 +97,7 @@ export const features = {
     source: 'rabbit_mgmt_dispatcher.erl',
   },
   authAttempts: {
-    description: 'counters of login attempts',
+    description: 'authentication attempt counters',
     since: '3.8.10',
     endpoint: /^\/api\/auth\/attempts/,
     source: 'rabbit_mgmt_dispatcher.erl',
@@ -116,7 +116,7 @@ export const features = {
     source: 'rabbit_mgmt_dispatcher.erl',
   },
   vhostMetadataUpdate: {
-    description: 'descriptions and tags of virtual hosts that can be changed',
+    description: 'editable virtual host descriptions and tags',
     since: ['3.8.22', '3.9.5'],
     source: 'rabbit_vhost.erl, rabbit_definitions.erl',
   },
@@ -140,7 +140,7 @@ export const features = {
   },
   quorumMessageTtl: {description: 'a message TTL for quorum queues', since: '3.10', source: 'release notes of 3.10.0'},
   atLeastOnceDeadLettering: {description: 'at-least-once dead lettering', since: '3.10', source: 'rabbit_amqqueue.erl'},
-  classicQueueVersions: {description: 'version 2 of classic queues', since: '3.10', source: 'rabbit_amqqueue.erl'},
+  classicQueueVersions: {description: 'classic queues version 2', since: '3.10', source: 'rabbit_amqqueue.erl'},
   matchingOfXHeaders: {
     description: 'headers exchanges that match x- headers',
     since: '3.10',
@@ -152,7 +152,7 @@ export const features = {
     source: 'rabbit_quorum_queue.erl',
   },
   closingByUser: {
-    description: 'a way to close all connections of a user',
+    description: 'support for closing connections by user',
     since: '3.10.8',
     endpoint: /^\/api\/connections\/username\//,
     source: 'rabbit_mgmt_dispatcher.erl',
@@ -163,19 +163,19 @@ export const features = {
     source: 'rabbit_vhost.erl',
   },
   defaultQueueTypeUpdate: {
-    description: 'a default queue type that can be changed',
+    description: 'support for changing the default queue type',
     since: '3.11.17',
     source: 'rabbit_vhost.erl',
   },
   replicaChanges: {
-    description: 'changes to replicas over HTTP',
+    description: 'replica management over HTTP',
     since: ['3.11.19', '3.12.1'],
     endpoint: /^\/api\/queues\/quorum\/[^/]+\/[^/]+\/replicas\//,
     isApiOnly: true,
     source: 'rabbit_mgmt_dispatcher.erl',
   },
   maintenanceState: {
-    description: 'the maintenance mode of nodes in its API',
+    description: 'node maintenance status in its API',
     since: ['3.11.19', '3.12.1'],
     source: 'rabbit_mgmt_wm_nodes.erl',
   },
@@ -184,7 +184,7 @@ export const features = {
     since: '3.12',
     source: 'rabbit_policy.erl',
   },
-  replicaMembership: {description: 'a choice of membership', since: '3.13', source: 'release notes of 3.13.0'},
+  replicaMembership: {description: 'non-voting quorum queue members', since: '3.13', source: 'release notes of 3.13.0'},
   deprecatedFeatures: {
     description: 'a list of deprecated features',
     since: '3.13',
@@ -192,13 +192,13 @@ export const features = {
     source: 'rabbit_mgmt_dispatcher.erl',
   },
   streamTracking: {
-    description: 'a list of the offsets that streams track',
+    description: 'stream offset listings',
     since: '3.13',
     endpoint: /^\/api\/stream\/[^/]+\/[^/]+\/tracking/,
     source: 'rabbit_stream_tracking_mgmt.erl',
   },
   federationQueueType: {
-    description: 'a choice of queue type for federation links',
+    description: 'configurable queue types for federation links',
     since: '3.13.1',
     source: 'rabbit_federation_parameters.erl',
   },

@@ -9,7 +9,9 @@ export default class DisableVhostDeletionProtection extends ActionCommand<typeof
   static override guides = ['vhosts']
   static override access = 'the administrator tag'
   static override verifyWith = 'list_vhosts name protected_from_deletion'
-  static override args = {vhost: Args.string({required: true, description: 'Virtual host that may be deleted again'})}
+  static override args = {
+    vhost: Args.string({required: true, description: 'Virtual host to remove deletion protection from'}),
+  }
 
   protected override banner() {
     return `Removing deletion protection from virtual host "${this.args.vhost}" by updating its metadata...`

@@ -64,7 +64,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const variables = [...text.matchAll(/(?<!\$)\$\{env:(\w+)\}/g)].map(([, name]) => name)
     if (variables.length > 0)
       this.io.warn(
-        `Note: passwords were replaced with environment variables. Set them before you apply the file: ${variables.join(', ')}. To keep the current password of a user, remove it from the file.`,
+        `Note: passwords were replaced with environment variables. Set them before you apply the file: ${variables.join(', ')}. To keep a current password, remove that password field from the file.`,
       )
   }
 }

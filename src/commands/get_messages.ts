@@ -18,7 +18,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Inspect messages in a queue, or back them up'
   static override description =
-    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. On RabbitMQ 4.0 to 4.2, each get counts toward the delivery limit; a warning is printed when a message approaches it'
+    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. Before RabbitMQ 4.3, each get counts toward the delivery limit; a warning is printed when a message approaches it'
   static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
@@ -37,7 +37,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       helpValue: '<count>',
       summary: 'Maximum number of messages (default: 1)',
     }),
-    remove: Flags.boolean({summary: 'Remove the messages from the queue when they have been printed'}),
+    remove: Flags.boolean({summary: 'Remove the messages from the queue after printing them'}),
     reject: Flags.boolean({
       summary: 'Reject the messages: they are dead-lettered if the queue has a dead-letter exchange, otherwise dropped',
     }),
@@ -94,7 +94,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     if (!this.hasFlag('formatter')) this.io.log(`Wrote ${pluralize(count, 'message')} to ${path}.`)
     if (remainingCount && count >= this.flags.count)
       this.warn(
-        `the file lacks ${pluralize(remainingCount, 'more message')} of the queue, because --count is ${this.flags.count}.`,
+        `the file omits ${pluralize(remainingCount, 'more message')} in the queue, because --count is ${this.flags.count}.`,
       )
   }
 
@@ -118,7 +118,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       ackMode === 'keep' ? await countRemainingRequeues(this.client, queue, received) : undefined
     if (remainingRequeues !== undefined && remainingRequeues < 6)
       this.io.warn(
-        `Warning: each get counts toward the delivery limit. After ${remainingRequeues} more, the broker drops a message from '${name}'.`,
+        `Warning: each get counts toward the delivery limit. After ${remainingRequeues} more, the broker may drop or dead-letter a message from '${name}'.`,
       )
   }
 

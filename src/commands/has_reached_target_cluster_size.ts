@@ -3,7 +3,7 @@ import {timeout} from '../cli/parser/flags.js'
 import * as health from '../client/api/health.js'
 
 export default class HasReachedTargetClusterSize extends CheckCommand<typeof HasReachedTargetClusterSize> {
-  static override summary = 'Fail if fewer nodes are online than the cluster should have'
+  static override summary = 'Fail if the cluster has not reached its target size'
   static override aliases = ['diagnostics:has_reached_target_cluster_size', 'upgrade:has_reached_target_cluster_size']
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override section = 'Upgrade'

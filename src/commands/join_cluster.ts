@@ -4,7 +4,7 @@ import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class JoinCluster extends ViaCommand<typeof JoinCluster> {
-  static override summary = 'Add a stopped node to a cluster'
+  static override summary = 'Join a node to a cluster'
   static override usage = 'join_cluster [--disc] <existing_cluster_member>'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 rabbit@mq1']
   static override section = 'Cluster'

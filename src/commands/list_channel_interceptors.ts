@@ -2,7 +2,7 @@ import {runtimeStateReason, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
 
 export default class ListChannelInterceptors extends ViaCommand<typeof ListChannelInterceptors> {
-  static override summary = 'List the channel interceptors in their order'
+  static override summary = 'List channel interceptors in priority order'
   static override usage = 'list_channel_interceptors [--no-table-headers]'
   static override aliases = ['diagnostics:list_channel_interceptors']
   static override section = 'Monitoring, observability and health checks'

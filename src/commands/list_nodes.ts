@@ -9,7 +9,7 @@ export default class ListNodes extends ListCommand<typeof ListNodes, Node> {
   static override isExtension = true
   static override summary = 'List the nodes of the cluster with their version, state and alarms'
   static override description =
-    'List the nodes of the cluster with their version, state, maintenance mode, resource alarms and uptime in seconds. What a node does not report is printed as unknown, or empty for the uptime'
+    'List the nodes of the cluster with their version, state, maintenance mode, resource alarms and uptime in seconds. Unavailable values are shown as unknown, except uptime, which is left empty'
   static override usage = 'list_nodes [--no-table-headers] [<column> ...]'
   static override examples = [
     '<%= config.bin %> <%= command.id %>',

@@ -10,7 +10,7 @@ import {nodeSupports} from '../client/api/versions.js'
 import {ToolError} from '../lib/errors.js'
 
 export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues.Queue> {
-  static override summary = 'Delete the messages of a queue that are ready for delivery'
+  static override summary = 'Delete all ready messages from a queue'
   static override usage = 'purge_queue <queue>'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders billing.invoices']
   static override section = 'Queues'

@@ -47,7 +47,7 @@ export default class Report extends ApiCommand<typeof Report> {
     for (const part of nodeParts) await this.runPart(part)
     for (const vhost of names) for (const part of vhostParts) await this.runPart(part, vhost)
     if (this.failedCount > 0)
-      throw new ToolError(`The report is incomplete. Number of parts that failed: ${this.failedCount}.`, 'partial')
+      throw new ToolError(`The report is incomplete. Failed sections: ${this.failedCount}.`, 'partial')
   }
 
   /** The report continues when a part fails. */

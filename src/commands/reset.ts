@@ -1,7 +1,7 @@
 import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
 
 export default class Reset extends ViaCommand<typeof Reset> {
-  static override summary = 'Reset a stopped node and remove it from its cluster'
+  static override summary = 'Delete all data on a node and remove it from its cluster; run stop_app first'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq3']
   static override section = 'Nodes'
   static override guides = ['clustering']

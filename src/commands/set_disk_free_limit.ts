@@ -3,7 +3,7 @@ import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
 import {assertDiskLimit} from '../cli/flags/thresholds.js'
 
 export default class SetDiskFreeLimit extends ViaCommand<typeof SetDiskFreeLimit> {
-  static override summary = 'Set how much disk space must stay free, until the node restarts'
+  static override summary = 'Set the free disk space limit until the node restarts'
   static override usage = 'set_disk_free_limit <disk_limit> | mem_relative <fraction>'
   static override examples = ['<%= config.bin %> <%= command.id %> 2GB']
   static override section = 'Configuration and Environment'

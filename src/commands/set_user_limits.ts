@@ -4,8 +4,8 @@ import {jsonArg, parseObjectArgument} from '../cli/flags/json_argument.js'
 import * as limits from '../client/api/limits.js'
 
 export default class SetUserLimits extends ActionCommand<typeof SetUserLimits> {
-  static override summary = 'Set limits of a user'
-  static override description = 'Set limits of a user; other limits of the user stay unchanged'
+  static override summary = 'Set per-user limits'
+  static override description = 'Set per-user limits; limits that you omit are unchanged'
   static override examples = [`<%= config.bin %> <%= command.id %> alice '{"max-connections":10,"max-channels":100}'`]
   static override section = 'Users'
   static override guides = ['access-control']

@@ -5,7 +5,7 @@ import * as users from '../client/api/users.js'
 
 export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
   static override summary = 'Set the tags of a user'
-  static override description = 'Replace the tags of a user; without tags, remove all'
+  static override description = 'Replace the tags of a user; omit the tags to clear them'
   static override usage = 'set_user_tags <username> <tag> [...]'
   static override examples = ['<%= config.bin %> <%= command.id %> alice monitoring policymaker']
   static override section = 'Users'

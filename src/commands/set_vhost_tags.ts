@@ -4,7 +4,7 @@ import * as vhosts from '../client/api/vhosts.js'
 
 export default class SetVhostTags extends ActionCommand<typeof SetVhostTags> {
   static override summary = 'Set the tags of a virtual host'
-  static override description = 'Replace the tags of a virtual host; without tags, remove all'
+  static override description = 'Replace the tags of a virtual host; omit the tags to clear them'
   static override usage = 'set_vhost_tags <vhost> <tag> [...]'
   static override examples = ['<%= config.bin %> <%= command.id %> orders production eu']
   static override section = 'Virtual hosts'
@@ -13,7 +13,7 @@ export default class SetVhostTags extends ActionCommand<typeof SetVhostTags> {
   static override verifyWith = 'list_vhosts name tags'
   static override args = {
     vhost: Args.string({required: true, description: 'Virtual host whose tags to set'}),
-    tag: Args.string({multiple: true, description: 'Tags of your choice'}),
+    tag: Args.string({multiple: true, description: 'Tags to set'}),
   }
   static override errorTexts = {
     VhostNotFound: (vhost: string) => ({

@@ -3,7 +3,7 @@ import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
 import {assertWatermark} from '../cli/flags/thresholds.js'
 
 export default class SetVmMemoryHighWatermark extends ViaCommand<typeof SetVmMemoryHighWatermark> {
-  static override summary = 'Set how much memory the node may use, until it restarts'
+  static override summary = 'Set the memory high watermark until the node restarts'
   static override usage = 'set_vm_memory_high_watermark <fraction> | absolute <value>'
   static override examples = ['<%= config.bin %> <%= command.id %> 0.6']
   static override section = 'Configuration and Environment'

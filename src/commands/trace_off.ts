@@ -3,7 +3,7 @@ import {vhost} from '../cli/parser/flags.js'
 import * as vhosts from '../client/api/vhosts.js'
 
 export default class TraceOff extends ApiCommand<typeof TraceOff> {
-  static override summary = 'Stop copying the messages of a virtual host to amq.rabbitmq.trace'
+  static override summary = 'Disable firehose tracing in a virtual host'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders']
   static override section = 'Virtual hosts'
   static override guides = ['firehose', 'vhosts']

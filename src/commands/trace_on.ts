@@ -3,7 +3,7 @@ import {vhost} from '../cli/parser/flags.js'
 import * as vhosts from '../client/api/vhosts.js'
 
 export default class TraceOn extends ApiCommand<typeof TraceOn> {
-  static override summary = 'Copy the messages of a virtual host to its exchange amq.rabbitmq.trace'
+  static override summary = 'Enable firehose tracing to amq.rabbitmq.trace in a virtual host'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders']
   static override section = 'Virtual hosts'
   static override guides = ['firehose', 'vhosts']

@@ -68,7 +68,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     if (exchange !== undefined && (published !== undefined || delivered !== undefined || enable))
       throw new UsageError('--exchange needs no tracing: omit --published, --delivered and --enable')
     if (formatter !== undefined && !/^(string|json|json_stream)$/i.test(formatter))
-      throw new UsageError('trace_tail prints a line for each message, or with --formatter json an object')
+      throw new UsageError('trace_tail does not support this formatter: omit it, or use --formatter json')
   }
 
   protected override banner() {

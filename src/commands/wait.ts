@@ -5,7 +5,7 @@ import {timeout} from '../cli/parser/flags.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class Wait extends ViaCommand<typeof Wait> {
-  static override summary = 'Wait until the node on this machine has started'
+  static override summary = 'Wait for a node to start, given its PID or PID file'
   static override usage = 'wait [<pidfile>] [--pid|-P <pid>]'
   static override aliases = ['diagnostics:wait']
   static override examples = ['<%= config.bin %> <%= command.id %> /var/lib/rabbitmq/mnesia/rabbit@mq1.pid']

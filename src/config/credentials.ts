@@ -153,7 +153,8 @@ function findUsername(layer: SettingsLayer, {address, ...urlSource}: UrlSource):
 }
 
 function validateUsername(username = defaultUsername): Username {
-  if (username.value.includes(':')) throw new ConfigError('A user name with a colon cannot log in over HTTP.')
+  if (username.value.includes(':'))
+    throw new ConfigError('HTTP authentication does not support user names that contain a colon.')
   return username
 }
 

@@ -25,7 +25,7 @@ export async function orderEndpoints<T>(
       return [...targets.slice(first), ...targets.slice(0, first)]
     }
     default:
-      throw order?.layer.createError(`${order.source} must be given, random or round-robin.`)
+      throw order?.layer.createError(`${order.source} must be one of: given, random, round-robin.`)
   }
 }
 

@@ -36,7 +36,7 @@ export function spawnProgram(
   const path = findExecutable(options.env, program)
   if (!path) throw createError('ENOENT')
   if (!/\.(com|exe)$/i.test(path) && args.some((arg) => /[\r\n]/.test(arg)))
-    throw createError('cmd allows no newline in an argument')
+    throw createError('cmd does not allow newlines in arguments')
   return spawn(path, args, options)
 }
 

@@ -178,7 +178,7 @@ const checkQueueLimits: Check = async (client, {purpose, additionalQueues}) => {
 const checkBlockedUsers: Check = async (client, {blockedUsers = []}) => {
   for (const name of blockedUsers)
     if (!(await users.exists(client, name)))
-      return `the clients of user '${name}' cannot be blocked, because it is not an internal user: stop clients that log in by OAuth 2, LDAP or another backend first`
+      return `the clients of user '${name}' cannot be blocked, because it is not an internal user: first stop the clients that authenticate with OAuth 2, LDAP or another backend`
   return undefined
 }
 

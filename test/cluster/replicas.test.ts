@@ -298,7 +298,7 @@ describe('the replicas of quorum queues on one node', () => {
   afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
   describe.runIf(release === '3.10.8')('on a release that cannot change them over HTTP', () => {
-    const lacking = 'Error: RabbitMQ 3.10.8 does not have changes to replicas over HTTP, added in 3.11.19.\n'
+    const lacking = 'Error: RabbitMQ 3.10.8 does not have replica management over HTTP, added in 3.11.19.\n'
     for (const args of [
       ['add_member', '-q', ...p, 'qq', broker.node],
       ['delete_member', '-q', ...p, 'qq', broker.node],

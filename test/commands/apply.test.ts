@@ -99,7 +99,7 @@ describe('apply', () => {
       .reply(404, notFound)
     const {exitCode, stdout} = await run('apply', file())
     expect(stdout).toContain(
-      'failed: the broker has created none of the queues: it defers them until the cluster reaches ',
+      'failed: the broker did not create any of the queues: it defers them until the cluster reaches ',
     )
     expect(exitCode).toBe(2)
   })

@@ -74,7 +74,7 @@ describe('authenticate_user', () => {
   }
 
   it('says that a name with a colon cannot log in over HTTP', async () => {
-    const stderr = 'Error: A user name with a colon cannot log in over HTTP.\n'
+    const stderr = 'Error: HTTP authentication does not support user names that contain a colon.\n'
     expect(await run('authenticate_user', 'a:b', 'c')).toMatchObject({exitCode: 78, stderr})
   })
 })

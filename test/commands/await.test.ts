@@ -64,7 +64,7 @@ describe('await', () => {
       queueWith(() => 0)
       expect(await run('await', '-t', '3', 'check_queue', 'q', 'messages=0')).toMatchObject({
         exitCode: 75,
-        stderr: expect.stringContaining('it has not passed for long enough'),
+        stderr: expect.stringContaining('it did not keep passing long enough'),
       })
     })
 

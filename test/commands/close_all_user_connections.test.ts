@@ -35,7 +35,7 @@ describe('close_all_user_connections', () => {
       const {exitCode, stderr} = await run('close_all_user_connections', 'alice', 'why')
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
-        'Error: RabbitMQ 3.9.22 does not have a way to close all connections of a user, added in 3.10.8.\n',
+        'Error: RabbitMQ 3.9.22 does not have support for closing connections by user, added in 3.10.8.\n',
       )
     })
   }

@@ -86,7 +86,7 @@ describe('get_messages --output-file', () => {
   it.each(['--remove', '--formatter=json_stream'])('warns with %s if --count leaves messages out', async (flag) => {
     expect(await run('get_messages', 'orders', flag, '--output-file', file)).toMatchObject({
       exitCode: 0,
-      stderr: 'Warning: the file lacks 2 more messages of the queue, because --count is 1.\n',
+      stderr: 'Warning: the file omits 2 more messages in the queue, because --count is 1.\n',
     })
   })
 

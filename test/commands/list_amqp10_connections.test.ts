@@ -82,7 +82,7 @@ describe('list_amqp10_connections', () => {
     expect(await run(...words, 'host', '-s', '--formatter', 'json')).toEqual({
       exitCode: 0,
       stdout: '[\n{"host":""}\n]\n',
-      stderr: 'Warning: the management API has no host (nearest: conn_name); printed empty.\n',
+      stderr: 'Warning: the management API has no host (nearest: conn_name); the values are left empty.\n',
     })
   })
 

@@ -7,7 +7,7 @@ import {run} from '../helpers/run.js'
 const get = (columns = 'name,user,consumer_count,messages_unacknowledged') =>
   management().get('/api/channels').query({columns})
 const banner = 'Listing channels ...\n'
-const warning = 'Warning: the management API has no pid (nearest: name); printed empty.\n'
+const warning = 'Warning: the management API has no pid (nearest: name); the values are left empty.\n'
 const channel = {
   name: '127.0.0.1:50123 -> 127.0.0.1:5672 (2)',
   number: 2,

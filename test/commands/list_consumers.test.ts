@@ -17,7 +17,8 @@ const types = (queues: Record<string, string>, vhost = 'orders') =>
     )
 const banner = 'Listing consumers in vhost orders ...\n'
 const words = ['list_consumers', '-p', 'orders']
-const warning = 'Warning: the management API has no channel_pid (nearest: channel_details.name); printed empty.\n'
+const warning =
+  'Warning: the management API has no channel_pid (nearest: channel_details.name); the values are left empty.\n'
 const consumer = (queue: string, consumer_tag: string, more = {}) => ({
   queue: {name: queue},
   consumer_tag,

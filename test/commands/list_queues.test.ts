@@ -244,7 +244,7 @@ describe('list_queues', () => {
         exitCode: 0,
         stdout: '\tq\t\n',
         stderr:
-          'Warning: the management API has no pid (nearest: node), slave_pids (nearest: slave_nodes); printed empty.\n',
+          'Warning: the management API has no pid (nearest: node), slave_pids (nearest: slave_nodes); the values are left empty.\n',
       })
     })
 

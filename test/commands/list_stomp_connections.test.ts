@@ -24,7 +24,7 @@ describe('list_stomp_connections', () => {
     expect(await run('list_stomp_connections')).toEqual({
       exitCode: 0,
       stdout: `${banner}session_id\tconn_name\n\t${connection.name}\n`,
-      stderr: 'Warning: the management API has no session_id (nearest: conn_name); printed empty.\n',
+      stderr: 'Warning: the management API has no session_id (nearest: conn_name); the values are left empty.\n',
     })
   })
 

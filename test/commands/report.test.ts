@@ -87,7 +87,7 @@ describe('report', () => {
     const {exitCode, stdout, stderr} = await run('report')
     expect(exitCode).toBe(3)
     expect(stderr).toMatch(/Warning: the report omits list_channels: .* returned 500 for GET \/api\/channels/)
-    expect(stderr).toMatch(/\nError: The report is incomplete\. Number of parts that failed: 1\.\n$/)
+    expect(stderr).toMatch(/\nError: The report is incomplete\. Failed sections: 1\.\n$/)
     expect(stdout).toContain('Listing channels ...\n')
     expect(stdout).toContain('Listing policies for vhost "b" ...\n')
   })

@@ -149,7 +149,7 @@ Notes:
         () => cluster.globalParameters.set('rmqctl-replacing-1', {vhost: '/', items: [{name: 'orders'}]}),
       ],
       ['it has 1 member, on rabbit@mq1', () => cluster.addQueue('q', 'quorum', {members: ['rabbit@mq1']})],
-      ['give it three with streams add_replica', () => cluster.addQueue('s', 'stream', {members: mirrorNodes})],
+      ['grow it to three with streams add_replica', () => cluster.addQueue('s', 'stream', {members: mirrorNodes})],
       ['no running member on rabbit@mq1', () => cluster.addQueue('q', 'quorum', {online: mirrorNodes})],
       [
         'no running member on rabbit@gone',
@@ -236,7 +236,7 @@ Notes:
       cluster.addQueue('cache', 'classic', {messages: 3})
       expect(await restartAll('--allow-data-loss')).toMatchObject({
         exitCode: 0,
-        stdout: expect.stringContaining("Messages that are lost:\n  queue 'cache'"),
+        stdout: expect.stringContaining("Messages that will be lost:\n  queue 'cache'"),
       })
     })
   })
@@ -439,7 +439,7 @@ Notes:
       const {exitCode, stderr} = await restartAll(...via())
       expect({exitCode, stderr}).toEqual({
         exitCode: 3,
-        stderr: expect.stringContaining('has not restarted node rabbit@mq1, which still ran 30 seconds later'),
+        stderr: expect.stringContaining('has not restarted node rabbit@mq1, which was still running 30 seconds later'),
       })
       expect(cluster.events).toEqual(['drain mq1', 'restart mq1', 'revive mq1'])
     })

@@ -37,7 +37,7 @@ describe('set_vhost_tags', () => {
 
   it.each(['3.7.28', '3.8.19'])('sends nothing to %s, which would ignore the tags', async (version) => {
     mockOverview(version)
-    const stderr = `Error: RabbitMQ ${version} does not have descriptions and tags of virtual hosts that can be changed, added in 3.8.22.\n`
+    const stderr = `Error: RabbitMQ ${version} does not have editable virtual host descriptions and tags, added in 3.8.22.\n`
     expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 

@@ -56,7 +56,7 @@ describe('update_vhost_metadata', () => {
   for (const release of ['3.8.22', '3.10.8', '3.11.9']) {
     it(`changes nothing if ${release} would ignore the default queue type`, async () => {
       mockOverview(release)
-      const stderr = `Error: RabbitMQ ${release} does not have a default queue type that can be changed, added in 3.11.17.\n`
+      const stderr = `Error: RabbitMQ ${release} does not have support for changing the default queue type, added in 3.11.17.\n`
       const outcome = await run(...words, '--default-queue-type', 'stream')
       expect(outcome).toEqual({exitCode: 69, stdout: banner, stderr})
     })

@@ -21,7 +21,7 @@ export const nonMirroringPolicy = {...mirroringPolicy, name: 'limit', definition
 
 /** The error for a user who sees only some virtual hosts. */
 export const partialAccessError =
-  "Error: user 'guest' can see only the policies of virtual hosts that it has access to: give the user the administrator tag.\n"
+  "Error: user 'guest' can see only the policies in the virtual hosts that it can access: give the user the administrator tag.\n"
 
 /** Tests a command that lists policies that mirror classic queues. `kind` is their resource name in the API. */
 export function testMirroringList(name: string, kind: 'policies' | 'operator-policies', banner: string) {

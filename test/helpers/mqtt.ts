@@ -73,7 +73,8 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
     expect(await run(...argv, 'prefetch', 'will_msg')).toEqual({
       exitCode: 0,
       stdout: '[\n{"prefetch":"","will_msg":""}\n]\n',
-      stderr: 'Warning: the management API has no prefetch (nearest: none), will_msg (nearest: none); printed empty.\n',
+      stderr:
+        'Warning: the management API has no prefetch (nearest: none), will_msg (nearest: none); the values are left empty.\n',
     })
   })
 

@@ -233,7 +233,7 @@ describe.runIf(isOld)('on a release without the command', () => {
     await prepare()
     const before = await state()
     const args = ['update_vhost_metadata', vhost, '-d', 'ä', '--default-queue-type', 'quorum']
-    const stderr = `Error: ${without} a default queue type that can be changed, added in 3.11.17.\n`
+    const stderr = `Error: ${without} support for changing the default queue type, added in 3.11.17.\n`
     expect(await runRmqctl(broker, ['-q', ...args])).toEqual({exitCode: 69, stdout: '', stderr})
     expect(await state()).toEqual(before)
   })

@@ -85,7 +85,7 @@ describe('side by side: connections and channels', () => {
     const steady = (text: string) => text.replace(/^<[^>]+>\t/gm, '\t')
     await compareRowsOn(broker, {args: ['list_channels'], normalize: steady})
     const {stderr} = await runRmqctl(broker, ['list_channels'], asRmqctl)
-    expect(stderr).toBe('Warning: the management API has no pid (nearest: name); printed empty.\n')
+    expect(stderr).toBe('Warning: the management API has no pid (nearest: name); the values are left empty.\n')
   })
 
   it('list_channels prints the same JSON, except for pids', () =>

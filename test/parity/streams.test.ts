@@ -162,7 +162,7 @@ describe('side by side: clients of streams', () => {
         link: createToolLink(tool),
       })
       expect(outcome.exitCode).toBe(69)
-      expect(outcome.stderr).toMatch(/RabbitMQ 3\.10\.8 does not have a list of the offsets that streams track/)
+      expect(outcome.stderr).toMatch(/RabbitMQ 3\.10\.8 does not have stream offset listings/)
     })
   } else {
     compareRows(
@@ -355,7 +355,7 @@ describe('side by side: set_stream_retention_policy', () => {
 
   it('refuses a queue that is not a stream, and a malformed age', async () => {
     for (const [name, age, stderr] of [
-      ['classic', '1D', "Error: queue 'classic' is not a stream: only streams have a retention.\n"],
+      ['classic', '1D', "Error: queue 'classic' is not a stream: retention applies only to streams.\n"],
       ['not there', 'soon', 'Error:\ninvalid_max_age\n'],
     ] as const)
       expect(await runRmqctl(broker, ['-q', command, '-p', vhost, name, age], {link: createToolLink(tool)})).toEqual({

@@ -155,7 +155,7 @@ describe('what the API lacks', () => {
     const {exitCode, stdout, stderr} = await runRmqctl(broker, ['list_consumers', ...inPlain], asRmqctl)
     expect(stdout).toMatch(/^q\t\tt\ttrue\t0\ttrue\t\[\{"x-priority",2\},\{"x-rate",true\}\]$/m)
     expect(stderr).toBe(
-      'Warning: the management API has no channel_pid (nearest: channel_details.name); printed empty.\n',
+      'Warning: the management API has no channel_pid (nearest: channel_details.name); the values are left empty.\n',
     )
     expect(exitCode).toBe(0)
   })

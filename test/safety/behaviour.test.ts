@@ -140,7 +140,7 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
     await own.declare('delay', {'x-message-ttl': 600_000, 'x-dead-letter-exchange': 'shards'})
     await fillQueue(broker, own.vhost, 'delay', 1)
     const {stdout} = await own.convert('--dry-run', 'a', 'delay')
-    expect(stdout).toMatch(/\* queue +a +exchange "shards" will map routing keys to other queues/)
+    expect(stdout).toMatch(/\* queue +a +exchange "shards" will map routing keys to different queues/)
     expect(stdout).toMatch(/\* queue +delay +the TTL of moved messages is reset/)
   })
 

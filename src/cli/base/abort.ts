@@ -23,7 +23,7 @@ export async function abortAndReport(
   await preflight(client, {purpose: 'abort a replacement', tag: 'policymaker'})
   const journals = (await listJournals(client)).map(({journal}) => journal)
   for (const journal of journals.filter((each) => !isSelected(each)))
-    io.warn(`Note: ${describeJournal(journal)} is unfinished, but was not named.`)
+    io.warn(`Note: ${describeJournal(journal)} is also unfinished, but was not selected.`)
   const selected = journals.filter(isSelected)
   if (isDryRun || recording) {
     for (const journal of selected) io.warn(`Dry run: nothing was changed. It would abort ${describeJournal(journal)}.`)

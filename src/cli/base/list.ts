@@ -135,7 +135,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     const missingVhostMessage = visibleItems.length === 0 ? await this.describeMissingVhost() : undefined
     if (missingVhostMessage !== undefined) return this.io.warn(missingVhostMessage)
     if (visibleItems.length === 0) await this.explainEmptyList(fields)
-    else if (missing) this.io.warn(`Warning: the management API ${missing}; printed empty.`)
+    else if (missing) this.io.warn(`Warning: the management API ${missing}; the values are left empty.`)
     if (visibleItems.length === 0 && !printsRowByRow) await this.printValue([])
     else await this.printItems(visibleItems, (item) => this.row(names, item))
   }

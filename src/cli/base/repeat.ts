@@ -58,7 +58,7 @@ export async function repeatUntilPassed(
     }
     if (clock.now() + waitMs >= deadline) {
       const cause =
-        (passedAt === undefined && reason) || 'it has not passed for long enough to rule out stale statistics.'
+        (passedAt === undefined && reason) || 'it did not keep passing long enough to rule out stale statistics.'
       throw new ToolError(
         `${invocation.name} did not pass within ${pluralize(seconds, 'second')}: ${cause}`,
         'temporary',

@@ -30,7 +30,7 @@ const sharedSettings = {
 
 /** For the commands that declare a shovel or an upstream. */
 export const declareLinkFlags = {
-  replace: Flags.boolean({summary: 'If it exists with other settings, overwrite all of them'}),
+  replace: Flags.boolean({summary: 'Overwrite the entire definition if it exists with different settings'}),
   'allow-data-loss': Flags.boolean({summary: 'Declare it even if messages may be lost'}),
   'dry-run': Flags.boolean({summary: 'Run the checks and change nothing'}),
 }
@@ -48,7 +48,7 @@ export const shovelSettings = {
   'dest-uri': uriFlag('AMQP URI of the destination (default: this virtual host)'),
   'dest-queue': textFlag('queue', 'Queue to publish to'),
   'dest-exchange': textFlag('exchange', 'Exchange to publish to'),
-  'dest-exchange-key': textFlag('key', 'Routing key for --dest-exchange (default: that of each message)'),
+  'dest-exchange-key': textFlag('key', 'Routing key for --dest-exchange (default: the original routing key)'),
   'dest-address': textFlag('address', 'AMQP 1.0 address to publish to'),
   'dest-add-forward-headers': Flags.boolean({summary: 'Add a header that records the origin of each message'}),
   ...sharedSettings,

@@ -27,7 +27,7 @@ export const policyFlags = {
     default: 'all',
     helpValue: '<apply-to>',
     summary:
-      'Objects that the policy applies to: queues, exchanges or all; from 3.12 on also classic_queues, quorum_queues or streams',
+      'Objects that the policy applies to: queues, exchanges or all; on 3.12 and later, also classic_queues, quorum_queues or streams',
   }),
 }
 

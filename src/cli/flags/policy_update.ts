@@ -21,7 +21,8 @@ export const policyUpdateFlags = {
   priority: integer({helpValue: '<priority>', summary: 'New priority, an integer'}),
   'apply-to': Flags.string({
     helpValue: '<apply-to>',
-    summary: 'New kind of object: queues, exchanges or all; from 3.12 on also classic_queues, quorum_queues or streams',
+    summary:
+      'New apply-to value: queues, exchanges or all; on 3.12 and later, also classic_queues, quorum_queues or streams',
   }),
   'allow-data-loss': Flags.boolean({summary: 'Allow a change that loses messages'}),
   'dry-run': Flags.boolean({summary: 'Print the plan and change nothing'}),
@@ -41,9 +42,9 @@ export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flag
   if (keys.length === 0 && Object.keys(toFields(flags)).length === 0)
     throw new UsageError('specify a change: key=value, --unset, --pattern, --priority or --apply-to')
   const field = keys.find((key) => ['pattern', 'priority', 'apply-to'].includes(key))
-  if (field) throw new UsageError(`${field} is not a key of the definition: change it with --${field}`)
+  if (field) throw new UsageError(`${field} is not a definition key: change it with --${field}`)
   if (flags.unset?.some((key) => !/^[^,=\s]+$/.test(key)))
-    throw new UsageError('--unset takes one key, without a value: repeat it for several')
+    throw new UsageError('--unset takes one key, without a value: repeat the option for each key')
   const repeatedKey = keys.find((key, index) => keys.indexOf(key) !== index)
   if (repeatedKey !== undefined) throw new UsageError(`the key ${repeatedKey} is specified twice`)
 }

@@ -27,7 +27,7 @@ export const publishFlags = {
   }),
   'routing-key': Flags.string({
     helpValue: '<key>',
-    summary: 'Routing key; for the default exchange the name of a queue',
+    summary: 'Routing key, or the queue name for the default exchange',
   }),
   header: pairsFlag('Header such as retries=3; parsed as JSON if valid, otherwise a string; can be repeated'),
   property: pairsFlag('AMQP property such as content_type=application/json; can be repeated'),

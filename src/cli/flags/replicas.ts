@@ -6,7 +6,7 @@ import {UsageError} from '../../lib/errors.js'
 export const membershipFlag = {
   membership: Flags.string({
     helpValue: '<promotable|voter>',
-    summary: 'Let the new replica vote once it has caught up (promotable, the default) or at once (voter)',
+    summary: 'When the new replica can vote: after catching up (promotable, the default) or immediately (voter)',
   }),
 }
 

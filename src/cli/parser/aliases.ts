@@ -33,7 +33,7 @@ export async function expandAlias(
   if (confirmation)
     throw new ConfigError(`The alias ${name} in ${file} contains ${confirmation}, which must be on the command line.`)
   if (expansion.some((arg) => /^--via(?:=|$)/.test(arg)))
-    await assertTrusted(file, `The program of the alias ${name} is not run`)
+    await assertTrusted(file, `The program in alias ${name} is not run`)
   const topic = invocation.topic === tool.topic ? [] : [invocation.topic]
   const {rest: _, ...match} = lookUpCommand(manifest, tool, [...topic, ...expansion.slice(0, 1)])
   if (!match.command) return undefined

@@ -185,7 +185,9 @@ export function parseMatchFlag(pattern = '.*'): (name: string) => boolean {
   const isMatch = compilePattern(pattern)
   // Such as "^$PREFIX" or "a|$B" in a script where the variable is unset.
   if (pattern !== '.*' && isMatch(''))
-    throw new UsageError(`--match '${pattern}' matches every name: if you mean all, write --match ${shellQuote('.*')}`)
+    throw new UsageError(
+      `--match '${pattern}' matches every name: to select everything, use --match ${shellQuote('.*')}`,
+    )
   return isMatch
 }
 

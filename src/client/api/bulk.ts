@@ -50,7 +50,7 @@ export async function assertCreated(client: HttpClient, category: string, items:
       : (await bindings.listBetween(client, item as unknown as bindings.BindingIdentity)).length > 0
   if (!isCreated)
     throw new ImportSkippedError(
-      `the broker has created none of the ${category}: it defers them until the cluster reaches cluster_formation.target_cluster_size_hint nodes.`,
+      `the broker did not create any of the ${category}: it defers them until the cluster reaches cluster_formation.target_cluster_size_hint nodes.`,
       'unavailable',
     )
 }

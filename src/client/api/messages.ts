@@ -119,7 +119,7 @@ export async function get(
       throw queues.notFoundError(vhost, name)
     }
     if (error instanceof TooLarge)
-      throw new TooLarge(`${count} messages of '${name}' are too large for one response: get fewer with --count.`)
+      throw new TooLarge(`${count} messages of '${name}' are too large for one response: use a lower --count.`)
     throw HttpError.is(error, 400)
       ? new ToolError(`'${name}' does not allow basic.get: ${error.reason}`, 'unavailable', {cause: error})
       : error

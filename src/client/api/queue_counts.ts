@@ -60,7 +60,7 @@ export const describeOutage = (queue: Pick<Queue, 'vhost' | 'name'> & Availabili
 /** Returns a sentence that names the first of the queues that is unavailable and counts the others, if there are any. */
 export function describeUnknownCounts(queues: readonly Queue[], vhost: string): string | undefined {
   const [first, ...others] = queues.filter((queue) => !isAvailable(queue))
-  const more = others.length > 0 ? `, and so are those of ${pluralize(others.length, 'other queue')}` : ''
+  const more = others.length > 0 ? `, as are those of ${pluralize(others.length, 'other queue')}` : ''
   return first && `${describeOutage({...first, vhost})}, so its counts are unknown${more}.`
 }
 

@@ -44,7 +44,7 @@ export async function assertAdministrator(client: HttpClient, resource: string):
   const user = await whoami(client)
   if (isAdministrator(user)) return
   throw new ToolError(
-    `user '${user.name}' can see only the ${resource} of virtual hosts that it has access to: give the user the administrator tag.`,
+    `user '${user.name}' can see only the ${resource} in the virtual hosts that it can access: give the user the administrator tag.`,
     'noPermission',
   )
 }

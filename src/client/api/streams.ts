@@ -130,7 +130,7 @@ export async function getRetention(client: HttpClient, vhost: string, name: stri
   const fields = ['type', 'arguments', 'policy', 'effective_policy_definition']
   const queue = await queues.get(client, vhost, name, fields)
   if (queue.type !== 'stream')
-    throw new ToolError(`queue '${name}' is not a stream: only streams have a retention.`, 'unavailable')
+    throw new ToolError(`queue '${name}' is not a stream: retention applies only to streams.`, 'unavailable')
   const definition = await getEffectiveDefinition(client, {...queue, vhost, name})
   const age = definition['max-age'] ?? queue.arguments['x-max-age']
   return {policy: queue.policy || undefined, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}

@@ -83,7 +83,7 @@ async function deleteCreated(client: HttpClient, createdPaths: string[], cause: 
   if (failures.length === 0) return
   const {message, exit} = cause as ToolError
   throw new ToolError(
-    `${message} These objects had been created and could not be deleted again: ${failures.join(', ')}.`,
+    `${message} These objects were created and could not be rolled back: ${failures.join(', ')}.`,
     exit ?? 'software',
     {cause},
   )

@@ -17,7 +17,8 @@ export function authorizationHeader(credentials: Credentials): string {
 function buildHeader(credentials: Credentials): string {
   if ('token' in credentials) return `Bearer ${credentials.token}`
   const {username, password} = credentials
-  if (username.includes(':')) throw new ConfigError('A user name with a colon cannot log in over HTTP.')
+  if (username.includes(':'))
+    throw new ConfigError('HTTP authentication does not support user names that contain a colon.')
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
 }
 

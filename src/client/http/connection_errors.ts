@@ -90,11 +90,14 @@ function translateProxyError(
   }
   if (code === 'PRX_CONN')
     return unavailableError(
-      `The ${proxyLabel} cannot be used for ${url.host}, because it closed the connection: check it.`,
+      `The ${proxyLabel} cannot be used for ${url.host}, because it closed the connection: check --proxy, HTTP_PROXY and HTTPS_PROXY.`,
       cause,
     )
   if (/^(ENOTFOUND|EAI_|ECONNREFUSED|E[A-Z]+UNREACH|ECONNRESET|EPIPE|HPE_)/.test(code))
-    return unavailableError(`The ${proxyLabel} cannot be used for ${url.host} (${code}): check it.`, cause)
+    return unavailableError(
+      `The ${proxyLabel} cannot be used for ${url.host} (${code}): check --proxy, HTTP_PROXY and HTTPS_PROXY.`,
+      cause,
+    )
   return undefined
 }
 
@@ -108,7 +111,7 @@ const connectionRefusedError: ErrorTranslator = ({url, label, hasRespondedBefore
 }
 
 const unknownHostError: ErrorTranslator = ({url, label}, error, code) =>
-  unavailableError(`The host ${url.hostname} of ${label} cannot be resolved (${code}): check its name.`, error)
+  unavailableError(`The host ${url.hostname} of ${label} cannot be resolved (${code}): check the host name.`, error)
 
 const unreachableError: ErrorTranslator = ({label}, error, code) =>
   unavailableError(`${label} cannot be reached (${code}): check the host, the network and any firewall.`, error)

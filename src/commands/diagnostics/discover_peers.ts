@@ -2,7 +2,7 @@ import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 
 export default class DiscoverPeers extends ViaCommand<typeof DiscoverPeers> {
-  static override summary = 'Run the peer discovery of the node and list the nodes it finds'
+  static override summary = 'Run peer discovery on the node and list the nodes it finds'
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['cluster-formation']
   static override viaReason = runsCodeReason

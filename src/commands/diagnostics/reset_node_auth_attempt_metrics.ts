@@ -3,7 +3,7 @@ import * as attempts from '../../client/api/auth_attempts.js'
 import {termMap} from '../../lib/erlang/term.js'
 
 export default class ResetNodeAuthAttemptMetrics extends ApiCommand<typeof ResetNodeAuthAttemptMetrics> {
-  static override summary = "Reset the node's counters of login attempts"
+  static override summary = "Reset the node's authentication attempt counters"
   static override section = 'Configuration and Environment'
   static override guides = ['access-control', 'monitoring']
   static override access = 'the monitoring tag; from 4.2.7 and 4.3.1 on the administrator tag'

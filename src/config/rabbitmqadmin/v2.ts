@@ -76,7 +76,7 @@ function buildOrigin(profile: V2Profile, location: ProfileLocation): string {
   const {base_uri: uri, tls = false, scheme = 'http', hostname, port} = profile
   if (!/^https?$/.test(scheme)) throw new ConfigError(`${describeKey('scheme', location)} must be http or https.`)
   if (uri !== undefined && !(URL.canParse(uri) && /^https?:/i.test(uri)))
-    throw new ConfigError(`${describeKey('base_uri', location)} must be a URL of http or https.`)
+    throw new ConfigError(`${describeKey('base_uri', location)} must be an http:// or https:// URL.`)
   const base = uri === undefined ? undefined : new URL(uri)
   const usesTls = tls || base?.protocol === 'https:'
   const defaultPort = usesTls ? 15_671 : 15_672

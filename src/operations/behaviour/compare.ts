@@ -80,14 +80,14 @@ function mayLoseMessages(setting: string, from: EffectiveSettings, to: Effective
 function describeConsequence(setting: string, to: EffectiveSettings, after: QueueState): string | undefined {
   if (setting === 'max-priority' && to[setting] === undefined) return describePriorities(after)
   if (setting !== 'delivery-limit' || to[setting] === undefined) return undefined
-  return `a message that is requeued more often is ${'dead-letter-exchange' in to ? 'dead-lettered' : 'dropped'}`
+  return `a message that exceeds the limit is ${'dead-letter-exchange' in to ? 'dead-lettered' : 'dropped'}`
 }
 
 function describePriorities({queue, rules: {version}}: QueueState): string {
   if (queue.type !== 'quorum' || !supports(version, 'quorumPriorities')) return 'message priorities are ignored'
   return supports(version, 'strictQuorumPriorities')
     ? 'quorum queues have 32 priorities'
-    : 'quorum queues have two priorities, up to 4 and above 4'
+    : 'quorum queues have two priorities, normal (0 to 4) and high (5 and above)'
 }
 
 /** The settings that have a meaning in classic and in quorum queues, or whose end `compareSettings` reports. */
@@ -145,7 +145,7 @@ function listMoveEffects(before: QueueState, {messages, hashExchanges}: QueueAct
     (name): BehaviourChange => ({
       feature: 'hash-routing',
       impact: 'notice',
-      message: `exchange ${JSON.stringify(name)} will map routing keys to other queues than before, so messages with the same key may be consumed out of order`,
+      message: `exchange ${JSON.stringify(name)} will map routing keys to different queues, so messages with the same key may be consumed out of order`,
     }),
   )
   // The API does not show whether messages have their own TTL. That is likely in a queue with a dead-letter exchange.

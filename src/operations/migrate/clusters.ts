@@ -76,7 +76,7 @@ export class OldCluster {
     const credentials = (await this.settings.targets[0]?.getCredentials()) as Credentials
     if (!('token' in credentials)) return credentials
     throw new ToolError(
-      `shovels need a user with a password on ${this.name}, and this command has a token: add --create-user.`,
+      `shovels need a user with a password on ${this.name}, but you authenticated with a token: add --create-user.`,
       'config',
     )
   }
@@ -191,7 +191,7 @@ export async function assertMarkerMatches(oldCluster: OldCluster, newClient: Htt
   const {id, nodes} = await fetchClusterIdentity(oldCluster.client)
   if (marker.id === id && nodes.some(({name}) => marker.nodes.includes(name))) return
   throw new ToolError(
-    `the new cluster is connected with ${marker.nodes.join(', ')}, and not with ${oldCluster.name}: specify the correct cluster with --from, or finish that migration first.`,
+    `the new cluster is already linked to ${marker.nodes.join(', ')}, not to ${oldCluster.name}: specify the correct cluster with --from, or finish that migration first.`,
     'usage',
   )
 }

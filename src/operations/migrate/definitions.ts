@@ -112,7 +112,9 @@ function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): s
       if (item.type === 'stream') return [`${name} is a stream: its messages stay on the old cluster`]
       const settings = listPossibleSettings({queue: toQueueDefinition(item), rules})
       if (settings.every(({overflow = 'drop-head'}) => overflow === 'drop-head')) return []
-      return [`${name} rejects publishes when it is full, but publishers on the other cluster notice that only later`]
+      return [
+        `${name} rejects publishes when it is full, but this back pressure does not immediately reach publishers on the other cluster`,
+      ]
     })
   })
 }

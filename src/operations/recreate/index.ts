@@ -122,7 +122,7 @@ async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessages
   }
   const names = run.journal.items.map(({name}) => `'${name}'`)
   const nameList = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} others` : ''}`
-  if (nameList) io.warn(`Finishing an earlier run that was interrupted while it replaced ${nameList}.`)
+  if (nameList) io.warn(`Finishing an earlier run that was interrupted while replacing ${nameList}.`)
   let leftoverError: LeftoverMessagesError | undefined
   const onItemDone = ({name}: ReplacementItem, error?: ToolError) => {
     if (error instanceof LeftoverMessagesError) leftoverError = error

@@ -25,7 +25,7 @@ const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
       const blockedClause = users.length > 0 ? `, and ${formatList(users, 3)} cannot connect` : ''
       return {
         objects: [vhostSubject(vhost)],
-        message: `is partially changed, because apply or convert_queues was interrupted while it replaced ${formatList(names, 3)}. Until you run that command again or abort it, messages may wait in temporary queues${blockedClause}`,
+        message: `is partially changed, because apply or convert_queues was interrupted while replacing ${formatList(names, 3)}. Until you run that command again or abort it, messages may wait in temporary queues${blockedClause}`,
         command: ['apply', '--abort', '-p', vhost],
       }
     }),

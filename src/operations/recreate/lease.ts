@@ -165,6 +165,6 @@ export async function waitForLeaseRelease(client: HttpClient, ref: ResourceRef):
     return leaseQueues.length === 0 || clock.now() - lastHeldAt > leaseTtlMs
   }
   const wait = () => poll(isReleased, {until: Boolean, intervalMs: 500, timeoutMs: 1.5 * leaseTtlMs})
-  if (!(await client.waitFor('another rmqctl that replaces queues', wait)))
+  if (!(await client.waitFor('another rmqctl process to finish replacing queues', wait)))
     throw new ToolError('another rmqctl is replacing queues or exchanges: wait until it has finished.', 'temporary')
 }

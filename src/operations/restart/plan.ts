@@ -166,10 +166,10 @@ async function planNode(
   options: RestartOptions,
 ): Promise<PlannedNode> {
   const node = {name, version: process?.version, commands: await options.resolveCommands(name)}
-  if (done.includes(name)) return {...node, status: 'skipped', reason: 'an interrupted run has restarted it'}
+  if (done.includes(name)) return {...node, status: 'skipped', reason: 'already restarted by an interrupted run'}
   // A node of the target series may still lack the newest patch release.
   if (name !== current?.name && process && process.version === options.targetVersion)
-    return {...node, status: 'skipped', reason: 'it runs this version already'}
+    return {...node, status: 'skipped', reason: 'already running this version'}
   return {...node, status: 'pending'}
 }
 

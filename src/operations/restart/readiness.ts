@@ -72,7 +72,7 @@ async function listQuorumCritical(client: HttpClient, name: string): Promise<str
   const names = result.queues?.map((queue) => queue.readable_name) ?? []
   return names.length > 0
     ? names.map((critical) => `${critical} would lose its quorum`)
-    : [`the quorum check fails: ${result.reason}`]
+    : [`the quorum check failed: ${result.reason}`]
 }
 
 /** Creates the check that all nodes are in service with the target version, and all replicas have caught up. */
@@ -116,7 +116,7 @@ export class NodeReturn {
       this.#unchangedSince = unchangedSince
       if (clock.now() - unchangedSince < stopGraceMs) return [`the command has not restarted node ${this.name}`]
       throw new StepFailed(
-        `the command has not restarted node ${this.name}, which still ran ${formatDuration(stopGraceMs)} later`,
+        `the command has not restarted node ${this.name}, which was still running ${formatDuration(stopGraceMs)} later`,
       )
     }
     if (state.process) this.#assertVersion(state.process.version)

@@ -27,7 +27,7 @@ export function listQuorumRisks(
     const cause =
       missing.length > 0
         ? `it has no running member on ${formatList(missing)}`
-        : `it has ${pluralize(members.length, 'member')}, on ${formatList(members)}: give it three with ${command}`
+        : `it has ${pluralize(members.length, 'member')}, on ${formatList(members)}: grow it to three with ${command}`
     return `${describeQueue(queue)} would lose its quorum, because ${cause}`
   })
 }

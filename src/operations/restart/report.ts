@@ -40,7 +40,7 @@ export function formatPlan(plan: RestartPlan, options: RestartOptions): string {
     ),
     formatSection('Non-replicated queues, which are unavailable while their node is down', listQueues(true)),
     formatSection('Non-durable queues, which are deleted with their bindings', listQueues(false)),
-    formatSection('Messages that are lost', options.allowsLoss ? plan.losses.map(describeLoss) : []),
+    formatSection('Messages that will be lost', options.allowsLoss ? plan.losses.map(describeLoss) : []),
     formatSection('Notes', listNotes(plan, options)),
     formatSection('The restart cannot begin', listRefusals(plan, options)),
   ]
@@ -80,7 +80,7 @@ function listNotes(
       `The API shows no replication lag for ${formatList(withUnknownLag)}. rmqctl relies on membership, the quorum check and a settling time of ${formatDuration(settlingTimeMs)}.`,
     nodes.some(({commands}) => !commands.drain) && 'Nodes are not drained before they stop, because --via is not set.',
     enablesFeatureFlags &&
-      'All stable feature flags are enabled at the end, from 4.2 on also khepri_db. This cannot be undone.',
+      'All stable feature flags are enabled at the end, including khepri_db on 4.2 and later. This cannot be undone.',
   ].filter((note) => typeof note === 'string')
 }
 

@@ -54,7 +54,7 @@ token_command = ["sh", "-c", "false"]`
     ['url = ["http://x", "http://a:b/s3cret@x"]', 'url', /malformed|@ in its path/],
     ['timeout = "5"', 'timeout', /integer number of seconds/],
     ['insecure = 1', 'insecure', /must be true or false/],
-    ['endpoint_order = "any"', 'endpoint_order', /must be given, random or round-robin/],
+    ['endpoint_order = "any"', 'endpoint_order', /must be one of: given, random, round-robin/],
     ['password_file = "nope"', 'password_file', /nope of password_file .* cannot be read \(ENOENT\)/],
     ['password_command = "nope-s3cret-not | x"', 'password_command', /is run without a shell/],
     [

@@ -48,7 +48,7 @@ describe('reset_node_auth_attempt_metrics', () => {
   it('says that the release does not count login attempts', async () => {
     mockOverview('3.8.9')
     remove().reply(404, notFound)
-    const stderr = 'Error: RabbitMQ 3.8.9 does not have counters of login attempts, added in 3.8.10.\n'
+    const stderr = 'Error: RabbitMQ 3.8.9 does not have authentication attempt counters, added in 3.8.10.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 })

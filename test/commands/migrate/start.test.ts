@@ -115,7 +115,7 @@ describe('migrate start', () => {
     for (const words of [['start'], ['switch', '--all'], ['status'], ['finish']])
       expect([words, await runMigrate(...words)]).toMatchObject([
         words,
-        {exitCode: 64, stderr: expect.stringContaining('connected with rabbit@old, and not with http://blue:15672')},
+        {exitCode: 64, stderr: expect.stringContaining('linked to rabbit@old, not to http://blue:15672')},
       ])
   })
 

@@ -61,7 +61,7 @@ describe('queues add_member', () => {
   it('refuses a membership that 3.12 would ignore', async () => {
     nodes().reply(200, all)
     mockOverview('3.12.14')
-    const stderr = 'Error: RabbitMQ 3.12.14 does not have a choice of membership, added in 3.13.\n'
+    const stderr = 'Error: RabbitMQ 3.12.14 does not have non-voting quorum queue members, added in 3.13.\n'
     expect(await run(...words, '-q', '--membership', 'voter')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
@@ -124,7 +124,7 @@ describe('queues add_member', () => {
     nodes().reply(200, all)
     mockOverview('3.10.8')
     post().reply(405)
-    const stderr = 'Error: RabbitMQ 3.10.8 does not have changes to replicas over HTTP, added in 3.11.19.\n'
+    const stderr = 'Error: RabbitMQ 3.10.8 does not have replica management over HTTP, added in 3.11.19.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 

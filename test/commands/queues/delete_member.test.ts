@@ -88,7 +88,7 @@ describe('queues delete_member', () => {
     mockOverview('3.10.8')
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
-    expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have changes to replicas over HTTP/)
+    expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have replica management over HTTP/)
   })
 
   it('says that the administrator has turned off such changes', async () => {

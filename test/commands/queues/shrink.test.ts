@@ -131,7 +131,7 @@ describe('queues shrink', () => {
     remove('a').reply(405)
     const {exitCode, stderr} = await run(...words, '-q')
     expect(exitCode).toBe(69)
-    expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have changes to replicas over HTTP/)
+    expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have replica management over HTTP/)
   })
 
   it('refuses a user with few permissions, who sees only some queues', async () => {
@@ -140,6 +140,6 @@ describe('queues shrink', () => {
     mockWhoami(['monitoring'])
     const {exitCode, stdout, stderr} = await run('-q', ...words)
     expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: ''})
-    expect(stderr).toMatch(/^Error: user 'guest' can see only the queues of virtual hosts that it has access to: /)
+    expect(stderr).toMatch(/^Error: user 'guest' can see only the queues in the virtual hosts that it can access: /)
   })
 })

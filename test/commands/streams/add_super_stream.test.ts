@@ -157,7 +157,7 @@ describe('add_super_stream', () => {
     management().delete(exchange).reply(500, {error: 'x', reason: 'no'})
     const {exitCode, stderr} = await run('-q', ...words, '--partitions', '1')
     expect(exitCode).toBe(69)
-    expect(stderr).toContain('These objects had been created and could not be deleted again: /exchanges/%2F/ss.')
+    expect(stderr).toContain('These objects were created and could not be rolled back: /exchanges/%2F/ss.')
   })
 
   for (const [options, text] of [

@@ -68,9 +68,7 @@ describe('list_stream_tracking', () => {
       mockOverview('3.10.8')
       const {exitCode, stderr} = await run(...words)
       expect(exitCode).toBe(69)
-      expect(stderr).toBe(
-        'Error: RabbitMQ 3.10.8 does not have a list of the offsets that streams track, added in 3.13.\n',
-      )
+      expect(stderr).toBe('Error: RabbitMQ 3.10.8 does not have stream offset listings, added in 3.13.\n')
     })
   }
 

@@ -79,7 +79,7 @@ describe('set_stream_retention_policy', () => {
     const {exitCode, stderr} = await run(...words)
     expect({exitCode, stderr}).toEqual({
       exitCode: 69,
-      stderr: "Error: queue 's' is not a stream: only streams have a retention.\n",
+      stderr: "Error: queue 's' is not a stream: retention applies only to streams.\n",
     })
   })
 

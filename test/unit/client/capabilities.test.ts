@@ -46,8 +46,8 @@ describe('the table of capabilities', () => {
   it.each<[Versions, FeatureName, string | undefined]>([
     ['3.9.0', 'streams', undefined],
     [['4.2.5', '3.8.19'], 'streams', 'RabbitMQ 3.8.19 does not have streams, added in 3.9'],
-    ['3.10.8', 'replicaChanges', 'RabbitMQ 3.10.8 does not have changes to replicas over HTTP, added in 3.11.19'],
-    ['3.12.0', 'replicaChanges', 'RabbitMQ 3.12.0 does not have changes to replicas over HTTP, added in 3.12.1'],
+    ['3.10.8', 'replicaChanges', 'RabbitMQ 3.10.8 does not have replica management over HTTP, added in 3.11.19'],
+    ['3.12.0', 'replicaChanges', 'RabbitMQ 3.12.0 does not have replica management over HTTP, added in 3.12.1'],
     [['3.13.7', '4.2.5'], 'mirroring', 'RabbitMQ 4.2.5 does not have mirrored classic queues, removed in 4.0'],
   ])('explains whether %j has %s', (version, name, message) => {
     expect(describeMissing(version, name)).toBe(message)

@@ -181,7 +181,7 @@ describe('a profile of rabbitmqadmin 2', () => {
     ['port = 0', /a port number/],
     ['tls = "true"', /tls of .* must be true or false/],
     ['scheme = "amqp"', /scheme of .* must be http or https/],
-    ['base_uri = "s3cret"', /base_uri of .* must be a URL of http or https/],
+    ['base_uri = "s3cret"', /base_uri of .* must be an http:\/\/ or https:\/\/ URL/],
   ]
   it.each(refused)('is refused with %s', async (line, message) => {
     const outcome = resolved(`[x]\nhostname = "mq"\n${line}`)

@@ -37,7 +37,7 @@ it('does not search the working directory', () => {
 })
 
 it('refuses a newline in an argument of a .cmd file', () => {
-  expect(() => spawnProgram(writeTemporaryFile('a.cmd', ''), ['a\nb'], {env: {}})).toThrow('no newline')
+  expect(() => spawnProgram(writeTemporaryFile('a.cmd', ''), ['a\nb'], {env: {}})).toThrow('does not allow newlines')
 })
 
 it('starts no program without spawnProgram', () => {

@@ -61,7 +61,7 @@ function check(requirements: Partial<Requirements>, responses: Responses): Promi
 describe('preflight', () => {
   it.each<[string, Partial<Requirements>, Responses, number]>([
     ['RabbitMQ 3.8.19 does not have streams', {features: ['streams']}, overview({rabbitmq_version: '3.8.19'}), 69],
-    ['a way to close all connections of a user', {blockedUsers: ['web']}, overview({rabbitmq_version: '3.8.19'}), 69],
+    ['support for closing connections by user', {blockedUsers: ['web']}, overview({rabbitmq_version: '3.8.19'}), 69],
     ["user 'guest' needs the policymaker tag to test", {tag: 'policymaker'}, user('monitoring'), 77],
     ["run set_permissions -p '/' 'guest'", readsOrders, restricted, 77],
     [

@@ -81,7 +81,7 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
   if (invocation.options.has('to'))
     throw new ToolError('--to names another cluster, but all lines of a batch use the same one', 'usage')
   if (Object.values(Class.args).some((arg, index) => 'isJson' in arg && invocation.args[index] === '@-'))
-    throw new ToolError('a line of a batch has no standard input: use @FILE instead of @-', 'usage')
+    throw new ToolError('batch commands cannot read standard input: use @FILE instead of @-', 'usage')
   const vhost = lastValue(invocation.options, 'vhost') ?? batch.connection.settings.vhost
   // With --match or --where, the objects that it will change are not known yet.
   const isNamed = !selectsObjects(Class, invocation.options)

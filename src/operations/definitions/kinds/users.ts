@@ -32,7 +32,7 @@ export const user: Kind = {
     password_hash: {
       type: 'string',
       format: 'rabbitmq-password-hash',
-      description: 'As hash_password prints it; an empty one means no password',
+      description: 'Output of hash_password; an empty string means no password',
     },
     hashing_algorithm: {enum: Object.keys(hashAlgorithms)},
     tags: {description: 'Such as administrator, monitoring, policymaker, management', $ref: '#/definitions/tags'},

@@ -31,7 +31,7 @@ export const vhost: Kind = {
       properties: metadataSchemas,
       description: 'The same fields, nested as in exported definitions',
     },
-    limits: {description: 'Ignored, as by RabbitMQ: a parameter vhost-limits sets them'},
+    limits: {description: 'Ignored, as in RabbitMQ: use a vhost-limits parameter instead'},
   }),
   normalize({name, metadata, ...topLevelFields}) {
     const fields = {...topLevelFields, ...(metadata as JsonObject)}

@@ -151,7 +151,7 @@ const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[])
 
 const describeUnchangedDefault = ({name, version, defaultType = 'classic'}: VhostInfo): string =>
   supports(version, 'defaultQueueTypeUpdate')
-    ? `the default type of ${quote(name)} stays ${defaultType}, because other classic queues stay`
+    ? `the default type of ${quote(name)} stays ${defaultType}, because some queues remain classic`
     : `RabbitMQ ${version} cannot change the default type of ${quote(name)}`
 
 const formatQueueNames = (items: readonly JsonObject[]): string =>

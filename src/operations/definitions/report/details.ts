@@ -77,7 +77,7 @@ function describeEffects(change: Change): string[] {
   if (kind.name === 'queue' && !preservesMessages && live && messages === 0 && change.hasStaleCounts)
     effects.push(
       live.type === 'classic'
-        ? 'may hold messages, because counts are seconds old before 3.8'
+        ? 'may hold messages, because counts can be stale before 3.8'
         : `may hold messages, as a ${live.type} queue`,
     )
   if (bindings.length > 0)

@@ -75,7 +75,7 @@ function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: 
   return failedResult(
     'chain',
     detail,
-    tls.ca ? `${advice}: the configured CA did not` : `${advice}${describeUnreadableStore()}`,
+    tls.ca ? `${advice}, which is not the configured CA` : `${advice}${describeUnreadableStore()}`,
   )
 }
 

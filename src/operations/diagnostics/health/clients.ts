@@ -119,7 +119,7 @@ export const connectionLeakRule: DiagnosticRule<ClusterView> = {
         .filter(({connections}) => connections.length >= leakThreshold)
         .map((client) => ({
           objects: [vhostSubject(vhost)],
-          message: `has ${formatQuantity(client.connections.length, 'connection')} of the same application from the same host`,
+          message: `has ${formatQuantity(client.connections.length, 'connection')} from one application on one host`,
           clients: [client],
           command: ['list_connections', '--where', toFilter(client), 'user_provided_name', 'name', 'channels'],
         })),

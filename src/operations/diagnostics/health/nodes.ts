@@ -111,7 +111,7 @@ const createNodeLimitRule = (name: string, field: 'fd' | 'proc', noun: string): 
       if (total === 0 || used < total * usageThreshold) return []
       return {
         objects: [{kind: 'node', name: node.name}],
-        message: `uses ${used} of ${total} ${noun}, and will soon refuse connections`,
+        message: `uses ${used} of ${total} ${noun}, and may soon refuse connections`,
         command: ['list_connections', 'user', 'user_provided_name', 'peer_host', 'channels'],
       }
     }),

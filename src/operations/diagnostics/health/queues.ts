@@ -30,7 +30,7 @@ export const unsynchronisedMirrorRule: DiagnosticRule<ClusterView> = {
   find: ({snapshot}) =>
     (snapshot.unsynchronisedQueues ?? []).map((queue) => ({
       objects: queueSubjects(queue),
-      message: 'has an unsynchronised mirror, and loses messages if that mirror is promoted',
+      message: 'has an unsynchronised mirror, and can lose messages if that mirror is promoted',
       command: queueCommandArgs('sync_queue', queue),
     })),
 }

@@ -82,7 +82,7 @@ export const amqpAddressV1Rule: UpgradeRule = {
     const connections = cluster.snapshot.connections.filter(isAmqp10Client)
     if (connections.length === 0 || permittedFeatures?.has('amqp_address_v1')) return []
     return clusterFinding(
-      'whether AMQP 1.0 applications use v1 addresses, such as /queue/orders: 4.3 accepts only v2 addresses, such as /queues/orders, available from 4.0',
+      'whether AMQP 1.0 applications use v1 addresses, such as /queue/orders: by default, 4.3 accepts only v2 addresses, such as /queues/orders, available from 4.0',
       {clients: cluster.findApplications(connectionNames(connections))},
     )
   },

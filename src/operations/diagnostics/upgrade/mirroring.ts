@@ -11,7 +11,7 @@ import {clusterFinding, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const removeCommand = 'remove_classic_queue_mirroring_from_policies'
 
-const bootFailure = 'a node of 4.0 or later does not start in this cluster'
+const bootFailure = 'nodes running 4.0 or later will not start in this cluster'
 
 /** The old nodes reject the upgraded one, even for an operator policy or a policy that matches no queue. */
 export const mirroringPoliciesRule: UpgradeRule = {

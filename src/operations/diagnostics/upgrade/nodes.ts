@@ -26,7 +26,7 @@ export const experimentalKhepriRule: UpgradeRule = {
   find: ({featureFlags = []}) =>
     findingsByVhost('feature flag', featureFlags.filter(isKhepriEnabled), () => ({
       message:
-        'is enabled, and 4.0 cannot read what 3.13 has stored, so users, exchanges and queues are lost: move to a new cluster instead',
+        'is enabled, and 4.0 cannot read what 3.13 has stored, so users, exchanges and queues would be lost: move to a new cluster instead',
       command: ['help', 'migrate'],
     })),
 }
@@ -44,7 +44,7 @@ export const featureFlagsRule: UpgradeRule = {
     const disabled = featureFlags.filter(({state, stability}) => state === 'disabled' && stability === 'stable')
     if (!seriesRequiringFlags.some((series) => crossesVersion({from, to}, series))) return []
     return findingsByVhost('feature flag', disabled, () => ({
-      message: `${selectPlural(disabled, 'is', 'are')} disabled: enable all stable feature flags before each upgrade, or the new node does not start`,
+      message: `${selectPlural(disabled, 'is', 'are')} disabled: enable all stable feature flags before each upgrade, or upgraded nodes may fail to start`,
       command: ['enable_feature_flag', 'all'],
     }))
   },
@@ -148,7 +148,7 @@ export const delayedMessagesRule: UpgradeRule = {
   find({cluster}) {
     const exchanges = cluster.snapshot.exchanges.filter(({type}) => type === 'x-delayed-message')
     return findingsByVhost('exchange', exchanges, (group) => ({
-      message: `${selectPlural(group, 'delays', 'delay')} messages with a plugin that does not exist for 4.3: use queues with a TTL and a dead-letter exchange`,
+      message: `${selectPlural(group, 'delays', 'delay')} messages with a plugin that is not available for 4.3: use queues with a TTL and a dead-letter exchange`,
       command: ['list_bindings', '-p', group[0].vhost],
     }))
   },

@@ -46,7 +46,7 @@ export const undefinedDefaultTypeRule: UpgradeRule = {
       objects: [vhostSubject(name)],
       ...(vhostsWithQueues.has(name)
         ? {
-            message: `${problem}: do not change the default alone, or clients get 406 at once for the queues that have this type`,
+            message: `${problem}: change the queues together with the default, or redeclaring them will immediately fail with 406`,
           }
         : {
             message: `${problem}: set it to classic`,

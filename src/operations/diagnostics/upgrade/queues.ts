@@ -197,7 +197,7 @@ export const deliveryLimitRule: UpgradeRule = {
     const isUnlimited = (queue: Queue) =>
       queue.type === 'quorum' && cluster.retention(queue).get('delivery-limit') === undefined
     return toQueueFindings(cluster, cluster.snapshot.queues.filter(isUnlimited), (queues) => ({
-      message: `${selectPlural(queues, 'has', 'have')} no delivery limit, and from 4.0 on it is 20: a message that is redelivered more often is dropped or dead-lettered`,
+      message: `${selectPlural(queues, 'has', 'have')} no delivery limit, but 4.0 introduces a default of 20: a message that exceeds it is dropped or dead-lettered`,
       command: ['list_policies', '-p', queues[0].vhost],
     }))
   },

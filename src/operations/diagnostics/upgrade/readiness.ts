@@ -25,7 +25,7 @@ export const tooFewMembersRule: UpgradeRule = {
   find({cluster}) {
     if (cluster.snapshot.nodes.length < 2) return []
     const queues = cluster.queues.filter(({type, members}) => type === 'quorum' && members && members.length < 3)
-    const advice = cluster.snapshot.nodes.length < 3 ? 'add a third node, and members' : 'add members'
+    const advice = cluster.snapshot.nodes.length < 3 ? 'add a third node, then add members' : 'add members'
     return findingsByVhost('queue', queues, (group) => ({
       message: `${selectPlural(group, 'has', 'have')} fewer than three members, and will be unavailable while one of them restarts: ${advice}`,
       command: ['help', 'queues', 'grow'],

@@ -159,7 +159,7 @@ export const uncheckedSettingsRule: UpgradeRule = {
       .map(({key}) => key)
     if (keys.length === 0) return []
     return clusterFinding(
-      `whether rabbitmq.conf has settings with which a new node does not start: ${formatList(keys)}${describeVisibility(upgrade)}`,
+      `whether rabbitmq.conf has settings that prevent an upgraded node from starting: ${formatList(keys)}${describeVisibility(upgrade)}`,
     )
   },
 }

@@ -138,7 +138,7 @@ async function assertReceiversAvailable(client: HttpClient, {source, route, rece
     if (!(error instanceof QueueUnavailable)) throw error
     const summary = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'
     const remainderText = source.mayDropOnRequeue
-      ? `'${source.name}' has dropped or dead-lettered those that reached its delivery limit meanwhile, and has the rest.`
+      ? `'${source.name}' has dropped or dead-lettered any messages that reached its delivery limit, and still holds the rest.`
       : `The remaining messages are still in '${source.name}'.`
     throw new ToolError(`${summary}, because ${error.message} ${remainderText}`, 'partial')
   })

@@ -40,5 +40,8 @@ export const toPlannedQueue = (name: string, {arguments: args}: ResourceDefiniti
 export async function assertAsPlanned(client: HttpClient, item: ReplacementItem, queue: Queue): Promise<void> {
   if (matchesDefinition(queue, item.from)) return
   await assertAvailable(client, item.vhost, [item.name])
-  throw new ToolError(`another client has declared '${item.name}' with other properties since the plan.`, 'differs')
+  throw new ToolError(
+    `another client has declared '${item.name}' with different properties since the plan was made.`,
+    'differs',
+  )
 }

@@ -92,7 +92,7 @@ export const deleteTemporaryQueues = (group: QueueGroup): Promise<void> =>
     ({tempQueue}) => ({action: 'delete', queue: tempQueue.name}),
     async ({tempQueue}) => {
       if ((await countReady(group.client, tempQueue)) > 0)
-        throw new ToolError(`the temporary queue '${tempQueue.name}' still receives messages.`, 'unavailable')
+        throw new ToolError(`the temporary queue '${tempQueue.name}' is still receiving messages.`, 'unavailable')
       await ignoreNotFound(queues.remove(group.client, group.vhost, tempQueue.name, []))
     },
   )

@@ -62,7 +62,7 @@ describe('rabbitmqadmin', () => {
     ['declare queue name=mails queue_type=quorum', 'quorum queues'],
     ['declare vhost name=web default_queue_type=quorum', 'a default queue type'],
     ['declare policy name=p pattern=a definition={"overflow":"reject-publish"}', 'the overflow behaviour'],
-    ['get queue=orders ackmode=reject_requeue_false', 'a way to reject messages'],
+    ['get queue=orders ackmode=reject_requeue_false', 'support for rejecting messages'],
     ['import FILE', 'topic permissions'],
   ])('refuses %s on 3.6, which would ignore a part of it', async (line, feature) => {
     broker.on(/^GET \/overview/, () => [200, {node: 'rabbit@one', rabbitmq_version: '3.6.15'}])

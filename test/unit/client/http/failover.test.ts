@@ -269,7 +269,7 @@ describe('the order', () => {
   it('with an unknown name is refused', async () => {
     await expect(orderEndpoints(all, said('best'), {})).rejects.toMatchObject({
       exit: 'usage',
-      message: '--endpoint-order must be given, random or round-robin.',
+      message: '--endpoint-order must be one of: given, random, round-robin.',
     })
   })
 })

@@ -141,7 +141,7 @@ describe('a request through a proxy', () => {
         expect(error.exit).toBe('unavailable')
         // Without a name server, the code is EAI_AGAIN.
         expect(error.message.replace('EAI_AGAIN', 'ENOTFOUND')).toBe(
-          `The proxy ${url} of --proxy cannot be used for mq.example:1 (${code}): check it.`,
+          `The proxy ${url} of --proxy cannot be used for mq.example:1 (${code}): check --proxy, HTTP_PROXY and HTTPS_PROXY.`,
         )
       }
     })

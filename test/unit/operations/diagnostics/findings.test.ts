@@ -54,7 +54,7 @@ describe('the rules of doctor', () => {
     expect(say({nodes})).toEqual([
       'node a@three is down',
       'node a@one reports a network partition: it cannot reach a@two',
-      'node a@two uses 95 of 100 file descriptors, and will soon refuse connections',
+      'node a@two uses 95 of 100 file descriptors, and may soon refuse connections',
     ])
   })
 

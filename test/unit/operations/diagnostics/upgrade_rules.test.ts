@@ -336,7 +336,7 @@ const found: Record<string, Case[]> = {
       from: '3.13.7',
       to: '4.2',
       now: {nodes: threeNodes, policies: mirroring},
-      says: /^policy "p" has ha-mode, so a node of 4\.0 or later does not start in this cluster: remove the ha-\* keys$/,
+      says: /^policy "p" has ha-mode, so nodes running 4\.0 or later will not start in this cluster: remove the ha-\* keys$/,
       command: 'remove_classic_queue_mirroring_from_policies',
     },
     {
@@ -426,7 +426,7 @@ const found: Record<string, Case[]> = {
           queue('classic'),
         ],
       },
-      says: /^queue "q" has no delivery limit, and from 4\.0 on it is 20/,
+      says: /^queue "q" has no delivery limit, but 4\.0 introduces a default of 20/,
       command: 'list_policies -p /',
     },
   ],
@@ -570,7 +570,7 @@ const found: Record<string, Case[]> = {
       to: '4.2',
       now: {queues: [queue('t', {...undefinedType, durable: false})]},
       more: {vhosts: [brokenVhost]},
-      says: /: do not change the default alone/,
+      says: /: change the queues together with the default/,
     },
   ],
   'passive-declares': [
