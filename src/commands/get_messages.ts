@@ -151,6 +151,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       isChunked: ['text', 'table', 'json_stream'].includes(format),
       isBackup: ackMode === 'remove' && format.startsWith('json') && !isLossy,
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
+      wasDropped: async (message) => Number(await countRemainingRequeues(this.client, queue, [message])) < 0,
       file: this.file,
       print: (received) => this.printMessages(received),
     })

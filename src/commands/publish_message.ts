@@ -68,6 +68,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     let unroutableCount = 0
     try {
       for await (const {queue, line, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
+        if (queue === undefined && line !== undefined) await restorer.assertReceiversHaveCapacity(message)
         if (queue !== undefined) await restorer.publish(queue, message)
         else if (!(await messages.publish(this.client, vhost, message))) unroutableCount++
         this.publishedCount++

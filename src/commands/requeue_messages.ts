@@ -19,7 +19,10 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   static override section = 'Messages'
   static override guides = ['dlx', 'shovel-dynamic']
   static override access = 'the policymaker tag, and permissions for all queues in the virtual host'
-  static override exits = {partial: 'Some messages were not moved, or the broker was unavailable during the move'}
+  static override exits = {
+    differs: 'Nothing was moved, because a queue of origin may drop messages',
+    partial: 'Some messages were not moved, or the broker was unavailable during the move',
+  }
   static override verifyWith = 'list_queues'
   static override args = {queue: Args.string({required: true, description: 'Dead-letter queue'})}
   static override flags = {
@@ -28,6 +31,9 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
       min: 1,
       helpValue: '<count>',
       summary: 'Number of messages to process (default: all that are currently ready)',
+    }),
+    'allow-data-loss': Flags.boolean({
+      summary: 'Requeue messages even if their queue may expire or exceed max-length-bytes',
     }),
     ...timeout,
   }
@@ -46,7 +52,11 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     await finishEarlierMoves(this.client, source, source.vhost)
     const total = await fetchMovableCount(this.client, source, this.flags.count)
     await withCancellation(this.context, this.settings, async (client, cancellation) => {
-      const {result, given} = await requeueDeadLetters(client, this.io, source, {total, signal: cancellation.signal})
+      const {result, given} = await requeueDeadLetters(client, this.io, source, {
+        total,
+        signal: cancellation.signal,
+        isLossAllowed: this.flags['allow-data-loss'],
+      })
       if (given) await this.printResultAs(formatRequeueResult(source, given, this.flags.count && total))
       if (given?.get(source.name))
         this.io.warn('The remaining messages did not come from a queue that dead-letters to this one.')

@@ -1,13 +1,13 @@
 import amqp from 'amqplib'
 import fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
-
 import type {Broker} from '../helpers/broker/index.js'
 import {drainQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {blue, configPath, green, runMigrate, useClusters} from './migration_clusters.js'
 import {observeQueues} from './observed_behaviour.js'
+import {waitForConsumers} from './statistics.js'
 
 useClusters()
 
@@ -128,6 +128,48 @@ describe('migrate', {timeout: 300_000}, () => {
       return {onBlue, onGreen}
     }
     await expect.poll(collect).toEqual({onBlue: ids.slice(0, 10), onGreen: ids.slice(10)})
+  })
+
+  it('does not connect a queue whose rejected messages the new cluster would drop', async () => {
+    await createVhost(blue, 'rejecting')
+    const limits = {'x-queue-type': 'quorum', 'x-delivery-limit': 5, 'x-max-length': 10, 'x-overflow': 'reject-publish'}
+    await sendRequest(blue, 'PUT', '/queues/rejecting/jobs', {durable: true, arguments: limits})
+    expect(await runMigrate('start')).toEqual({exitCode: 3, text: expect.stringContaining('at delivery-limit 5')})
+    expect(await sendRequest(green, 'GET', '/parameters/shovel/rejecting')).toEqual([])
+  })
+
+  it('does not switch a queue until the new cluster has all of its dead-letter bindings', async () => {
+    await createVhost(blue, 'keys')
+    await sendRequest(blue, 'PUT', '/queues/keys/dead', {durable: true})
+    await sendRequest(blue, 'PUT', '/queues/keys/jobs', {
+      durable: true,
+      arguments: {'x-dead-letter-exchange': 'amq.direct'},
+    })
+    await sendRequest(blue, 'POST', '/bindings/keys/e/amq.fanout/q/jobs', {})
+    const bind = (key: string) => sendRequest(blue, 'POST', '/bindings/keys/e/amq.direct/q/dead', {routing_key: key})
+    await bind('a')
+    expect(await runMigrate('start')).toMatchObject({exitCode: 0})
+    await bind('b')
+    expect(await runMigrate('switch', '-p', 'keys', 'jobs')).toEqual({
+      exitCode: 2,
+      text: expect.stringContaining("routing key 'b'"),
+    })
+    expect(await runMigrate('start')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '-p', 'keys', 'jobs')).toMatchObject({exitCode: 0})
+  })
+
+  it('does not switch an expiring queue away from its only consumers', async ({onTestFinished}) => {
+    await createVhost(blue, 'expiring')
+    await sendRequest(blue, 'PUT', '/queues/expiring/jobs', {durable: true, arguments: {'x-expires': 600_000}})
+    const connection = await amqp.connect(`${blue.amqpUrl}/expiring`)
+    onTestFinished(() => connection.close())
+    await (await connection.createChannel()).consume('jobs', () => {})
+    await waitForConsumers(blue, 'expiring', ['jobs'])
+    expect(await runMigrate('start')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '-p', 'expiring', 'jobs')).toEqual({
+      exitCode: 2,
+      text: expect.stringContaining('expires 600000'),
+    })
   })
 
   it('names the limit when a message is too large for the new cluster, and loses nothing', async () => {

@@ -24,7 +24,7 @@ export class Retention {
    * Returns the effective raw value of a setting, or `undefined`. The name is the policy key: `max-length`, not
    * `x-max-length`.
    */
-  get(name: RetentionLimit | 'overflow' | 'dead-letter-exchange' | 'dead-letter-routing-key'): Json | undefined {
+  get(name: RetentionLimit | 'overflow' | `dead-letter-${'exchange' | 'routing-key' | 'strategy'}`): Json | undefined {
     const {type, arguments: args} = this.queue
     const [policyValue, argumentValue] = [this.policy.definition[name], args[`x-${name}`]]
     if (policyValue === undefined || argumentValue === undefined) return policyValue ?? argumentValue
@@ -47,6 +47,17 @@ export class Retention {
     const overflow = supports(this.version, 'rejectPublish') ? this.get('overflow') : undefined
     // A quorum queue accepts reject-publish-dlx, and ignores it.
     return overflow !== 'reject-publish' && (overflow !== 'reject-publish-dlx' || this.queue.type !== 'classic')
+  }
+
+  /** Whether the queue has a length limit at which it rejects publishes. */
+  get mayReject(): boolean {
+    return !this.dropsOldest && Number.isFinite(Math.min(this.limit('max-length'), this.limit('max-length-bytes')))
+  }
+
+  /** Whether the queue holds dead-lettered messages until a target confirms them. It discards them when this ends. */
+  get deadLettersAtLeastOnce(): boolean {
+    const isRequested = this.queue.type === 'quorum' && this.get('dead-letter-strategy') === 'at-least-once'
+    return isRequested && !this.dropsOldest && this.get('dead-letter-exchange') !== undefined
   }
 
   /** Whether the queue may be a delay queue: it has a message TTL and a dead letter exchange. */

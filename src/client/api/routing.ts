@@ -23,6 +23,25 @@ export interface Topology {
   queuesWithUnknownBindings?: readonly string[]
 }
 
+/**
+ * Fetches the exchanges and bindings of a virtual host, and `GET /api/policies/{vhost}` if an exchange has a policy.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function fetchTopology(client: HttpClient, vhost: string): Promise<Topology> {
+  const [sources, allBindings, downQueues] = await Promise.all([
+    exchanges.list(client, vhost, ['name', 'type', 'arguments', 'policy']),
+    bindings.listDeclared(client, vhost, bindingFields),
+    listWithUnknownBindings(client, vhost),
+  ])
+  return {
+    exchanges: sources,
+    bindings: allBindings,
+    policies: sources.some(({policy}) => policy) ? await listInVhost(client, 'policies', vhost) : [],
+    queuesWithUnknownBindings: downQueues.map(({name}) => name),
+  }
+}
+
 /** A step from an exchange to a queue or another exchange, with the steps that follow. */
 export interface Route {
   kind: 'queue' | 'exchange'
@@ -79,23 +98,9 @@ export class Routing {
     this.#byQueue = groupBy(queueBindings, ({destination}) => destination)
   }
 
-  /**
-   * Fetches the exchanges and bindings of a virtual host, and `GET /api/policies/{vhost}` if an exchange has a policy.
-   *
-   * @throws ToolError (77) if the virtual host may exist but the user has no access to it
-   */
+  /** @throws ToolError as `fetchTopology` does */
   static async fetch(client: HttpClient, vhost: string): Promise<Routing> {
-    const [sources, allBindings, downQueues] = await Promise.all([
-      exchanges.list(client, vhost, ['name', 'type', 'arguments', 'policy']),
-      bindings.listDeclared(client, vhost, bindingFields),
-      listWithUnknownBindings(client, vhost),
-    ])
-    return new Routing({
-      exchanges: sources,
-      bindings: allBindings,
-      policies: sources.some(({policy}) => policy) ? await listInVhost(client, 'policies', vhost) : [],
-      queuesWithUnknownBindings: downQueues.map(({name}) => name),
-    })
+    return new Routing(await fetchTopology(client, vhost))
   }
 
   /** Returns the names of the queues that messages published to an exchange possibly or certainly reach. */

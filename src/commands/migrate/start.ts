@@ -7,7 +7,7 @@ import {isPartialFailure, ToolError} from '../../lib/errors.js'
 import {hasShovelUser, writeMigrationMarker} from '../../operations/migrate/clusters.js'
 import {createLinks, ensureShovelUser, listLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
-  findFloodReason,
+  findRejectionRisk,
   isExpiringDelayQueue,
   listQueuePairs,
   type QueuePair,
@@ -115,7 +115,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       return `was not connected: on ${this.old.name}, ${queue.old.outage}. When it is running, run migrate start again.`
     if (queue.new.isUsed)
       return `is in use on the new cluster, so it was not connected: its messages would go to ${this.old.name}. When it is empty and has no consumers, run migrate start again.`
-    const reason = this.flags['allow-data-loss'] ? undefined : findFloodReason(queue.old)
+    const reason = this.flags['allow-data-loss'] ? undefined : findRejectionRisk(queue.new, queue.old)
     return reason && `was not connected: it ${reason}. Change that, or add --allow-data-loss.`
   }
 }

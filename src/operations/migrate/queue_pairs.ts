@@ -26,6 +26,8 @@ interface PairedQueue extends QueueLimits {
   /** Whether it must have at most one active consumer: it has a single active consumer or an exclusive one. */
   hasSoleConsumer: boolean
   deadLetterQueues: string[]
+  /** `undefined` if no queue of the virtual host has a dead-letter exchange. */
+  routing: Routing | undefined
   state: QueueState
 }
 
@@ -60,7 +62,10 @@ async function fetchPairedQueues(client: HttpClient, vhost: string): Promise<Map
         queue.arguments['x-single-active-consumer'] === true ||
         consumingClients.get(name)?.some(({consumer}) => consumer?.exclusive) === true
       const state = {queue, rules}
-      return [name, {...limits, type, isUsed, outage, isDown, hasConsumer, hasSoleConsumer, deadLetterQueues, state}]
+      return [
+        name,
+        {...limits, type, isUsed, outage, isDown, hasConsumer, hasSoleConsumer, deadLetterQueues, routing, state},
+      ]
     }),
   )
 }
@@ -97,13 +102,22 @@ export const isExpiringDelayQueue = ({old: {retention, hasConsumer}}: QueuePair)
   retention.isDelayQueue && Number.isFinite(retention.limit('expires')) && !hasConsumer
 
 /**
- * Returns, as a clause, why a shovel would flood the dead-letter queue of its destination, or `undefined` if it would
- * not. A shovel republishes a message for as long as it is rejected.
+ * Returns, as a clause, what goes wrong while the target of a shovel is full, or `undefined` if messages just wait. A
+ * shovel requeues and republishes a message for as long as it is rejected.
  */
-export const findFloodReason = ({retention, deadLetterQueues: [deadLetterQueue]}: PairedQueue): string | undefined =>
-  deadLetterQueue !== undefined && retention.get('overflow') === 'reject-publish-dlx' && !retention.dropsOldest
-    ? `has overflow reject-publish-dlx, so a shovel would flood '${deadLetterQueue}' with copies whenever it is full`
-    : undefined
+export function findRejectionRisk(
+  source: PairedQueue,
+  {retention, deadLetterQueues: [deadLetterQueue]}: PairedQueue,
+): string | undefined {
+  if (deadLetterQueue !== undefined && retention.get('overflow') === 'reject-publish-dlx' && !retention.dropsOldest)
+    return `has overflow reject-publish-dlx, so a shovel would flood '${deadLetterQueue}' with copies whenever it is full`
+  // The migration disables only the default limit.
+  const isConfigured = source.type === 'quorum' && source.retention.get('delivery-limit') !== undefined
+  const limit = source.retention.limit('delivery-limit')
+  if (!retention.mayReject || !isConfigured || !Number.isFinite(limit) || source.deadLetterQueues.length > 0)
+    return undefined
+  return `rejects publishes when it is full, and the other cluster would drop those messages at delivery-limit ${limit}`
+}
 
 /**
  * Returns, as a clause, why the target would lose messages that the source keeps, or `undefined` if it would not.
@@ -115,6 +129,8 @@ export function findSwitchBlocker(source: PairedQueue, target: PairedQueue, isGr
   if (target.isDown) return 'is not running'
   const deadLetterQueue = source.deadLetterQueues.find((name) => !target.deadLetterQueues.includes(name))
   if (deadLetterQueue !== undefined) return `does not dead-letter to '${deadLetterQueue}'`
+  const routingKey = findUnroutableDeadLetterKey(source, target)
+  if (routingKey !== undefined) return `has no dead-letter route for the routing key '${routingKey}'`
   const changes = [
     ...compareSettings(source.state, target.state),
     ...compareTypes(source.state, target.state, source.hasConsumer),
@@ -124,8 +140,27 @@ export function findSwitchBlocker(source: PairedQueue, target: PairedQueue, isGr
     ({feature, impact}) => impact === 'loss' && !/^dead-letter-(exchange|routing-key)$/.test(feature),
   )
   if (loss) return `may lose messages: ${loss.message}`
-  const [limit] = isGradual && source.hasConsumer && !target.hasConsumer ? target.retention.listDroppingLimits() : []
+  const limits = source.hasConsumer && !target.hasConsumer ? target.retention.listDroppingLimits() : []
+  // Until the switch, the shovel's consumer keeps the target from expiring.
+  const limit = limits.find((each) => isGradual || each === 'expires')
   return limit
     ? `has no consumer yet, and drops messages with ${limit} ${target.retention.limit(limit)}`
-    : findFloodReason(target)
+    : findRejectionRisk(source, target)
+}
+
+/** Tries the binding keys of the source's dead-letter exchange, and returns one that only the source routes. */
+function findUnroutableDeadLetterKey(source: PairedQueue, target: PairedQueue): string | undefined {
+  if (source.deadLetterQueues.length === 0 || source.retention.get('dead-letter-routing-key') !== undefined)
+    return undefined
+  const getExchange = ({retention}: PairedQueue) => String(retention.get('dead-letter-exchange'))
+  const routes = (queue: PairedQueue, key: string) => {
+    const routingKey = queue.retention.get('dead-letter-routing-key')?.toString() ?? key
+    return (
+      queue.routing?.reachesQueue(getExchange(queue), {routingKey}, (name) =>
+        source.deadLetterQueues.includes(name),
+      ) !== 'never'
+    )
+  }
+  const keys = source.routing?.trace(getExchange(source)).flatMap(({binding}) => binding?.routing_key ?? [])
+  return keys?.find((key) => routes(source, key) && !routes(target, key))
 }

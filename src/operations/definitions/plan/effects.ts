@@ -9,14 +9,17 @@ import * as queues from '../../../client/api/queues.js'
 import * as session from '../../../client/api/session.js'
 import {listWithUnknownBindings} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {fetchQueueLimits} from '../../messages/move/capacity.js'
+import {emptyVolume, fetchQueueLimits, findLossReason, type QueueLimits} from '../../messages/move/capacity.js'
+import {fetchMessageBytes} from '../../messages/move/counts.js'
 import {listJournals} from '../../recreate/journal.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
 import {addBehaviour} from './behaviour.js'
+import {findDeadLetterLosses} from './dead_letter_effects.js'
 import {fetchVhostContents} from './live_state.js'
 import {type Change, keepsMessages, type Plan, vhostNameOf} from './plan.js'
 import {addPolicyEffects} from './policy_effects.js'
@@ -50,6 +53,8 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
     )
     if (affectsQueueSettings && !isVhostDeleted && !isVhostCreated)
       losses.push(...(await addPolicyEffects(client, vhostName, vhostChanges)))
+    if (!isVhostDeleted && !isVhostCreated)
+      losses.push(...(await findDeadLetterLosses(client, vhostName, vhostChanges)))
     await addFederationRisks(client, vhostName, vhostChanges)
     const topologyChanges = vhostChanges.filter(
       ({kind, action}) => action !== 'create' && (kind === exchange || kind === queue),
@@ -156,6 +161,7 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
   const hasPublishActivity = async ({kind, item}: Change) =>
     kind === exchange &&
     (await exchanges.find(client, name, String(item.name)))?.message_stats?.publish_in !== undefined
+  const startedAt = clock.now()
   for (const change of changes) {
     const blocksCurrentUser = change.blockedUsers?.includes(username)
     const receivesDeadLetters = deadLetterTargets.some(({exchange: deadLetterExchange, key}) =>
@@ -172,6 +178,8 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
         risks.push(`a binding cannot be restored exactly, because its argument '${argument}' ${reason}`)
     if (change.kind === queue && change.blockedUsers && expiringQueues.has(String(change.item.name)))
       risks.push('it may expire with its messages and bindings while its clients are blocked')
+    const overflow = await findRequeueOverflow(client, change, limits, startedAt)
+    if (overflow) risks.push(`disconnecting its consumers requeues their unacknowledged messages, but ${overflow}`)
     if (change.kind === queue && !session.canMonitor(caller))
       risks.push(
         `clients may lose messages, because ${username} cannot list their connections: use a user with the monitoring tag`,
@@ -184,6 +192,24 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
     if (blocksCurrentUser) change.blockedUsers = change.blockedUsers?.filter((user) => user !== username) ?? []
     if (change.risks.length > 0 && !change.needs.includes('allow-data-loss')) change.needs.push('allow-data-loss')
   }
+}
+
+/**
+ * Length limits count only ready messages, so a queue can overflow when its unacknowledged messages are requeued.
+ *
+ * @param since see `fetchMessageBytes`
+ */
+async function findRequeueOverflow(
+  client: HttpClient,
+  {kind, item, blockedUsers, messages}: Change,
+  allLimits: readonly QueueLimits[],
+  since: number,
+): Promise<string | undefined> {
+  if (kind !== queue || !blockedUsers || !messages) return undefined
+  const limits = allLimits.find(({name}) => name === item.name)
+  if (!limits) return undefined
+  const volume = {messages, bytes: () => fetchMessageBytes(client, limits, since)}
+  return findLossReason(client, limits, volume, {...emptyVolume, isIdle: false})
 }
 
 /** Returns the names of the exchanges that are another exchange's alternate exchange. */

@@ -58,8 +58,8 @@ export async function fetchPlannedRules(client: HttpClient, vhost: string, chang
   return {
     rulesBefore: toPolicyRules(livePolicies, liveOperatorPolicies, version),
     rulesAfter: toPolicyRules(
-      applyPolicyChanges(livePolicies, policy, changes),
-      applyPolicyChanges(liveOperatorPolicies, operatorPolicy, changes),
+      applyChanges(livePolicies, policy, changes),
+      applyChanges(liveOperatorPolicies, operatorPolicy, changes),
       version,
     ),
   }
@@ -70,15 +70,16 @@ const withPolicies = (liveQueue: Queue, rules: PolicyRules): QueueWithPolicies =
   policies: resolvePossiblePolicies({queue: liveQueue.name, type: liveQueue.type}, rules),
 })
 
-/** Returns the policies of a kind as they will be after the changes. */
-function applyPolicyChanges(livePolicies: readonly JsonObject[], kind: Kind, changes: readonly Change[]): JsonObject[] {
+/** Returns the objects of a kind as they will be after the changes. */
+export function applyChanges(liveItems: readonly JsonObject[], kind: Kind, changes: readonly Change[]): JsonObject[] {
   const kindChanges = changes.filter((change) => change.kind === kind)
   const keys = new Set(kindChanges.map(({item}) => keyOf(kind, item)))
-  const unchangedPolicies = livePolicies.filter((item) => !keys.has(keyOf(kind, item)))
-  return [...unchangedPolicies, ...kindChanges.filter(({action}) => action !== 'delete').map(({item}) => item)]
+  const unchanged = liveItems.filter((item) => !keys.has(keyOf(kind, item)))
+  return [...unchanged, ...kindChanges.filter(({action}) => action !== 'delete').map(({item}) => item)]
 }
 
-const toReplacedQueue = (liveQueue: Queue, {type, arguments: args}: JsonObject): Queue => ({
+/** Returns a queue as it will be after its replacement by an item. */
+export const toReplacedQueue = (liveQueue: Queue, {type, arguments: args}: JsonObject): Queue => ({
   ...liveQueue,
   ...(type !== undefined && {type: String(type)}),
   arguments: args as JsonObject,

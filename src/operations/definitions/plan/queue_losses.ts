@@ -94,12 +94,14 @@ function compareRetention(
       hasDeadLetterExchange(from) && !hasDeadLetterExchange(to) && (mayHaveMessages || isReplaced),
   }
   const settings = (Object.keys(causesLoss) as (keyof typeof causesLoss)[]).filter((setting) => causesLoss[setting])
-  if (settings.length === 0) return undefined
+  const endsAtLeastOnce = from.deadLettersAtLeastOnce && !to.deadLettersAtLeastOnce && !isReplaced
+  if (settings.length === 0 && !endsAtLeastOnce) return undefined
   const changesOverflow =
     settings.some((setting) => setting.startsWith('max-length')) && from.dropsOldest !== to.dropsOldest
   const fields = [...settings, ...(changesOverflow ? ['overflow' as const] : [])].map(
     (path) => ({path, ...omitUndefined({from: from.get(path), to: to.get(path)})}) as Difference,
   )
+  if (endsAtLeastOnce) fields.push({path: 'dead-letter-strategy', from: 'at-least-once', to: 'at-most-once'})
   if (!isAvailable(queue)) return {vhost, name, messages: 'unknown', outage: describeOutage(queue), fields}
   return {vhost, name, ...(excess !== 0 && {messages: excess}), fields}
 }

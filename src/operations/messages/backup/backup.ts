@@ -43,7 +43,7 @@ export async function backUpMessages(
         return `the quorum queue '${name}' has no delivery limit, so it requeues messages at its tail, and others would be removed before they are printed. Move them to a classic queue with move_messages, set a delivery-limit, or add --allow-data-loss.`
       const reason = isBackup && (await findRestoreBlocker(message, async () => (await session.whoami(client)).name))
       return reason
-        ? `the next message of '${name}' could not be restored: ${reason}. It was not removed: use move_messages to keep it intact, or add --allow-data-loss.`
+        ? `the next message of '${name}' could not be restored: ${reason}. Use move_messages to keep it intact, or add --allow-data-loss.`
         : undefined
     },
   })

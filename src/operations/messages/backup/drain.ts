@@ -22,7 +22,22 @@ export interface DrainOptions {
   savesToFile: boolean
   /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
   findBlocker: (message: Received) => Promise<string | undefined>
+  /** Whether requeueing a fetched message has exceeded the delivery limit, so that it has left the queue. */
+  wasDropped: (message: Received) => Promise<boolean>
 }
+
+interface PeekResult {
+  /** The messages before the first one that has a blocker. */
+  chunk: Received[]
+  blocker?: string
+  /** Those of the other messages that the peek has made the broker drop. They must be saved despite the blocker. */
+  dropped?: Received[]
+}
+
+const describeDropped = ({length}: readonly Received[]): string =>
+  length === 0
+    ? ''
+    : ` The output also has ${pluralize(length, 'message')} that reached the delivery limit and left the queue, possibly including this one.`
 
 const chunkLimits = {messages: 100, bytes: 8_000_000}
 
@@ -66,30 +81,35 @@ export class Drain {
     const {count, isChunked} = this.options
     let chunkSize = isChunked ? 1 : count
     while (this.removed < count) {
-      const chunk = await this.#peek(Math.min(chunkSize, count - this.removed))
-      if (chunk === 'too large') {
+      const peeked = await this.#peek(Math.min(chunkSize, count - this.removed))
+      if (peeked === 'too large') {
         chunkSize = 1
         continue
       }
-      if (chunk.length === 0) return
-      await this.#save(chunk)
+      const {chunk, blocker, dropped = []} = peeked
+      await this.#save([...chunk, ...dropped])
       if (this.#isStopped) await new Promise(() => {})
-      if ((await this.#remove(chunk.length)) === 0) return
+      const removedCount = chunk.length > 0 ? await this.#remove(chunk.length) : 0
+      // Another peek would count toward the delivery limit of messages that are not saved.
+      if (blocker) throw this.#addProgressToError(new ToolError(blocker + describeDropped(dropped), 'dataError'))
+      if (removedCount === 0) return
       chunkSize = isChunked ? nextChunkSize(chunkSize, chunk) : count
     }
   }
 
-  /** Fetches and requeues messages, and returns those before the first one that has a blocker. */
-  async #peek(count: number): Promise<Received[] | 'too large'> {
-    const {isChunked, findBlocker} = this.options
+  /** Fetches and requeues messages. */
+  async #peek(count: number): Promise<PeekResult | 'too large'> {
+    const {isChunked, findBlocker, wasDropped} = this.options
     try {
       const peeked = await messages.get(this.client, this.options, {count, ackMode: 'keep'})
       for (const [index, message] of peeked.entries()) {
         const blocker = await findBlocker(message)
-        if (blocker && index > 0) return peeked.slice(0, index)
-        if (blocker) throw new ToolError(blocker, 'dataError')
+        if (!blocker) continue
+        const dropped: Received[] = []
+        for (const each of peeked.slice(index)) if (await wasDropped(each)) dropped.push(each)
+        return {chunk: peeked.slice(0, index), blocker, dropped}
       }
-      return peeked
+      return {chunk: peeked}
     } catch (error) {
       if (error instanceof TooLarge && isChunked && count > 1) return 'too large'
       throw this.#addProgressToError(error)

@@ -1,11 +1,11 @@
 import {createHash} from 'node:crypto'
-
 import * as bindings from '../../../client/api/bindings.js'
 import {ExchangeNotFound} from '../../../client/api/broker_errors.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import {getProperties} from '../../../client/api/message_losses.js'
 import * as messages from '../../../client/api/messages.js'
 import * as queues from '../../../client/api/queues.js'
+import {Routing} from '../../../client/api/routing.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {TemporaryRoute} from '../move/route.js'
@@ -20,6 +20,7 @@ export class MessageRestorer {
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
   readonly #temporaryRoutes: Promise<TemporaryRoute>[] = []
   readonly #capacityChecks = new Map<string, Promise<CapacityCheck>>()
+  #routing: Promise<Routing> | undefined
   #closing: Promise<void> | undefined
 
   /** @param isLossAllowed whether a full queue may drop its oldest messages to accept restored ones */
@@ -42,6 +43,21 @@ export class MessageRestorer {
     const temporaryExchange = this.#openTemporaryRoute(queue)
     this.#exchangesByOrigin.set(originKey(exchange, queue), temporaryExchange)
     if (!(await this.#send(message, await temporaryExchange))) throw queues.notFoundError(this.vhost, queue)
+  }
+
+  /**
+   * Checks the queues that a message may reach if it is published with its own exchange and routing key.
+   *
+   * @throws ToolError (2) if one of them would drop another message
+   */
+  async assertReceiversHaveCapacity(message: messages.Message): Promise<void> {
+    if (this.isLossAllowed) return
+    const {exchange, routing_key: routingKey} = message
+    if (exchange === '' || exchange === 'amq.default')
+      return routingKey === '' ? undefined : this.#assertCapacity(routingKey, message)
+    this.#routing ??= Routing.fetch(this.client, this.vhost)
+    for (const queue of (await this.#routing).findReachableQueues(exchange, {routingKey}))
+      await this.#assertCapacity(queue, message)
   }
 
   async #assertCapacity(queue: string, message: messages.Message): Promise<void> {

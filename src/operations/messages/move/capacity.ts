@@ -160,9 +160,7 @@ export async function findLossReason(
   fetchPredicate = () => fetchDeadLetterPredicate(client, queue.vhost),
 ): Promise<string | undefined> {
   const {name, retention} = queue
-  const expires = retention.limit('expires')
-  if (isIdle && Number.isFinite(expires))
-    return `'${name}' is deleted with its messages after being unused for ${formatDuration(expires)}`
+  if (isIdle && Number.isFinite(retention.limit('expires'))) return describeExpiry(queue)
   const ttl = retention.limit('message-ttl')
   const reason =
     isIdle && Number.isFinite(ttl)
@@ -171,6 +169,10 @@ export async function findLossReason(
   if (reason === undefined || (await fetchPredicate())(queue)) return undefined
   return reason
 }
+
+/** Describes, as a clause, what happens to a queue that has `expires` and no consumers. */
+export const describeExpiry = ({name, retention}: QueueLimits): string =>
+  `'${name}' is deleted with its messages after being unused for ${formatDuration(retention.limit('expires'))}`
 
 /**
  * Returns, as a clause, why a queue would drop or dead-letter its oldest messages, or `undefined` if it would keep all
@@ -199,6 +201,11 @@ export async function findDropReason(
 /** Returns whether the incoming and current messages together may exceed `max-length-bytes`. */
 export const mayExceedByteLimit = async (retention: Retention, ...volumes: MessageVolume[]): Promise<boolean> =>
   mayExceed(await sumBytesIfLimited(retention, ...volumes), retention.limit('max-length-bytes'))
+
+/** Returns whether these messages together may exceed `max-length` or `max-length-bytes`. */
+export const mayOverflow = async (retention: Retention, ...volumes: MessageVolume[]): Promise<boolean> =>
+  mayExceed(sumOf(volumes.map(({messages}) => messages)), retention.limit('max-length')) ||
+  mayExceedByteLimit(retention, ...volumes)
 
 const mayExceed = (count: Count, limit: number): boolean =>
   count === 'unknown' ? Number.isFinite(limit) : count > limit

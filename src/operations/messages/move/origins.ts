@@ -9,6 +9,8 @@ import type {ResourceRef} from './counts.js'
 /** The queues that dead letters may come from. */
 export interface DeadLetterOrigins {
   queues: readonly QueueLimits[]
+  /** Those that currently dead-letter to the source. The others may have done so before a change of topology. */
+  directQueues: readonly QueueLimits[]
   /**
    * Maps the queue in which a message was first dead-lettered to the queue to return it to. The two can differ: after a
    * delay queue comes the queue that rejected the message. There is no entry if several queues qualify.
@@ -45,6 +47,7 @@ export async function fetchDeadLetterOrigins(client: HttpClient, sourceQueue: Re
   })
   return {
     queues: origins.filter(({name}) => isAvailable(name)),
+    directQueues: origins.filter(({name}) => deadLetterTargets.get(name)?.has(source)),
     byFirstDeathQueue: new Map(byFirstDeathQueue.filter(([, target]) => isAvailable(target))),
   }
 }

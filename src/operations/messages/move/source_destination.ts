@@ -141,7 +141,8 @@ async function assertCapacity(
     )
 }
 
-const dataLossError = (reason: string) =>
+/** Creates the error (2) that refuses a move. */
+export const dataLossError = (reason: string) =>
   new ToolError(`nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.`, 'differs')
 
 /**

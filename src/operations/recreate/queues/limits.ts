@@ -5,12 +5,14 @@ import {
   fetchQueueLimits,
   findDropReason,
   findLossReason,
+  mayOverflow,
   type QueueLimits,
 } from '../../messages/move/capacity.js'
 import {fetchDepth, fetchMessageBytes} from '../../messages/move/counts.js'
 import {isReplaced, toPlannedQueue} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 import {countReady} from './moves.js'
+import {deliveryLimit} from './temporary_policy.js'
 
 type QueueDefinition = Pick<Queue, 'name' | 'type' | 'arguments'>
 
@@ -48,18 +50,32 @@ export async function prepareCapacityCheck(group: QueueGroup, destination: 'plan
     members,
     ({item, queue}) => (destination === 'live' && queue) || toPlannedQueue(item.name, item.to),
   )
+  const rejecting = members.filter((member) => newLimits(member).retention.mayReject)
+  const tempLimits = await fetchLimitsOf(group, rejecting, ({tempQueue: {name}}) => ({
+    name,
+    type: 'quorum',
+    arguments: {'x-delivery-limit': deliveryLimit},
+  }))
   const fetchPredicate = shareDeadLetterPredicate(group)
   return async (member) => {
     const {item, tempQueue, hasTempQueue} = member
     const isPlanned = destination === 'planned' || isReplaced(member)
     if (!hasTempQueue || (item.allowsLoss && isPlanned)) return undefined
     const limits = newLimits(member)
-    if (limits.retention.listDroppingLimits(oldLimits(member).retention).length === 0) return undefined
+    // A shovel requeues rejected messages, and an operator policy can limit how often the temporary queue allows that.
+    const dropsRejected =
+      rejecting.includes(member) && tempLimits(member).retention.limit('delivery-limit') < deliveryLimit
+    if (!dropsRejected && limits.retention.listDroppingLimits(oldLimits(member).retention).length === 0)
+      return undefined
     const bytes = () => fetchMessageBytes(client, tempQueue, member.movedAt)
     const incoming = {messages: await countReady(client, tempQueue), bytes}
     if (incoming.messages === 0) return undefined
-    if (destination === 'planned') return findDropReason(limits, incoming, emptyVolume)
-    const current = {messages: (await fetchDepth(client, item)).messages, bytes: () => fetchMessageBytes(client, item)}
+    const current =
+      destination === 'planned'
+        ? emptyVolume
+        : {messages: (await fetchDepth(client, item)).messages, bytes: () => fetchMessageBytes(client, item)}
+    if (dropsRejected && (await mayOverflow(limits.retention, incoming, current)))
+      return `'${item.name}' lacks capacity for all messages, and the delivery-limit of an operator policy would drop those that it rejects`
     // The plan has shown the TTL of the new queue, but not that of a queue that another client has declared.
     return isPlanned
       ? findDropReason(limits, incoming, current)

@@ -54,6 +54,7 @@ describe('a backup to a file', () => {
       isChunked: true,
       isBackup: true,
       isOrderUnsafe: false,
+      wasDropped: async () => false,
       print,
     })
 

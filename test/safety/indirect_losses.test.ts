@@ -1,0 +1,162 @@
+// In each case, the broker would drop messages as a side effect of a step that deletes none.
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import amqp from 'amqplib'
+import {afterAll, describe, expect} from 'vitest'
+
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {broker} from '../helpers/live/shared_broker.js'
+import {it} from './isolated_vhost.js'
+import {waitForConsumers, waitForMessages} from './statistics.js'
+
+const directory = mkdtempSync(join(tmpdir(), 'indirect-'))
+afterAll(() => rmSync(directory, {recursive: true}))
+
+const newPath = () => join(mkdtempSync(join(directory, 'test-')), 'file.json')
+const ids = (count: number) => Array.from({length: count}, (_, index) => `${index}`)
+const withArguments = (...pairs: string[]) => pairs.flatMap((pair) => ['--argument', `x-${pair}`])
+const toDead = ['dead-letter-exchange=', 'dead-letter-routing-key=dead']
+
+function writeDefinitions(definitions: object): string {
+  const path = newPath()
+  writeFileSync(path, JSON.stringify(definitions))
+  return path
+}
+
+describe.concurrent('a change of definitions', () => {
+  it('does not break the dead-letter route of a queue with messages', async ({own: {vhost, rmqctl, declare}}) => {
+    await Promise.all([declare('jobs'), declare('dead'), rmqctl('declare_exchange', 'dlx', '--type', 'fanout')])
+    await rmqctl('declare_binding', 'dlx', 'dead')
+    await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-exchange":"dlx"}')
+    await fillQueue(broker, vhost, 'jobs', 10)
+    const prune = (definitions: object) => ['apply', '--prune', writeDefinitions(definitions)]
+    for (const args of [
+      prune({exchanges: []}),
+      prune({bindings: []}),
+      prune({queues: [{name: 'jobs'}]}),
+      ['update_policy', 'p', 'dead-letter-exchange=typo'],
+    ])
+      expect(await rmqctl(...args)).toMatchObject({exitCode: 2, stdout: expect.stringMatching(/jobs .*unroutable/)})
+
+    const rerouted = prune({
+      exchanges: [{name: 'new', type: 'fanout'}],
+      bindings: [{source: 'new', destination: 'dead'}],
+      policies: [{name: 'p', pattern: '^jobs$', definition: {'dead-letter-exchange': 'new'}}],
+    })
+    expect(await rmqctl(...rerouted)).toMatchObject({exitCode: 0})
+    await rejectAll(broker, vhost, 'jobs', 10)
+    await waitForMessages(broker, vhost, 'dead', 10)
+  })
+
+  it('does not end at-least-once dead lettering', async ({own: {rmqctl, declare}}) => {
+    await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-strategy":"at-least-once","overflow":"reject-publish"}')
+    await declare('jobs', '--type', 'quorum', ...withArguments(...toDead))
+    for (const key of ['overflow', 'dead-letter-strategy'])
+      expect(await rmqctl('update_policy', 'p', '--unset', key)).toMatchObject({
+        exitCode: 2,
+        stdout: expect.stringContaining('at-most-once'),
+      })
+  })
+})
+
+describe('a replacement', () => {
+  it('does not requeue unacknowledged messages into a full queue', async ({own, onTestFinished}) => {
+    const {vhost, segment, rmqctl, declare} = own
+    await sendRequest(broker, 'PUT', '/users/indirect', {password: 'bunny', tags: ''})
+    onTestFinished(() => sendRequest(broker, 'DELETE', '/users/indirect'))
+    await createVhost(broker, vhost, ['indirect'])
+    await declare('jobs', ...withArguments('max-length=10'))
+    const url = Object.assign(new URL(`${broker.amqpUrl}/${segment}`), {username: 'indirect', password: 'bunny'})
+    const connection = await amqp.connect(url.href)
+    const channel = await connection.createChannel()
+    const received: string[] = []
+    await fillQueue(broker, vhost, 'jobs', 10)
+    await channel.prefetch(10)
+    await channel.consume('jobs', (message) => received.push(String(message?.content)))
+    await waitForConsumers(broker, vhost, ['jobs'])
+    await fillQueue(broker, vhost, 'jobs', 10)
+
+    expect(await rmqctl('convert_queues', '--disconnect')).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('would drop 10 of 20'),
+    })
+    expect([received, await drainQueue(broker, vhost, 'jobs')]).toEqual([ids(10), ids(10)])
+    await connection.close()
+  })
+
+  it('does not exhaust the delivery limit of its temporary queue', async ({own: {vhost, rmqctl, declare}}) => {
+    await rmqctl('set_operator_policy', '--apply-to', 'queues', 'o', '.*', '{"delivery-limit":3}')
+    await declare('jobs')
+    await fillQueue(broker, vhost, 'jobs', 30)
+    const file = writeDefinitions({
+      queues: [{name: 'jobs', arguments: {'x-max-length': 5, 'x-overflow': 'reject-publish'}}],
+    })
+    await expect.poll(async () => (await rmqctl('diff', file)).stdout).not.toContain('--disconnect')
+    const {exitCode, stdout} = await rmqctl('apply', '--replace', file)
+    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(30))
+    expect({exitCode, stdout}).toEqual({
+      exitCode: 2,
+      stdout: expect.stringContaining('delivery-limit of an operator policy'),
+    })
+  })
+})
+
+describe.concurrent('requeue_messages', () => {
+  it.for([
+    ['expires', [], ['expires=600000']],
+    [
+      'rejects at a byte limit',
+      ['queue-type=quorum', 'delivery-limit=3'],
+      ['max-length-bytes=10', 'overflow=reject-publish'],
+    ],
+    ['drops at a byte limit', ['max-length=10'], ['max-length-bytes=10']],
+  ] as const)('refuses a queue of origin that %s', async ([, ofDead, ofOrigin], {own: {vhost, rmqctl, declare}}) => {
+    await declare('dead', ...withArguments(...ofDead))
+    await declare('jobs', ...withArguments(...toDead, ...ofOrigin))
+    await fillQueue(broker, vhost, 'jobs', 10)
+    await rejectAll(broker, vhost, 'jobs', 10)
+    await fillQueue(broker, vhost, 'jobs', 10)
+    await waitForMessages(broker, vhost, 'dead', 10)
+    expect(await rmqctl('requeue_messages', 'dead')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining("nothing was moved: 'jobs'"),
+    })
+    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(10))
+
+    expect(await rmqctl('requeue_messages', 'dead', '--allow-data-loss')).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(10))
+  })
+})
+
+describe.concurrent('a backup', () => {
+  it('saves the messages that its peeks push over the delivery limit', async ({own: {vhost, rmqctl, declare}}) => {
+    await declare('jobs', '--type', 'quorum', ...withArguments('delivery-limit=1'))
+    await fillQueue(broker, vhost, 'jobs', 8)
+    await fillQueue(broker, vhost, 'jobs', 12, {headers: {unrestorable: null}})
+    const saved: string[] = []
+    for (const file of [newPath(), newPath(), newPath()]) {
+      expect(await rmqctl('get_messages', 'jobs', '--remove', '--count', '100', '--output-file', file)).toMatchObject({
+        exitCode: 65,
+      })
+      const lines = readFileSync(file, {encoding: 'utf8', flag: 'a+'}).split('\n').filter(Boolean)
+      saved.push(...lines.map((line) => JSON.parse(line).payload))
+    }
+    expect([...saved, ...(await drainQueue(broker, vhost, 'jobs'))].sort()).toEqual([...ids(8), ...ids(12)].sort())
+  })
+
+  it('is not restored into another queue that is full', async ({own: {vhost, rmqctl, declare}}) => {
+    await Promise.all([declare('jobs'), declare('full', ...withArguments('max-length=5'))])
+    await rmqctl('declare_binding', 'amq.fanout', 'full')
+    for (const name of ['jobs', 'full']) await fillQueue(broker, vhost, name, 5)
+    const file = newPath()
+    await rmqctl('get_messages', 'jobs', '--output-file', file)
+    for (const destination of [
+      ['--routing-key', 'full'],
+      ['--exchange', 'amq.fanout'],
+    ])
+      expect(await rmqctl('publish_message', '--from', file, ...destination)).toMatchObject({exitCode: 2})
+    expect(await drainQueue(broker, vhost, 'full')).toEqual(ids(5))
+  })
+})
