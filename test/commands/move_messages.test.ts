@@ -54,7 +54,10 @@ describe('move_messages', () => {
       broker.on(/^GET \/parameters\/shovel/, () => {
         broker.queues.get('a')?.messages.unshift(...(broker.queues.get('b')?.messages.slice(-50) ?? []))
       })
-      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({
+        exitCode: 0,
+        stderr: expect.stringContaining("'a' holds 50 messages more than expected"),
+      })
       expect(new Set(contents().b).size).toBe(2500)
     })
 

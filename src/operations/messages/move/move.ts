@@ -4,6 +4,7 @@ import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import {countNodes} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
+import {pluralize} from '../../../lib/text.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
 import {fetchDepth, fetchRejectedCount, type QueueDepth} from './counts.js'
@@ -112,6 +113,8 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       : 0
     result.moved -= requeued
     result.rejected = isFull ? total - result.moved : requeued
+    if (queue && source.type === 'classic')
+      await warnOfSurplus(client, io, source, initialDepths.source.messages - result.moved)
   }
   await io.withProgress({kind: 'work', describe: describeProgress}, moveChunks).catch((error) => {
     if (result.moved === 0 || !(error instanceof ToolError) || ['partial', 'dataError'].includes(error.exit))
@@ -120,6 +123,15 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
     throw new ToolError(message, 'partial', {cause: error})
   })
   return result
+}
+
+/** The counts cannot tell new messages from those whose acknowledgements the source has missed. */
+async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, expectedCount: number): Promise<void> {
+  const surplus = (await fetchDepth(client, source)).messages - expectedCount
+  if (surplus > 0 && (await mayMissAcknowledgements(client, source)))
+    io.warn(
+      `Warning: '${source.name}' holds ${pluralize(surplus, 'message')} more than expected. Unless they were published during the move, they are duplicates of moved messages.`,
+    )
 }
 
 /** Estimates how many messages a cancelled shovel has moved. Publishers make the result too low. */
