@@ -84,7 +84,8 @@ Next steps:
   npm start -- list_queues -p demo name messages     run one command (npm --silent start hides npm's output)
   npm run troubles                                   simulate failures to diagnose with npm start -- doctor
   npm stop                                           stop the broker and remove its data
-To run rmqctl directly, install it with "npm install -g ." and save this broker as a profile:
+To run rmqctl directly, install it with "npm install -g ." (without root, add "--prefix ~/.local")
+and save this broker as a profile:
   rmqctl config add demo url=${broker.url} username=${broker.username} password=${broker.password}
   rmqctl --profile demo list_queues -p demo name messages`)
   return firstFailureCode

@@ -24,9 +24,9 @@ const isNew = 'rmqctl config remove default'
 
 /** What the readers of a page have already. */
 const prepared: Record<string, string> = {
-  'README.md': `${queues}
+  'README.md': `
+    rmqctl declare_queue invoices
     rmqctl set_cluster_name production
-    export BILLING_PASSWORD=bunny
     ${isNew}
     export RMQCTL_URL=https://mq.example`,
   'docs/getting-started.md': isNew,
@@ -54,7 +54,8 @@ for (const [page, text] of Object.entries(pages)) {
       expect(await guide.run(prepared[page] ?? '')).toMatchObject({exitCode: 0})
     })
     afterEach(async () => {
-      for (const path of ['/vhosts/orders', '/vhosts/shop', '/users/billing']) await callApi(broker, 'DELETE', path)
+      for (const path of ['/vhosts/orders', '/queues/%2F/invoices', '/users/billing'])
+        await callApi(broker, 'DELETE', path)
       guide.remove()
     })
 
