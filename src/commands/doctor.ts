@@ -81,12 +81,15 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       rows: [...results.map(toCheckRow), ...findings.map(toFindingRow)].map((row) => Object.entries(row)),
     })
     if (hidden.length > 0) this.io.warn(`Not checked (insufficient permissions): ${hidden.join(', ')}.`)
-    if (failures.length > 0) {
-      const count = failures.length === 1 ? '1 check' : `${failures.length} checks`
-      const isRefused = failures.every(({isAccessDenied}) => isAccessDenied)
-      throw new ToolError(`${count} failed.`, isRefused ? 'noPermission' : 'unavailable')
-    }
     const errorCount = findings.filter(isError).length
+    if (failures.length > 0) {
+      const errors = errorCount > 0 ? `, ${pluralize(errorCount, 'error')} found` : ''
+      const isRefused = failures.every(({isAccessDenied}) => isAccessDenied)
+      throw new ToolError(
+        `${pluralize(failures.length, 'check')} failed${errors}.`,
+        isRefused ? 'noPermission' : 'unavailable',
+      )
+    }
     if (errorCount > 0) throw new ToolError(`${pluralize(errorCount, 'error')} found.`, 'unavailable')
   }
 

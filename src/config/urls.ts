@@ -16,11 +16,12 @@ export interface ParsedUrl {
  */
 export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
   const createError = (problem: string) =>
-    layer.createError(`The URL ${stripUserinfo(text)} of ${layer.source('url')} ${problem}.`)
+    layer.createError(`The URL ${stripUserinfo(text)} in ${layer.source('url')} ${problem}.`)
   if (!/^https?:\/\//i.test(text.trim())) {
     const isHost = /^[\w.-]+(:\d+)?$/.test(text.trim())
     throw createError(`must begin with http:// or https://${isHost ? `, such as http://${text.trim()}` : ''}`)
   }
+  if (/,\s*https?:\/\//i.test(text)) throw createError('must be a single URL: repeat the setting for each node')
   if (!URL.canParse(text)) throw createError('is malformed (a user or password may need percent-encoding)')
   const url = new URL(text)
   // If a password contains a slash, as in http://alice:12/34@mq, the URL parser treats alice as the host.

@@ -293,7 +293,7 @@ describe('cluster_status', () => {
         mockOverview()
         management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, trouble)
         const outcome = await run('--url', origin, '-n', name, 'cluster_status')
-        const stderr = `Error: unable to perform an operation on node '${name}': rabbit@one responds at ${origin}, and its cluster has no running node of that name. Set the URL of ${name}, or remove --node.\n`
+        const stderr = `Error: unable to perform an operation on node '${name}': rabbit@one responds at ${origin}, and its cluster has no running node of that name. Start ${name}, use a URL of its cluster, or remove --node.\n`
         expect(outcome).toEqual({exitCode: 69, stdout: '', stderr})
       })
     }

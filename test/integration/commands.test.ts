@@ -680,7 +680,7 @@ const cluster: Record<string, Test> = {
     expect(await countFailures()).toBeLessThan(failures)
   },
   'plugins:list': eventuallyPrints('rabbitmq_management'),
-  'plugins:is_enabled': eventuallyPrints(/rabbitmq_management plugin is enabled/, 'rabbitmq_management'),
+  'plugins:is_enabled': eventuallyPrints(/rabbitmq_management is enabled/, 'rabbitmq_management'),
   'diagnostics:alarms': prints('reported no alarms'),
   'diagnostics:check_alarms': prints('reported no alarms'),
   'diagnostics:check_local_alarms': prints('reported no local alarms'),

@@ -167,6 +167,13 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     expect(await peek('dead-letters', 'spare')).toEqual(ids)
   })
 
+  it('publish_message does not blame the queue that is down for a rejection by another', async () => {
+    await declare(first, 'dead-letters', 'closed', 0, {'x-max-length': 0, 'x-overflow': 'reject-publish'})
+    const {exitCode, stderr} = await rmqctl('publish_message', '-p', 'dead-letters', '--routing-key', 'closed', 'x')
+    expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: expect.stringContaining('rejected the message')})
+    expect(stderr).not.toContain('orders')
+  })
+
   it('get_messages --reject keeps messages whose dead-letter queue it is', async () => {
     const {exitCode, stderr} = await rmqctl('get_messages', '-p', 'dead-letters', 'work', '--reject', '--count', '100')
     expect(await peek('dead-letters', 'work')).toEqual(ids)

@@ -30,7 +30,10 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   if (!(error instanceof ToolError) && client.recentRequests.length > 0) return toUnexpectedResponse(error, client)
   // The node name may come from a variable or a profile that the user has forgotten.
   if (error instanceof NodeNotRunning)
-    return new ToolError(`${error.message} Set the URL of ${error.subject}, or remove ${nodeSource}.`, error.exit)
+    return new ToolError(
+      `${error.message} Start ${error.subject}, use a URL of its cluster, or remove ${nodeSource}.`,
+      error.exit,
+    )
   if (!(error instanceof BrokerError)) return error
   const converted = await toRabbitmqctlError(error, context)
   const suggestsVhost = error instanceof VhostNotFound && context.stderr.isInteractive && !context.isObjectFormat

@@ -56,7 +56,7 @@ export async function parseObjectArgument(
 async function createDetailedError(text: string): Promise<ToolError> {
   const hasLostQuotes = !text.includes('"') && /^\s*[[{]/.test(text)
   const advice = hasLostQuotes
-    ? 'It has no double quotes, which the shell may have removed. Put the JSON in a file, and pass "@FILE" instead.'
+    ? 'It has no double quotes, which the shell may have removed. Quote the whole argument, or put the JSON in a file and pass "@FILE" instead.'
     : 'To avoid shell quoting, put the JSON in a file, and pass "@FILE" instead.'
   return new ToolError(`the value is not valid JSON: ${await describeSyntaxError(text)}.\n${advice}`, 'unavailable')
 }

@@ -58,7 +58,7 @@ export async function promptAndAddSecret(
   key: string,
   profile: string,
 ): Promise<ProfileChanges> {
-  const secret = await readPassword(context, `${key} of the profile ${JSON.stringify(profile)}: `, true)
+  const secret = await readPassword(context, `Enter ${key} for profile ${JSON.stringify(profile)}: `, true)
   if (!secret) throw new UsageError(`standard input has no ${key}.`)
   return new Map([...changes, [key, secret]])
 }

@@ -84,7 +84,10 @@ export function drawQueueDetails(queue: MonitoredQueue, {columns, rows, isAscii}
     ['policy', policy ?? ''],
     ['memory', formatSize(memory)],
     ['consumers', formatCount(consumers)],
-    ['messages', `${formatCount(ready)} ready, ${formatCount(unacknowledged)} unacknowledged`],
+    [
+      'messages',
+      ready === undefined ? 'unknown' : `${formatCount(ready)} ready, ${formatCount(unacknowledged)} unacknowledged`,
+    ],
     ['msg/s', `${publishRate || '-'} in, ${deliverRate || '-'} out`],
   ]
   const propertyLines = properties

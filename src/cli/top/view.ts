@@ -57,7 +57,10 @@ function drawHeader(
   const {queue_totals: queues = {}, message_stats: stats, object_totals: objects = {}} = totals
   const separator = viewport.isAscii ? '|' : '·'
   const running = nodes.filter(({running}) => running).length
-  const nodeSummary = nodes.length > 0 ? ` ${separator} ${running} of ${nodes.length} nodes` : ''
+  const nodeSummary =
+    nodes.length > 0
+      ? ` ${separator} ${running} of ${nodes.length} nodes${running < nodes.length ? ' (totals incomplete)' : ''}`
+      : ''
   const title = ` ${totals.cluster_name} ${separator} RabbitMQ ${totals.rabbitmq_version}${nodeSummary}`
   const refreshText = `every ${refreshStatus.seconds} s (takes ${(tookMs / 1000).toFixed(1)} s) ${separator} ${formatTime(fetchedAt)} `
   const drawHistory = (values: readonly number[], minutes: number): TextSpan[] => [
@@ -146,7 +149,7 @@ function drawNodeSummary(nodes: readonly MonitoredNode[], {isAscii}: Viewport): 
       index > 0 ? (isAscii ? ' | ' : ' │ ') : ' nodes    ',
       `${node.name.replace(/^rabbit@/, '')} `,
       ...(alarms ? [{text: `${alarms} `, style: 'red'} as const] : []),
-      `memory ${formatMemoryPercent(node)} disk ${formatSize(node.disk_free)}`,
+      node.running ? `memory ${formatMemoryPercent(node)} disk ${formatSize(node.disk_free)}` : '',
     ]
   })
 }

@@ -6,6 +6,7 @@ import {ExchangeNotFound} from './broker_errors.js'
 import * as nodes from './nodes.js'
 import {describeOutage} from './queue_counts.js'
 import * as queues from './queues.js'
+import {Routing} from './routing.js'
 import * as session from './session.js'
 import {assertAvailable, listUnavailable} from './unavailable_queues.js'
 import {assertSupported} from './versions.js'
@@ -50,11 +51,16 @@ export async function publish(client: HttpClient, vhost: string, {exchange, ...m
     const {value, source} = await client.postAndRead(requestPath, message)
     return value === undefined || validateObject<{routed: boolean}>(value, {routed: 'boolean'}, source).routed
   } catch (error) {
-    throw await toPublishError(client, vhost, exchange, error)
+    throw await toPublishError(client, vhost, {exchange, routingKey: message.routing_key}, error)
   }
 }
 
-async function toPublishError(client: HttpClient, vhost: string, exchange: string, error: unknown): Promise<unknown> {
+async function toPublishError(
+  client: HttpClient,
+  vhost: string,
+  {exchange, routingKey}: {exchange: string; routingKey: string},
+  error: unknown,
+): Promise<unknown> {
   const reason = error instanceof HttpError ? error.reason : ''
   const isBadRequest = HttpError.is(error, 400)
   if (error instanceof UnknownOutcome || (isBadRequest && /confirm|time[d_ -]*out/i.test(reason)))
@@ -72,9 +78,12 @@ async function toPublishError(client: HttpClient, vhost: string, exchange: strin
   if (!isBadRequest) return session.withPermissionHint(client, vhost, error)
   // A queue that is down rejects messages, and the broker does not say which queue it was.
   const isNodeDown = (await nodes.listStates(client))?.some(({running}) => !running)
-  const [downQueue] = isNodeDown ? await listUnavailable(client, vhost) : []
+  const unavailable = isNodeDown ? await listUnavailable(client, vhost) : []
+  const routing = unavailable.length > 0 ? await Routing.fetch(client, vhost) : undefined
+  const receivers = routing?.findReachableQueues(exchange === 'amq.default' ? '' : exchange, {routingKey})
+  const downQueue = unavailable.find(({name}) => receivers?.has(name))
   return new ToolError(
-    `the broker rejected the message: ${reason}${downQueue ? ` (${describeOutage(downQueue)})` : ''}`,
+    `the broker rejected the message: ${reason.replace(/^rejected /, '')}${downQueue ? ` (${describeOutage(downQueue)})` : ''}`,
     /^403 /.test(reason) ? 'noPermission' : 'unavailable',
   )
 }

@@ -44,8 +44,9 @@ async function fetchPartialStatus(client: HttpClient, vhost: string, name: strin
   const {type, leader, members = [], online = []} = await fetchQueue(client, vhost, name)
   if (type !== 'quorum') throw await toWrongTypeError(client, vhost, name, `${type}_queue_not_supported`)
   const getState = (node: string) => {
-    if (node === leader) return 'leader'
-    return online.includes(node) ? 'follower' : null
+    // The broker keeps reporting the last leader of a queue that is down.
+    if (!online.includes(node)) return null
+    return node === leader ? 'leader' : 'follower'
   }
   return members.map((node) => ({
     'Node Name': node,

@@ -2,6 +2,7 @@ import {formatApplication} from '../../client/api/clients.js'
 import {groupValues} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
+import {pluralize} from '../../lib/text.js'
 import {red, yellow} from '../../output/colors.js'
 import {getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
@@ -49,7 +50,8 @@ export function formatFindings(findings: readonly Finding[], {width, colorize, i
       if (command) lines.push(`${indent}  ${formatCommand(command)}`)
     }
     const omittedCount = ruleFindings.length - visibleFindings.length
-    if (omittedCount > 0) lines.push(`${indent}… and ${omittedCount} more similar findings: use --verbose to show all`)
+    if (omittedCount > 0)
+      lines.push(`${indent}… and ${pluralize(omittedCount, 'more similar finding')}: use --verbose to show all`)
   }
   return lines.map((line) => `${line}\n`).join('')
 }

@@ -98,7 +98,7 @@ describe('config add', () => {
     [['prod', 'vhost=a', 'vhost=b'], 64, /vhost can be specified only once/],
     [['prod', 'timeout=s3cret'], 64, /timeout must be an integer number of seconds/],
     [['prod', 'insecure=yes'], 64, /insecure must be 1 or true/],
-    [['prod', 'url=alice:s3cret@mq'], 64, /The URL mq of url of profile "prod" in .* must begin with http/],
+    [['prod', 'url=alice:s3cret@mq'], 64, /The URL mq in url of profile "prod" in .* must begin with http/],
     [['prod', 'proxy=ftp://alice:s3cret@mq'], 64, /The proxy ftp:\/\/mq of proxy of profile "prod" .* must begin/],
     [['prod', 'endpoint_order=any'], 64, /must be one of: given, random, round-robin/],
     [['prod', 'username=a:b'], 64, /user names that contain a colon/],

@@ -85,6 +85,13 @@ describe('queues quorum_status', () => {
     )
   })
 
+  it('does not show a member that is down as the leader', async () => {
+    mockOverview('3.13.7')
+    status().reply(500, {error: 'Internal Server Error', reason: 'crash'})
+    queue().reply(200, {type: 'quorum', leader: 'a@x', members: ['a@x'], online: []})
+    expect(await run(...words, '-s', '--formatter', 'table')).toMatchObject({stdout: 'a@x\t\t\t\t\t\t\n'})
+  })
+
   it('calls the queue a quorum queue up to 4.2', async () => {
     mockOverview('4.2.9')
     status().reply(200, rows.slice(0, 1))

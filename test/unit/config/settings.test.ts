@@ -197,7 +197,7 @@ describe('a config file', () => {
     ['with a fraction', {}, {}, '[default]\ntimeout = 1.5', /timeout of .* integer number of seconds/],
     ['with a text for a switch', {}, {}, '[default]\ninsecure = "true"', /insecure of .* must be true or false/],
     ['with a number for a URL', {}, {}, '[default]\nurl = [1]', /url of .* must be a string or a list/],
-    ['with a bad URL', {}, {}, '[default]\nurl = "mq"', /The URL mq of url of profile "default" in .* must begin/],
+    ['with a bad URL', {}, {}, '[default]\nurl = "mq"', /The URL mq in url of profile "default" in .* must begin/],
     [
       'with two passwords',
       {},
@@ -217,8 +217,8 @@ describe('a config file', () => {
 
 describe('a value that cannot be used', () => {
   const cases: Array<[ConnectionFlags, NodeJS.ProcessEnv, string, RegExp]> = [
-    [{url: ['mq']}, {}, 'usage', /of --url/],
-    [{}, {RMQCTL_URL: 'amqp://alice:s3cret@mq'}, 'config', /amqp:\/\/mq of RMQCTL_URL/],
+    [{url: ['mq']}, {}, 'usage', /in --url/],
+    [{}, {RMQCTL_URL: 'amqp://alice:s3cret@mq'}, 'config', /amqp:\/\/mq in RMQCTL_URL/],
     [{}, {RMQCTL_TIMEOUT: '1.5'}, 'config', /RMQCTL_TIMEOUT must be an integer/],
     [{}, {RMQCTL_TIMEOUT: '-1'}, 'config', /RMQCTL_TIMEOUT/],
     [{}, {RMQCTL_INSECURE: 'yes'}, 'config', /RMQCTL_INSECURE must be 1 or true/],

@@ -164,6 +164,19 @@ describe('the screen of top', () => {
     expect(text).toMatch(/^ 10\.0\.0\.6:50124 +10\.0\.0\.6:50124 +bill .* running /m)
   })
 
+  it('marks the totals as incomplete while a node is down', () => {
+    const nodes = snapshot.nodes.map((node) => ({...node, running: false}))
+    const lines = drawScreen(
+      {...snapshot, nodes},
+      createViewState(),
+      {seconds: 5},
+      {columns: 120, rows: 20, isAscii: true},
+    )
+    const screen = lines.map((line) => renderLine(line, 120, false)).join('\n')
+    expect(screen).toContain('(totals incomplete)')
+    expect(screen).not.toMatch(/DOWN.* memory/)
+  })
+
   it('says why there are no queues', () => {
     const hint = "User 'watcher' has no permissions in any virtual host."
     const lines = drawScreen(

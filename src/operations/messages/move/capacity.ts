@@ -3,13 +3,14 @@ import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import * as overview from '../../../client/api/overview.js'
 import {fetchPolicyRules, getEffectiveDefinition} from '../../../client/api/policy_rules.js'
 import type {Queue} from '../../../client/api/queue.js'
-import {type Count, QueueUnavailable, sumOf} from '../../../client/api/queue_counts.js'
+import {type Count, describeOutage, sumOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import {backlogLimits, Retention} from '../../../client/api/retention.js'
 import {Routing} from '../../../client/api/routing.js'
 import {listUnavailable} from '../../../client/api/unavailable_queues.js'
 import {supports} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
 import {formatDuration, formatSize} from '../../../lib/numbers.js'
 import {fetchFreshDepth} from './counts.js'
 
@@ -87,7 +88,7 @@ export const findDeadLetterQueues = (limits: QueueLimits, routing: Routing): Set
  * Checks that the dead-letter queues of a queue are available. The broker drops dead letters routed to a queue that is
  * down.
  *
- * @throws QueueUnavailable (69) if one of them is not
+ * @throws ToolError (69) if one of them is not
  */
 export async function assertDeadLettersArrive(
   client: HttpClient,
@@ -105,7 +106,11 @@ export async function assertDeadLettersArrive(
     ...routing.findReachableQueues(route.exchange, {routingKey: route.routingKey}),
   ])
   const unavailableReceiver = unavailable.find(({name}) => receivers.has(name))
-  if (unavailableReceiver) throw new QueueUnavailable(unavailableReceiver)
+  if (unavailableReceiver)
+    throw new ToolError(
+      `dead-letter ${describeOutage(unavailableReceiver)}, so rejected messages would be dropped: try again when it is running.`,
+      'unavailable',
+    )
 }
 
 /**

@@ -35,7 +35,7 @@ const served = Object.values(commands).filter(
 const programOf = (id: string) => (id === 'version' ? 'rabbitmqctl' : 'rmqctl')
 const elsewhere = 'rabbit@elsewhere'
 const refusal = (node: string, source = '--node') =>
-  `Error: unable to perform an operation on node '${node}': rabbit@one responds at ${origin}, and its cluster has no running node of that name. Set the URL of ${node}, or remove ${source}.\n`
+  `Error: unable to perform an operation on node '${node}': rabbit@one responds at ${origin}, and its cluster has no running node of that name. Start ${node}, use a URL of its cluster, or remove ${source}.\n`
 
 /** Mocks the requests that find out whether a node is in the cluster. */
 const clusterOfOne = (columns?: string) => {
