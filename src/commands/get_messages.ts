@@ -5,6 +5,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {concatPayloads, countRemainingRequeues, formatMessage, toMessageRow} from '../cli/views/messages.js'
 import {QueueNotFound} from '../client/api/broker_errors.js'
 import * as messages from '../client/api/messages.js'
+import {getEffectiveDefinition} from '../client/api/policy_rules.js'
 import * as queues from '../client/api/queues.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
@@ -146,6 +147,9 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   private async drain(queue: queues.Queue, ackMode: 'remove' | 'reject'): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = this.file ? 'json_stream' : raw || this.isText ? 'text' : this.formatterName
+    // No request may fail between a peek and the saving of the messages that it has dropped.
+    if (queue.type === 'quorum' && !isLossy)
+      queue.effective_policy_definition = await getEffectiveDefinition(this.client, queue)
     await backUpMessages(this.client, this.context, {
       ...{vhost, name: this.args.queue, count, ackMode},
       isChunked: ['text', 'table', 'json_stream'].includes(format),
