@@ -515,7 +515,11 @@ const found: Record<string, Case[]> = {
     },
   ],
   'unchecked-settings': [
-    {from: '4.0.5', to: '4.1', says: /starts?: cluster_formation\.etcd[^ ]+dh\* and cluster_formation\.etcd[^ ]+cert$/},
+    {
+      from: '4.0.5',
+      to: '4.1',
+      says: /starting: cluster_formation\.etcd[^ ]+dh\* and cluster_formation\.etcd[^ ]+cert$/,
+    },
   ],
   'rejected-settings': [
     {
