@@ -280,8 +280,11 @@ for (const [tag, grant, all] of lines) {
     const guarded = all.filter((args) => !isLenient(args))
     it.each(guarded.map((args) => [args.join(' '), args] as const))('is needed for %s', async (_, args) => {
       const {exitCode} = await as(lesserThan(tag, grant), args)
-      // If the release lacks the feature, an administrator gets the same error.
-      if (exitCode !== 77) expect(exitCode).toBe(notAtAll((await asAdministrator(args)).exitCode))
+      if (exitCode === 77) return
+      // If the version lacks the feature, an administrator fails too. A user without a tag cannot read the version, and
+      // gets the broker's response to the unknown path instead.
+      const unsupported = notAtAll((await asAdministrator(args)).exitCode)
+      expect(exitCode).toBeOneOf(tag === 'management' ? [unsupported, 65] : [unsupported])
     })
 
     it.each(all.map((args) => [args.join(' '), args] as const))('is enough for %s', async (_, args) => {

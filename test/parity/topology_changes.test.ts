@@ -116,9 +116,16 @@ const policyCases: ParityCase[] = [
   {args: ['set_policy', ...inVhost, 'old', '^new', '{"expires":1000}']},
   {args: ['set_policy', ...inVhost, awkward, '^ä\t"\\d"', one, '--priority', '-1']},
   {args: ['set_policy', `--vhost=${vhost}`, '--', '-p', '-x', one]},
-  ...['classic_queues', 'quorum_queues', 'streams', 'bogus', ''].map((target) => ({
+  ...['classic_queues', 'quorum_queues', 'streams'].map((target) => ({
     args: set(one, '--apply-to', target),
+    differs: {
+      reason: 'rmqctl names the version that added the feature',
+      on: '3.10.8' as const,
+      exitCode: 69,
+      stderr: /added in 3\.12/,
+    },
   })),
+  ...['bogus', ''].map((target) => ({args: set(one, '--apply-to', target)})),
   {args: set('{}')},
   {args: set('{"max-length":5.0}')},
   {args: set('{"max-length":-1}')},

@@ -78,7 +78,7 @@ describe('a replacement', () => {
     await waitForConsumers(broker, vhost, ['jobs'])
     await fillQueue(broker, vhost, 'jobs', 10)
 
-    expect(await rmqctl('convert_queues', '--disconnect')).toMatchObject({
+    expect(await rmqctl('convert_queues', '--disconnect', '--ignore-clients')).toMatchObject({
       exitCode: 2,
       stdout: expect.stringContaining('would drop 10 of 20'),
     })

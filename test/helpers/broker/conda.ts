@@ -23,7 +23,7 @@ export function createCondaEnvironment(machine: Machine, directory: string, ...s
   const env = {HOME: root, ...Object.fromEntries(configVariables)}
   runProgram(
     machine,
-    ['micromamba', 'create', '--yes', ...prefixArgs, '--quiet', '--override-channels', '-c', 'conda-forge', ...specs],
+    ['micromamba', 'create', '--yes', ...prefixArgs, '--override-channels', '-c', 'conda-forge', ...specs, '--quiet'],
     {env},
   )
   rmSync(root, {recursive: true, force: true})
