@@ -170,7 +170,7 @@ const statusFaults: Fault[] = [
   },
   ...[502, 503, 504].flatMap((code): Fault[] => {
     const exitCode = code === 504 ? 75 : 69
-    const message = new RegExp(`answered ${code} to \\S+ \\S+`)
+    const message = new RegExp(`returned ${code} for \\S+ \\S+`)
     const read = {exitCode, message, requests: 2}
     return [
       {

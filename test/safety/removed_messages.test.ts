@@ -50,7 +50,7 @@ describe.runIf(existsSync('/dev/full'))('no message is lost to a full disk', () 
   it('as rabbitmqadmin', async () => {
     const get = ['get', 'queue=q', 'count=100', 'ackmode=ack_requeue_false']
     const {exitCode, stderr} = await runInto('/dev/full', ['--script-name', 'rabbitmqadmin', ...get])
-    expect({exitCode, stderr}).toEqual({exitCode: 74, stderr: expect.stringContaining('lack 100 messages')})
+    expect({exitCode, stderr}).toEqual({exitCode: 74, stderr: expect.stringContaining('missing 100 messages')})
     const [, copy = ''] = /A copy is in (\S+),/.exec(stderr) ?? []
     expect(await runInto(writeTemporaryFile('out', ''), ['publish_message', '--from', copy])).toMatchObject({
       exitCode: 0,
