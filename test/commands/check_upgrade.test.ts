@@ -75,7 +75,11 @@ describe('check_upgrade', () => {
     }
     const wholeWay = 'To check the full upgrade path: rmqctl check_upgrade 4.3 --file FILE'
     expect(await advice('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2', wholeWay])
-    expect(await advice('4.2.1')).toEqual([69, 'FILE · RabbitMQ 4.2.1 → 4.3', expect.not.stringContaining('way')])
+    expect(await advice('4.2.1')).toEqual([
+      69,
+      'FILE · RabbitMQ 4.2.1 → 4.3',
+      expect.not.stringContaining('upgrade path'),
+    ])
     expect(await advice('4.3.6')).toEqual([
       0,
       'FILE · RabbitMQ 4.3.6',
