@@ -172,7 +172,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
     await expect.poll(() => listLeases(), {interval: 500}).toEqual([])
     expect(await runRmqctl(broker, ['doctor'], asRmqctl)).toMatchObject({
       exitCode: 69,
-      stdout: expect.stringMatching(/^stuck +vhost "shop" is partially changed, .* replaced "jobs"/m),
+      stdout: expect.stringMatching(/^stuck +vhost "shop" is partially changed, .* replacing "jobs"/m),
     })
     child.kill('SIGCONT')
     expect(await outcome).toMatchObject({exitCode: 0})
