@@ -9,7 +9,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {binding, exchange, queue} from '../kinds/index.js'
 import type {Change} from './plan.js'
-import {applyChanges, fetchPlannedRules, toReplacedQueue} from './policy_effects.js'
+import {fetchPlannedRules, toPlannedItems, toReplacedQueue} from './policy_effects.js'
 import type {QueueLoss} from './queue_losses.js'
 
 /**
@@ -72,8 +72,8 @@ function toPlannedTopology(topology: Topology, vhost: string, changes: readonly 
   const toItems = (objects: readonly object[]): JsonObject[] => objects.map((object) => ({...object, vhost}))
   return {
     ...topology,
-    exchanges: applyChanges(toItems(topology.exchanges), exchange, changes) as unknown as Topology['exchanges'],
-    bindings: applyChanges(toItems(topology.bindings), binding, changes) as unknown as Topology['bindings'],
+    exchanges: toPlannedItems(toItems(topology.exchanges), exchange, changes) as unknown as Topology['exchanges'],
+    bindings: toPlannedItems(toItems(topology.bindings), binding, changes) as unknown as Topology['bindings'],
   }
 }
 

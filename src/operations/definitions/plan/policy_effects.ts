@@ -58,8 +58,8 @@ export async function fetchPlannedRules(client: HttpClient, vhost: string, chang
   return {
     rulesBefore: toPolicyRules(livePolicies, liveOperatorPolicies, version),
     rulesAfter: toPolicyRules(
-      applyChanges(livePolicies, policy, changes),
-      applyChanges(liveOperatorPolicies, operatorPolicy, changes),
+      toPlannedItems(livePolicies, policy, changes),
+      toPlannedItems(liveOperatorPolicies, operatorPolicy, changes),
       version,
     ),
   }
@@ -71,7 +71,7 @@ const withPolicies = (liveQueue: Queue, rules: PolicyRules): QueueWithPolicies =
 })
 
 /** Returns the objects of a kind as they will be after the changes. */
-export function applyChanges(liveItems: readonly JsonObject[], kind: Kind, changes: readonly Change[]): JsonObject[] {
+export function toPlannedItems(liveItems: readonly JsonObject[], kind: Kind, changes: readonly Change[]): JsonObject[] {
   const kindChanges = changes.filter((change) => change.kind === kind)
   const keys = new Set(kindChanges.map(({item}) => keyOf(kind, item)))
   const unchanged = liveItems.filter((item) => !keys.has(keyOf(kind, item)))
