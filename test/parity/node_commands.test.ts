@@ -7,6 +7,7 @@ import {afterAll, describe, inject} from 'vitest'
 
 import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {normalizeInfoKeyOrder} from '../helpers/live/tools.js'
 import {listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.js'
 
 const release = inject('release')
@@ -49,7 +50,7 @@ describe('wrong arguments for commands of a node', () => {
       // No node has this name, so the command fails even if its arguments are accepted.
       args: ['-n', 'nosuch@localhost', '--enabled-plugins-file', plugins, name, ...splitArgs(line)],
       // Usage lines are those of the newest release.
-      normalize: (text: string) => text.replace(/\n\nUsage\n[\s\S]*/, ''),
+      normalize: (text: string) => normalizeInfoKeyOrder(text).replace(/\n\nUsage\n[\s\S]*/, ''),
       ...(differences[`${name} ${line}`] && {differs: differences[`${name} ${line}`] as KnownDifference}),
     }))
   })

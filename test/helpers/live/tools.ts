@@ -179,6 +179,10 @@ export const normalizeStderr = (stderr: string) =>
 export const normalizeKeyOrder = (text: string) =>
   hasOrderedKeys ? text : text.split('\n').map(sortKeysInLine).join('\n')
 
+/** Sorts the names in the error about unsupported info keys, which rabbitmqctl takes from a map. */
+export const normalizeInfoKeyOrder = (text: string) =>
+  hasOrderedKeys ? text : text.replace(/(?<=Info key\(s\) )\S+/, (keys) => keys.split(',').sort().join(','))
+
 function sortKeysInLine(line: string) {
   if (!/^[[{].*[\]}]$/.test(line)) return line
   try {
