@@ -1,6 +1,6 @@
 import {execFileSync} from 'node:child_process'
 
-import {portableNodeOf} from '../../test/helpers/nodejs.js'
+import {locateNodejs} from '../../test/helpers/nodejs.js'
 
 /** A Node.js binary to benchmark with. */
 export interface NodejsRuntime {
@@ -10,7 +10,7 @@ export interface NodejsRuntime {
 }
 
 export function locateRuntime(major: number): NodejsRuntime {
-  const file = portableNodeOf(major)
+  const file = locateNodejs(major)
   return {file, version: execFileSync(file, ['-p', 'process.versions.node'], {encoding: 'utf8'}).trim()}
 }
 

@@ -52,6 +52,7 @@ export async function measureStartup(broker: Broker, runtimes: readonly NodejsRu
 
 /** Compares the single executable with the installed package, on the same Node.js version. */
 export function measureStandalone(broker: Broker, runtime: NodejsRuntime): string {
+  if (!process.env.RMQCTL_TEST_NODEJS_26) return 'Not measured: `RMQCTL_TEST_NODEJS_26` is not set.'
   const directory = join(broker.folder, 'standalone')
   const script = join(import.meta.dirname, '../standalone.js')
   const {status} = spawnSync(runtime.file, [script, directory], {stdio: ['ignore', 'ignore', 'inherit']})

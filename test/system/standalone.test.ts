@@ -1,24 +1,35 @@
 import {execFile} from 'node:child_process'
-import {mkdtempSync, readFileSync, rmSync, symlinkSync} from 'node:fs'
-import {tmpdir} from 'node:os'
+import {readFileSync, rmSync, symlinkSync} from 'node:fs'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import {broker} from '../helpers/live/shared_broker.js'
-import {locateNodejs, portableNodeOf} from '../helpers/nodejs.js'
+import {locateNodejs} from '../helpers/nodejs.js'
 
 const root = join(import.meta.dirname, '../..')
 const run = promisify(execFile)
+const buildScript = join(root, 'scripts/standalone.js')
+/** Debian and conda-forge have no Node.js build that can be embedded. */
+const hasOfficialNodejs = Boolean(process.env.RMQCTL_TEST_NODEJS_26)
 
-describe('the executable without Node.js', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-standalone-'))
+describe('the standalone build', () => {
+  it('rejects an older Node.js', async () => {
+    await expect(run(locateNodejs(24), [buildScript])).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('is too old'),
+    })
+  })
+})
+
+describe.runIf(hasOfficialNodejs)('the standalone executable', () => {
+  const folder = join(broker.folder, 'standalone')
   // The empty PATH hides any installed Node.js and the files of the package.
   const options = {env: {PATH: '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url}, cwd: folder}
   const rmqctl = join(folder, 'rmqctl')
 
   beforeAll(async () => {
-    await run(portableNodeOf(26), [join(root, 'scripts/standalone.js'), folder])
+    await run(locateNodejs(26), [buildScript, folder])
   }, 300_000)
   afterAll(() => rmSync(folder, {recursive: true}))
 
@@ -27,13 +38,6 @@ describe('the executable without Node.js', () => {
     const licenses = readFileSync(join(folder, 'THIRD_PARTY_LICENSES.txt'), 'utf8')
     expect(licenses).toContain(readFileSync(join(root, 'dist/THIRD_PARTY_LICENSES.txt'), 'utf8'))
     expect(licenses).toContain('Node.js is licensed for use as follows')
-  })
-
-  it('cannot be built with an older Node.js', async () => {
-    await expect(run(locateNodejs(24), [join(root, 'scripts/standalone.js'), folder])).rejects.toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('is too old'),
-    })
   })
 
   it('prints its version', async () => {
