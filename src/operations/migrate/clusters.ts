@@ -81,13 +81,17 @@ export class OldCluster {
     )
   }
 
-  /** Returns the API host with the AMQP port of the broker. @throws ToolError (69) if it reports no AMQP listener */
+  /**
+   * Returns the API host with the AMQP port of the serving node. Other nodes may use other ports.
+   *
+   * @throws ToolError (69) if the node reports no AMQP listener
+   */
   async fetchAmqpAddress(): Promise<string> {
-    const listeners = (await findListeners(this.client)) ?? []
+    const [listeners = [], {node}] = await Promise.all([findListeners(this.client), overview.get(this.client)])
     const {protocol, hostname} = new URL(this.client.url)
     const preferredProtocols = protocol === 'https:' ? ['amqp/ssl', 'amqp'] : ['amqp', 'amqp/ssl']
     const [listener] = preferredProtocols.flatMap((name) =>
-      listeners.filter((candidate) => candidate.protocol === name),
+      listeners.filter((candidate) => candidate.node === node && candidate.protocol === name),
     )
     if (!listener) throw new ToolError(`${this.name} does not report its AMQP port: add --from-amqp.`, 'unavailable')
     return `${listener.protocol === 'amqp' ? 'amqp' : 'amqps'}://${hostname}:${listener.port}`

@@ -21,8 +21,13 @@ describe('migrate start', () => {
       state: 'running',
       node: 'n',
     }))
+    // Only the serving node is known to be reachable at the API host.
+    const listeners = [
+      {node: 'rabbit@other', protocol: 'amqp', port: 5672},
+      {node: 'rabbit@blue', protocol: 'amqp', port: 5673},
+    ]
     mockClusters({
-      blue: {...common, '/api/overview': {rabbitmq_version: '4.0.5', listeners: [{protocol: 'amqp', port: 5673}]}},
+      blue: {...common, '/api/overview': {node: 'rabbit@blue', rabbitmq_version: '4.0.5', listeners}},
       green: {...common, '/api/parameters': [createMigrationShovel('a', 'new')], '/api/shovels': shovels},
     })
     const sent: Record<string, {name: string; value: object}[]>[] = []
@@ -51,10 +56,7 @@ describe('migrate start', () => {
     const queue = {vhost: '/', name: 'a', type: 'classic', durable: true, arguments: {}, messages: 0}
     const bound = {'/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}]}
     const common = {...bound, '/api/vhosts': [{name: '/'}], '/api/queues/%2F': [queue]}
-    mockClusters({
-      blue: {...common, '/api/overview': {rabbitmq_version: '4.0.5', listeners: [{protocol: 'amqp', port: 5672}]}},
-      green: common,
-    })
+    mockClusters({blue: common, green: common})
     const imports: {parameters?: {value: Record<string, string>}[]}[] = []
     for (const name of ['blue', 'green'])
       nock(`http://${name}:15672`)
