@@ -138,10 +138,8 @@ export async function waitForShovel(
       // The broker does not restart every shovel that fails midway (seen on 3.13.7). Such a shovel counts as stalled.
       const mayHaveRun = outcome.wasDisrupted || pollResult.messages < initialDepth.messages
       const mayHaveFailed = mayHaveRun && pollResult.messages_ready > 0
-      if (isIdle && !mayHaveFailed && unchangedMs > idleTimeoutMs(pollResult)) {
-        await removeIdleShovel(client, source, shovel, pollResult)
-        return {...outcome, isStarved: true}
-      }
+      if (isIdle && !mayHaveFailed && unchangedMs > idleTimeoutMs(pollResult))
+        return {...outcome, ...(await removeIdleShovel(client, source, shovel, pollResult))}
       if (unchangedMs > stallTimeoutMs) {
         await removeShovel(client, shovel)
         return {...outcome, wasDisrupted: true}
@@ -195,12 +193,23 @@ async function pollShovel(
   }
 }
 
-/** @throws ToolError (69) if the source has ready messages that the shovel does not consume */
-async function removeIdleShovel(client: HttpClient, source: ResourceRef, shovel: ResourceRef, depth: QueueDepth) {
+/**
+ * Deletes a shovel that takes no messages, and returns why it was idle.
+ *
+ * @throws ToolError (69) if the source has ready messages that the shovel cannot consume
+ */
+async function removeIdleShovel(
+  client: HttpClient,
+  source: ResourceRef,
+  shovel: ResourceRef,
+  depth: QueueDepth,
+): Promise<Partial<ShovelOutcome>> {
   const reason = await fetchReasonSuffix(client, shovel)
   await removeShovel(client, shovel)
-  if (depth.messages_ready > 0)
-    throw new ToolError(`the shovel is not moving messages out of '${source.name}'${reason}.`, 'unavailable')
+  if (depth.messages_ready === 0) return {isStarved: true}
+  // A rare crash of the shovel's connection (seen on 3.10.8). It may have published messages without acknowledging them.
+  if (/internal_error,541,.*:noproc/.test(reason)) return {wasDisrupted: true}
+  throw new ToolError(`the shovel is not moving messages out of '${source.name}'${reason}.`, 'unavailable')
 }
 
 const moveInProgressError = (cause: ToolError, {vhost, name}: ResourceRef) =>

@@ -82,6 +82,13 @@ describe('the loop that polls a shovel', () => {
     expect(broker.shovels.size).toBe(0)
   })
 
+  it('reports possible duplicates if the connection crashes before the first acknowledgement', async () => {
+    const reason = '{shutdown,{internal_error,541,<<"<0.3072.0>:noproc">>}}'
+    broker.on(/^GET \/shovels/, () => [200, [{name: 'shovel', vhost: '/', node: 'rabbit@one', reason}]])
+    expect(await followShovel()).toEqual({isStarved: false, wasDisrupted: true})
+    expect(broker.shovels.size).toBe(0)
+  })
+
   it('reports possible duplicates if the shovel stops midway', async () => {
     onPoll(() => {
       if (seconds() > 0) queue.messages = createMessages(2)
