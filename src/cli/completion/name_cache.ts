@@ -12,12 +12,12 @@ const maxFileAgeMs = 24 * 3600 * 1000
 /** The names that begin with a prefix, and when they were fetched, in milliseconds since the epoch. */
 interface CachedResponse {
   names: readonly string[]
-  askedAt: number
+  fetchedAt: number
 }
 
 interface CacheEntry {
   /** The responses, by prefix. */
-  answers: Record<string, CachedResponse>
+  responses: Record<string, CachedResponse>
   /** When a request last failed, in milliseconds since the epoch. */
   failedAt: number
 }
@@ -37,7 +37,7 @@ export class NameCache {
     const xdgCacheHome = env.XDG_CACHE_HOME
     const cacheHome = xdgCacheHome && isAbsolute(xdgCacheHome) ? xdgCacheHome : join(env.HOME || homedir(), '.cache')
     const file = join(cacheHome, 'rmqctl', 'names', createHash('sha256').update(cacheKey).digest('hex'))
-    const emptyEntry = {answers: {}, failedAt: 0}
+    const emptyEntry = {responses: {}, failedAt: 0}
     // Root may run with the home directory of another user, who must not be able to redirect it to other files.
     if (await findTrustProblem(file)) return new NameCache(undefined, emptyEntry)
     const text = await readTextFile(file).catch(() => '')
@@ -48,22 +48,26 @@ export class NameCache {
    * Returns the cached names that begin with a prefix, if necessary from the responses for shorter or longer prefixes.
    */
   getNames(prefix: string): readonly string[] {
-    const {answers} = this.entry
-    const names = Object.entries(answers)
+    const {responses} = this.entry
+    const names = Object.entries(responses)
       .filter(([cachedPrefix]) => prefix.startsWith(cachedPrefix) || cachedPrefix.startsWith(prefix))
       .flatMap(([, response]) => response.names.filter((name) => name.startsWith(prefix)))
-    return [...new Set(answers[prefix]?.names ?? names)]
+    return [...new Set(responses[prefix]?.names ?? names)]
   }
 
   /** Whether to skip the request: the cached names are recent, or a request has just failed. */
   isFresh(prefix: string): boolean {
-    return isWithin(ttlMs, this.entry.answers[prefix]?.askedAt ?? 0) || isWithin(failureBackoffMs, this.entry.failedAt)
+    return (
+      isWithin(ttlMs, this.entry.responses[prefix]?.fetchedAt ?? 0) || isWithin(failureBackoffMs, this.entry.failedAt)
+    )
   }
 
   store(prefix: string, names: readonly string[]): Promise<void> {
-    const otherResponses = Object.entries(this.entry.answers).filter(([cachedPrefix]) => cachedPrefix !== prefix)
-    const answers = Object.fromEntries([...otherResponses, [prefix, {names, askedAt: Date.now()}]].slice(-maxResponses))
-    return this.#write({answers, failedAt: 0})
+    const otherResponses = Object.entries(this.entry.responses).filter(([cachedPrefix]) => cachedPrefix !== prefix)
+    const responses = Object.fromEntries(
+      [...otherResponses, [prefix, {names, fetchedAt: Date.now()}]].slice(-maxResponses),
+    )
+    return this.#write({responses, failedAt: 0})
   }
 
   recordFailure = (): Promise<void> => this.#write({...this.entry, failedAt: Date.now()})
@@ -88,11 +92,11 @@ const isWithin = (durationMs: number, timestampMs: number) => Math.abs(Date.now(
 
 function parseEntry(text: string): CacheEntry | undefined {
   try {
-    const {answers, failedAt} = JSON.parse(text) as CacheEntry
-    const isValid = Object.values(answers).every(
+    const {responses, failedAt} = JSON.parse(text) as CacheEntry
+    const isValid = Object.values(responses).every(
       ({names}) => Array.isArray(names) && names.every((name) => typeof name === 'string'),
     )
-    return isValid ? {answers, failedAt} : undefined
+    return isValid ? {responses, failedAt} : undefined
   } catch {
     return undefined
   }
