@@ -42,10 +42,14 @@ function encodeSegment(segment: string): string {
 const overviewPath = '/api/overview?columns=node'
 
 /**
- * The listings that a node caches. Its first two concurrent requests for one of them race to start the cache, and one
- * fails with an empty 500, which is retried (rabbit_mgmt_db_cache.erl; seen on 3.6.15 and 3.8.19).
+ * The listings that can fail briefly with an empty 500 on a healthy node:
+ * - when the node's first two requests race to start its cache (rabbit_mgmt_db_cache.erl; seen on 3.6.15 and 3.8.19)
+ * - while a stream is being declared and has no process yet (rabbit_amqqueue_process:format/1; seen on 3.10.8)
  */
-const cachedListingPattern = /^\/(queues|exchanges|connections|channels|consumers|vhosts)(\/[^/]+)?$/
+const listingPattern = /^\/(queues|exchanges|connections|channels|consumers|vhosts)(\/[^/]+)?$/
+
+/** The delay before the first retry of a listing, and its increase with each further retry. */
+const listingBackoffMs = 250
 
 /** The node that serves the requests. Users without the monitoring tag do not see its name. */
 export interface ServingNode {
@@ -167,18 +171,14 @@ export class HttpClient {
    * @throws UnexpectedResponse (69) if the body is not an array of objects of that shape
    */
   async list<T>(path: string, query?: Record<string, string>, shape: ResponseShape<T> = {}): Promise<T[]> {
-    const {value, source} = await this.#getJson(path, query).catch((error) => {
-      const isCrash = HttpError.is(error, 500) && error.reason === ''
-      if (!isCrash || this.#failover.retries === 0 || !cachedListingPattern.test(path)) throw error
-      return this.#getJson(path, query)
-    })
+    const {value, source} = await this.#getJson(path, query)
     return validateList(value, omitUnrequestedFields(shape, query), source)
   }
 
   async #getJson(path: string, query?: Record<string, string>): Promise<{value: unknown; source: string}> {
     const search = query && Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : ''
     const request = {method: 'GET', path: `/api${path}${search}`} as const
-    const response = await this.#send(request)
+    const response = await (listingPattern.test(path) ? this.#sendListing(request) : this.#send(request))
     const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength
     if (isLarge && (await import('./response_size.js')).isTooExpensiveToParse(response.text)) {
@@ -196,6 +196,18 @@ export class HttpClient {
       if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error
       if (!/json/i.test(response.contentType)) throw toResponseError(request, response)
       throw new ToolError(`${source} with invalid JSON.`, 'unavailable')
+    }
+  }
+
+  async #sendListing(request: HttpRequest): Promise<HttpResponse> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#send(request)
+      } catch (error) {
+        const isCrash = HttpError.is(error, 500) && error.reason === ''
+        if (!isCrash || attempt > this.#failover.retries) throw error
+        await this.#failover.backOff(attempt * listingBackoffMs)
+      }
     }
   }
 
