@@ -12,7 +12,10 @@ function createVhostFixture(vhost: string) {
     /** The name of the virtual host, encoded as a path segment. */
     segment,
     rmqctl,
-    declare: (name: string, ...flags: string[]) => rmqctl('declare_queue', ...flags, name),
+    async declare(name: string, ...flags: string[]): Promise<void> {
+      const {exitCode, stderr} = await rmqctl('declare_queue', ...flags, name)
+      if (exitCode !== 0) throw new Error(`declare_queue ${name}: ${exitCode} ${stderr}`)
+    },
     shovels: () => sendRequest(broker, 'GET', `/parameters/shovel/${segment}`),
     async namesOf(kind: 'queues' | 'exchanges'): Promise<string[]> {
       const resources: {name: string}[] = await sendRequest(
