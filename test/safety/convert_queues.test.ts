@@ -12,7 +12,7 @@ import {runUntil} from './interruptions.js'
 import {PythonWorker, pythonLibraries} from './python_worker.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
-import {Worker} from './worker.js'
+import {expectNoLoss, Worker} from './worker.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
@@ -106,8 +106,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
       await expect.poll(() => client.done.length, {timeout: 60_000}).toBeGreaterThan(handled + 5)
       await client.stop()
       expect(client.reconnects).toBeGreaterThan(0)
-      const arrived = new Set([...client.done, ...(await drainQueue(broker, vhost, client.queue))])
-      expect(client.confirmed.filter((each) => !arrived.has(each))).toEqual([])
+      await expectNoLoss(broker, vhost, client)
       expect((await send('GET', `/queues/${e(vhost)}/${client.queue}`)).type).toBe(isOld ? 'classic' : 'quorum')
     }
     expect(await bindingsOf(vhost)).toEqual(before)

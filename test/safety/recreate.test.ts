@@ -21,7 +21,7 @@ import {createSettings} from '../helpers/settings.js'
 import {findPid} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
-import {Worker} from './worker.js'
+import {expectNoLoss, Worker} from './worker.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'replacing-'))
 let cluster: Cluster
@@ -364,8 +364,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await client.stop()
     expect((await send('GET', '/user-limits/worker'))[0].value).toEqual({'max-connections': 7})
     expect(client.reconnects).toBeGreaterThan(0)
-    const arrived = new Set([...client.done, ...(await drainQueue(broker, vhost, 'jobs'))])
-    expect(client.confirmed.filter((each) => !arrived.has(each))).toEqual([])
+    await expectNoLoss(broker, vhost, client)
   })
 })
 

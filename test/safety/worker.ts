@@ -2,6 +2,27 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {expect, onTestFinished} from 'vitest'
 
+import type {Broker} from '../helpers/broker/index.js'
+import {drainQueue} from '../helpers/live/queue_messages.js'
+
+/**
+ * Asserts that each confirmed message of a stopped client was either consumed or is in its queue, and drains the queue.
+ * The broker may requeue the client's unacknowledged messages only after it has closed the connection.
+ */
+export async function expectNoLoss(
+  broker: Broker,
+  vhost: string,
+  {queue, confirmed, done}: {queue: string; confirmed: string[]; done: string[]},
+): Promise<void> {
+  const received = new Set(done)
+  const listMissing = async () => {
+    for (const id of await drainQueue(broker, vhost, queue)) received.add(id)
+    return confirmed.filter((id) => !received.has(id))
+  }
+  const message = `messages lost from ${queue}, whose last confirmed one is ${confirmed.at(-1)}`
+  await expect.poll(listMissing, {interval: 250, message}).toEqual([])
+}
+
 /** A client that publishes directly to its queue, consumes from it slowly, and reconnects when it is disconnected. */
 export class Worker {
   readonly queue = 'jobs'
