@@ -40,7 +40,10 @@ export async function rejectAll(broker: Broker, vhost: string, queue: string, co
   await connection.close()
 }
 
-/** Consumes all messages of a queue, and returns their payloads in order. */
+/**
+ * Consumes as many messages as a queue has ready, and returns their payloads in order. If more are published or
+ * requeued meanwhile, the surplus stays in the queue; automatic acknowledgement would discard it.
+ */
 export async function drainQueue(broker: Broker, vhost: string, queue: string): Promise<string[]> {
   const connection = await connect(broker, vhost)
   const channel = await connection.createChannel()
@@ -49,11 +52,14 @@ export async function drainQueue(broker: Broker, vhost: string, queue: string): 
   if (messageCount > 0)
     await new Promise<void>((resolve) => {
       const onMessage = (message: ConsumeMessage | null) => {
-        if (message) payloads.push(message.content.toString())
-        if (payloads.length === messageCount) resolve()
+        if (!message || payloads.length === messageCount) return
+        payloads.push(message.content.toString())
+        const isLast = payloads.length === messageCount
+        // In batches, because a channel buffers a burst of acknowledgements for a quorum queue and drops them on close.
+        if (isLast || payloads.length % 1000 === 0) channel.ack(message, true)
+        if (isLast) resolve()
       }
-      // A quorum queue may lose acknowledgements that are sent just before the channel closes.
-      void channel.consume(queue, onMessage, {noAck: true})
+      void channel.consume(queue, onMessage)
     })
   await channel.close()
   await connection.close()
