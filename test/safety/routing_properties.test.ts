@@ -162,11 +162,11 @@ describe('the routing model', () => {
       const route = findDeadLetterRoute({name: origin, retention}, routing, exists)
       const rejected = published.contents.get(origin) ?? []
       for (const each of rejected) channel.reject(each, false)
-      // The queue has sent its dead letters, also those to itself, by the time that it responds.
-      await channel.checkQueue(origin)
-      const deadLetters = await collect(channel)
+      // Unlike a passive declaration, basic.get cannot overtake the rejections. It can overtake the dead letters that the
+      // queue then sends to itself, so these need a second pass.
+      const passes = [await collect(channel), await collect(channel)]
       for (const {properties} of rejected) {
-        const actual = deadLetters.queuesOf(properties.messageId)
+        const actual = passes.flatMap(({queuesOf}) => queuesOf(properties.messageId))
         expect(route?.arrival, `dead letter ${properties.messageId}`).not.toBe(contradictionOf(actual))
         if (route?.exchange !== '') expect(route?.queues).toEqual(expect.arrayContaining(actual))
         seen.add(`dead letters ${route?.arrival}`)
