@@ -41,10 +41,25 @@ interface VhostMetadata {
 /**
  * Lists the virtual hosts visible to the user, without statistics: `GET /api/vhosts`.
  *
- * @param fields the response fields to request
+ * @param fields the response fields to request, in addition to `name`
  */
-export const list = (client: HttpClient, fields: string[]) =>
-  client.list<Vhost>('/vhosts', {columns: fields.join(','), ...noStatistics}, {name: 'string'})
+export function list(client: HttpClient, fields: string[]): Promise<Vhost[]> {
+  const columns = [...new Set([...fields, 'name'])].join(',')
+  return client.list<Vhost>('/vhosts', {columns, ...noStatistics}, {name: 'string'}, isDeleted)
+}
+
+/**
+ * A virtual host that is deleted during the request is still listed, but without any fields (3.10.8) or with only the
+ * node's default queue type (4.2.5).
+ */
+function isDeleted(item: unknown): boolean {
+  if (Array.isArray(item)) return item.length === 0
+  return (
+    Object.keys(item ?? {})
+      .sort()
+      .join() === 'default_queue_type,metadata'
+  )
+}
 
 /** Lists the names of the virtual hosts that are not running on a node: `GET /api/vhosts`. */
 export async function listDownOn(client: HttpClient, node: string): Promise<string[]> {

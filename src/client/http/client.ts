@@ -45,8 +45,9 @@ const overviewPath = '/api/overview?columns=node'
  * The listings that can fail briefly with an empty 500 on a healthy node:
  * - when the node's first two requests race to start its cache (rabbit_mgmt_db_cache.erl; seen on 3.6.15 and 3.8.19)
  * - while a stream is being declared and has no process yet (rabbit_amqqueue_process:format/1; seen on 3.10.8)
+ * - while a user or virtual host is being deleted (seen on 4.2.5 for users)
  */
-const listingPattern = /^\/(queues|exchanges|connections|channels|consumers|vhosts)(\/[^/]+)?$/
+const listingPattern = /^\/(queues|exchanges|connections|channels|consumers|vhosts|users)(\/[^/]+)?$/
 
 /** The delay before the first retry of a listing, and its increase with each further retry. */
 const listingBackoffMs = 250
@@ -168,11 +169,18 @@ export class HttpClient {
    *
    * @param shape the fields of each object that the caller relies on. Fields that `query.columns` excludes are not
    *   validated.
+   * @param isPlaceholder identifies items that stand for no object. They are omitted before validation.
    * @throws UnexpectedResponse (69) if the body is not an array of objects of that shape
    */
-  async list<T>(path: string, query?: Record<string, string>, shape: ResponseShape<T> = {}): Promise<T[]> {
+  async list<T>(
+    path: string,
+    query?: Record<string, string>,
+    shape: ResponseShape<T> = {},
+    isPlaceholder?: (item: unknown) => boolean,
+  ): Promise<T[]> {
     const {value, source} = await this.#getJson(path, query)
-    return validateList(value, omitUnrequestedFields(shape, query), source)
+    const items = isPlaceholder && Array.isArray(value) ? value.filter((item) => !isPlaceholder(item)) : value
+    return validateList(items, omitUnrequestedFields(shape, query), source)
   }
 
   async #getJson(path: string, query?: Record<string, string>): Promise<{value: unknown; source: string}> {

@@ -17,7 +17,7 @@ async function openFailing(failureCount: number, retries = 2, body = '') {
 }
 
 describe('a listing', () => {
-  it.each(['/queues', '/queues/orders', '/channels'])('is retried after an empty 500: %s', async (path) => {
+  it.each(['/queues', '/queues/orders', '/channels', '/users'])('is retried after an empty 500: %s', async (path) => {
     expect(await (await openFailing(1)).list(path)).toEqual([{name: 'a'}])
   })
 
