@@ -1,5 +1,7 @@
 import {setTimeout as sleep} from 'node:timers/promises'
+import {temporaryObjectName} from '../../src/operations/recreate/item.js'
 import type {Broker} from '../helpers/broker/index.js'
+import {drainQueue} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {Workload} from '../helpers/live/workload.js'
 import {countLost, type History, type Tally, tally} from './check.js'
@@ -95,7 +97,25 @@ export class Application {
       () => [...this.history.delivered.values()].flat().length,
     )
     await this.stop()
-    return tally(this.history, this.moves)
+    const result = tally(this.history, this.moves)
+    return countLost(result) === 0 ? result : tally({...this.history, remaining: await this.#drainAll()}, this.moves)
+  }
+
+  /** Drains the queues and their temporary queues as an administrator, because the application's user may be blocked. */
+  async #drainAll(): Promise<Map<string, string[]>> {
+    const broker = this.#nodes[0] as Broker
+    const existing: {name: string}[] = await sendRequest(broker, 'GET', `/queues/${this.vhost}?disable_stats=true`)
+    const remaining = new Map<string, string[]>()
+    for (const {name} of this.plan.queues) {
+      const locations = existing.filter((each) =>
+        [name, temporaryObjectName({kind: 'queue', name})].includes(each.name),
+      )
+      remaining.set(
+        name,
+        (await Promise.all(locations.map((each) => drainQueue(broker, this.vhost, each.name)))).flat(),
+      )
+    }
+    return remaining
   }
 
   stop = () => this.#stop(() => true)

@@ -6,13 +6,17 @@ export interface History {
   confirmed: ReadonlyMap<string, readonly string[]>
   /** The IDs of the deliveries, by the queue that they came from. An ID occurs once for each delivery. */
   delivered: ReadonlyMap<string, readonly string[]>
+  /** The IDs that an administrator found afterwards in a queue or its temporary queue, by the former. */
+  remaining?: ReadonlyMap<string, readonly string[]>
 }
 
 export interface Tally {
   confirmed: number
   /** Deliveries beyond the first of each message. */
   duplicated: number
-  /** The IDs of confirmed messages that were never delivered, by queue. Queues without any are omitted. */
+  /** The number of confirmed messages that the broker still had, but that the application could not consume. */
+  unreachable: number
+  /** The IDs of confirmed messages that were neither delivered nor found, by queue. Queues without any are omitted. */
   lost: Record<string, string[]>
 }
 
@@ -21,17 +25,23 @@ export interface Tally {
  *
  * @param moves the other queue in which the messages of a queue may be
  */
-export function tally({confirmed, delivered}: History, moves: Record<string, string> = {}): Tally {
+export function tally({confirmed, delivered, remaining}: History, moves: Record<string, string> = {}): Tally {
   const lost: Tally['lost'] = {}
+  let unreachable = 0
   for (const [queue, ids] of confirmed) {
-    const arrived = new Set([queue, moves[queue] ?? queue].flatMap((name) => delivered.get(name) ?? []))
-    const missing = ids.filter((id) => !arrived.has(id))
+    const collect = (idsByQueue: History['remaining']) =>
+      new Set([queue, moves[queue] ?? queue].flatMap((name) => idsByQueue?.get(name) ?? []))
+    const [arrived, found] = [collect(delivered), collect(remaining)]
+    const undelivered = ids.filter((id) => !arrived.has(id))
+    const missing = undelivered.filter((id) => !found.has(id))
+    unreachable += undelivered.length - missing.length
     if (missing.length > 0) lost[queue] = missing
   }
   const deliveries = [...delivered.values()].flat()
   return {
     confirmed: [...confirmed.values()].flat().length,
     duplicated: deliveries.length - new Set(deliveries).size,
+    unreachable,
     lost,
   }
 }

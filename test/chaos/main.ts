@@ -26,6 +26,8 @@ async function play(round: Round): Promise<RoundResult> {
         ? [tested, control].flatMap((it) => findLosses(it))
         : findLosses(tested, control)
     round.problems.push(...losses)
+    if (tested.unreachable > 0)
+      round.problems.push(`${tested.unreachable} messages are on the broker, but the application cannot consume them`)
   } catch (error) {
     round.problems.push(`the round could not be completed: ${error}`)
   }

@@ -16,7 +16,7 @@ export function formatResult({plan, hasHit, wasSplit, exitCodes, tallies, proble
   const {name, timing, isLong} = plan.fault
   const notes = [timing, isLong ? 'long' : 'short', ...(hasHit ? [] : ['MISSED']), ...(wasSplit ? ['split brain'] : [])]
   const counts = tallies
-    ? `${tallies.tested.confirmed} confirmed, ${countLost(tallies.tested)} lost, ${tallies.tested.duplicated} duplicated; control: ${countLost(tallies.control)} lost`
+    ? `${tallies.tested.confirmed} confirmed, ${countLost(tallies.tested)} lost, ${tallies.tested.unreachable} unreachable, ${tallies.tested.duplicated} duplicated; control: ${countLost(tallies.control)} lost`
     : 'not counted'
   const exits = exitCodes.map((code) => code ?? 'killed').join(', ')
   const verdict = problems.length === 0 ? 'ok' : 'FAILED'
@@ -36,14 +36,15 @@ export function formatSummary(results: readonly RoundResult[]): string {
       selected.filter(({problems}) => problems.length > 0).length,
       sum(({tested}) => tested.confirmed),
       sum(({tested}) => countLost(tested)),
+      sum(({tested}) => tested.unreachable),
       sum(({tested}) => tested.duplicated),
       sum(({control}) => countLost(control)),
     ]
     return `| ${label} | ${cells.join(' | ')} |`
   }
   return [
-    '| | rounds | fault hit | failed | confirmed | lost | duplicated | lost in control queues |',
-    `|${' --- |'.repeat(8)}`,
+    '| | rounds | fault hit | failed | confirmed | lost | unreachable | duplicated | lost in control queues |',
+    `|${' --- |'.repeat(9)}`,
     ...operationNames.map((name) =>
       formatRow(
         name,

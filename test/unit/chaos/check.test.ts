@@ -8,18 +8,23 @@ const toHistory = (confirmed: Ids, delivered: Ids) => ({
   confirmed: new Map(Object.entries(confirmed)),
   delivered: new Map(Object.entries(delivered)),
 })
-const losing = (lost: Ids): Tally => ({confirmed: 10, duplicated: 0, lost})
+const losing = (lost: Ids): Tally => ({confirmed: 10, duplicated: 0, unreachable: 0, lost})
 
 describe('the checks of a chaos round', () => {
   it('counts by ID, so that neither a duplicate nor an unconfirmed message hides a loss', () => {
     const history = toHistory({q1: ['a', 'b', 'c']}, {q1: ['a', 'a', 'c', 'unconfirmed']})
-    expect(tally(history)).toEqual({confirmed: 3, duplicated: 1, lost: {q1: ['b']}})
+    expect(tally(history)).toEqual({confirmed: 3, duplicated: 1, unreachable: 0, lost: {q1: ['b']}})
+  })
+
+  it('tells messages that are still on the broker from lost ones', () => {
+    const [confirmed, remaining] = [new Map([['q1', ['a', 'b']]]), new Map([['q1', ['a']]])]
+    expect(tally({confirmed, delivered: new Map(), remaining})).toMatchObject({unreachable: 1, lost: {q1: ['b']}})
   })
 
   it('counts a message in another queue as lost, unless it was to be moved there', () => {
     const history = toHistory({q1: ['a', 'b']}, {q1: ['a'], q2: ['a', 'b']})
     expect(tally(history).lost).toEqual({q1: ['b']})
-    expect(tally(history, {q1: 'q2'})).toEqual({confirmed: 2, duplicated: 1, lost: {}})
+    expect(tally(history, {q1: 'q2'})).toEqual({confirmed: 2, duplicated: 1, unreachable: 0, lost: {}})
   })
 
   it.each<[string, Ids, number]>([
