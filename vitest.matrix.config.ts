@@ -35,6 +35,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/routing_properties': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/started_node': ['3.13.7', '4.2.5'],
   'safety/temporary_shovels': ['3.13.7', '4.2.5', '4.3'],
+  'safety/untrusted_journals': ['3.10.8', '4.2.5', '4.3'],
   'safety/upgrade': ['3.13.7'],
 
   'cluster/doctor': ['3.13.7'],

@@ -2,16 +2,16 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {abortAndReport, assertAbortIsAlone} from '../cli/base/abort.js'
 import {ApiCommand} from '../cli/base/api.js'
-import {abortFlag, PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
-import {readDefinitionsText} from '../cli/flags/definition_files.js'
+import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/base/plan_runner.js'
 import {definitionFileArgs, scopeFlags, toScopeOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {UsageError} from '../lib/errors.js'
-import {assertExpectedPlan} from '../operations/definitions/apply/expected_plan.js'
+import type {DesiredState} from '../operations/definitions/load/desired_state.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
-import {concernsRun} from '../operations/definitions/plan/unfinished_runs.js'
-import type {Journal} from '../operations/recreate/journal.js'
+import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
+import {toSelection} from '../operations/definitions/plan/unfinished_runs.js'
+import type {Selection} from '../operations/recreate/recovery.js'
 
 export default class Apply extends ApiCommand<typeof Apply> {
   static override summary = 'Apply definitions files to the broker'
@@ -38,7 +38,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
       summary: 'Recreate queues and exchanges that cannot be changed in place, preserving their messages and bindings',
     }),
     ...planFlags,
-    ...abortFlag,
+    ...recoveryFlags,
     expect: Flags.string({
       helpValue: '<plan.json>',
       summary: 'Apply only if the plan matches this file, the output of diff --formatter json',
@@ -50,13 +50,11 @@ export default class Apply extends ApiCommand<typeof Apply> {
   static override limits = {idleMs: 0}
   static override effect = 'write' as const
 
+  private desired: DesiredState | undefined
   private readonly planRunner = new PlanRunner(this, {
     compare: () => this.compare(),
     getFlags: () => this.flags,
-    review: async (comparison) => {
-      if (this.flags.expect !== undefined)
-        await assertExpectedPlan(await readDefinitionsText(this.io, this.flags.expect), comparison)
-    },
+    getTrustedChecksums: () => this.flags['trust-journal'] ?? [],
   })
 
   protected override validate() {
@@ -69,17 +67,27 @@ export default class Apply extends ApiCommand<typeof Apply> {
     return {context: this.context, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
   }
 
-  private compare() {
-    return Comparison.fromFiles(this.client, this.args.file ?? [], this.loadOptions, toScopeOptions(this.flags))
+  /** The files are loaded once, because a recovery plans again and they may be standard input. */
+  private async compare() {
+    const filter = new ItemFilter(this.flags.only)
+    this.desired ??= await loadDesiredState(this.args.file ?? [], this.loadOptions)
+    return Comparison.fromDesiredState(this.client, this.desired, toScopeOptions(this.flags), filter)
   }
 
-  /** Aborts the runs that concern the objects of the files, or else those of --vhost, or else all. */
+  /** Aborts the runs that have a queue or an exchange of the files, or else those of --vhost, or else all. */
   private async abort() {
     const {file: files} = this.args
     const items = files && [...(await loadDesiredState(files, this.loadOptions)).present.values()]
-    const isSelected = (journal: Journal) =>
-      items ? concernsRun(journal, items, []) : (this.explicitVhost ?? journal.vhost) === journal.vhost
-    await abortAndReport(this, isSelected, this.isDryRun)
+    const includesVhost = (name: string) => (this.explicitVhost ?? name) === name
+    const selection: Selection = items
+      ? toSelection(items)
+      : {includesVhost, includes: (item) => includesVhost(item.vhost)}
+    await abortAndReport(this, {
+      selection,
+      vhost: this.explicitVhost,
+      trustedChecksums: this.flags['trust-journal'] ?? [],
+      isDryRun: this.isDryRun,
+    })
   }
 
   protected override banner() {

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {abortAndReport, assertAbortIsAlone} from '../cli/base/abort.js'
 import {ApiCommand} from '../cli/base/api.js'
-import {abortFlag, PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
+import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/base/plan_runner.js'
 import {vhost} from '../cli/parser/flags.js'
 import {parseMatchFlag} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts.js'
@@ -11,7 +11,7 @@ import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
 import type {Requirements} from '../operations/preflight.js'
-import type {Journal} from '../operations/recreate/journal.js'
+import type {Selection} from '../operations/recreate/recovery.js'
 
 export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   static override summary = 'Convert classic queues to quorum queues, preserving their messages'
@@ -38,7 +38,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
       summary: 'Convert only queues whose names match a regular expression',
     }),
     ...planFlags,
-    ...abortFlag,
+    ...recoveryFlags,
   }
   static override verifyWith = 'list_queues'
   static override isExtension = true
@@ -49,15 +49,18 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   private readonly planRunner = new PlanRunner(this, {
     compare: () => this.compare(),
     getFlags: () => ({...this.flags, replace: true}),
-    isNamed: (journal) => this.isNamed(journal),
+    getTrustedChecksums: () => this.flags['trust-journal'] ?? [],
   })
 
-  /** Whether an unfinished run has one of the selected queues. */
-  private isNamed({vhost, items}: Journal): boolean {
+  private get selection(): Selection {
     const {queue: names} = this.args
     const isMatch = parseMatchFlag(this.flags.match)
-    const isSelected = ({name}: {name: string}) => (names?.includes(name) ?? true) && isMatch(name)
-    return (this.flags['all-vhosts'] || vhost === this.flags.vhost) && (items.length === 0 || items.some(isSelected))
+    const includesVhost = (name: string) => this.flags['all-vhosts'] || name === this.flags.vhost
+    return {
+      includesVhost,
+      includes: ({kind, vhost, name}) =>
+        kind === 'queue' && includesVhost(vhost) && (names?.includes(name) ?? true) && isMatch(name),
+    }
   }
 
   protected override validate() {
@@ -78,16 +81,16 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
 
   private async compare() {
-    const {client, flags} = this
+    const {client, flags, selection} = this
     const vhostNames = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
     const {definitions, notes} = await planQuorumConversion(client, {
       vhosts: vhostNames,
       names: this.args.queue ?? [],
-      isMatch: parseMatchFlag(flags.match),
+      selection,
       ignoresClients: flags['ignore-clients'],
     })
     const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
-    return Comparison.fromDesiredState(client, {...desired, notes})
+    return Comparison.fromDesiredState(client, {...desired, notes}, {selection})
   }
 
   protected override banner() {
@@ -111,6 +114,12 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
 
   private abort(): Promise<void> {
-    return abortAndReport(this, (journal) => this.isNamed(journal), this.isDryRun)
+    const {selection, flags, isDryRun} = this
+    return abortAndReport(this, {
+      selection,
+      vhost: flags.vhost,
+      trustedChecksums: flags['trust-journal'] ?? [],
+      isDryRun,
+    })
   }
 }

@@ -10,10 +10,10 @@ import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {fetchUserDefinedItems} from '../operations/definitions/plan/live_state.js'
+import {hasWrites} from '../operations/definitions/plan/plan.js'
 import {preflightPlan} from '../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../operations/definitions/report/report.js'
-import {describeJournal, listJournals} from '../operations/recreate/journal.js'
 
 export default class Diff extends ApiCommand<typeof Diff> {
   static override isExtension = true
@@ -83,19 +83,16 @@ export default class Diff extends ApiCommand<typeof Diff> {
   protected override async work() {
     const {flags, client} = this
     const comparison = await this.compare()
-    const {changes, isPrunable} = comparison.plan
+    const {plan} = comparison
     for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
-    for (const {journal} of await listJournals(client))
-      if (comparison.dependsOn(journal))
-        this.io.warn(`Note: ${describeJournal(journal)} is unfinished. The next apply resumes it first.`)
-    const requiredFlags = flags.from === undefined ? listRequiredFlags(comparison.plan) : []
+    const requiredFlags = flags.from === undefined ? listRequiredFlags(plan) : []
     await this.printResultAs(renderPlan(this.io.stdout, comparison, requiredFlags, this.isQuiet))
-    if (isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
+    if (plan.isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
       this.io.warn('Note: add --prune to show objects that exist only on the broker.')
-    if (changes.length > 0 && !this.isObjectFormat)
-      await preflightPlan(client, changes).catch((error: Error) =>
+    if (hasWrites(plan) && !this.isObjectFormat)
+      await preflightPlan(client, plan).catch((error: Error) =>
         this.io.warn(`Note: apply would fail: ${error instanceof NothingChanged ? error.reason : error.message}`),
       )
-    if (flags['exit-code'] && changes.length > 0) throw ToolError.bare('', 'differs')
+    if (flags['exit-code'] && hasWrites(plan)) throw ToolError.bare('', 'differs')
   }
 }

@@ -239,7 +239,7 @@ describe('move_messages', () => {
     broker.on(/^POST \/definitions/, () => [400, {error: 'bad_request', reason}])
     expect(await run('move_messages', 'a', 'b')).toMatchObject({
       exitCode: 69,
-      stderr: expect.stringContaining('restart the node that was isolated'),
+      stderr: expect.stringContaining('restart the nodes one at a time'),
     })
   })
 

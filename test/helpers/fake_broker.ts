@@ -47,9 +47,10 @@ export class FakeBroker {
   bindings: Binding[] = []
   readonly policies = new Map<string, Fields>()
   readonly globalParameters = new Map<string, unknown>()
+  readonly users = new Map<string, Fields>()
   /** The shovels that are still running. */
   readonly shovels = new Map<string, Fields>()
-  /** The definitions of all shovels ever created. */
+  /** The definitions of all shovels ever created for a queue. */
   readonly startedShovels: Fields[] = []
   readonly startedShovelNames: string[] = []
   /** The names of the queues that have a consumer. */
@@ -76,7 +77,7 @@ export class FakeBroker {
 
   /** The names of the temporary objects that rmqctl has created and not deleted. */
   get leftovers(): string[] {
-    const collections = [this.queues, this.exchanges, this.policies, this.globalParameters, this.shovels]
+    const collections = [this.queues, this.exchanges, this.policies, this.globalParameters, this.shovels, this.users]
     return collections.flatMap((objects) => [...objects.keys()]).filter((name) => name.startsWith('rmqctl-'))
   }
 
@@ -140,6 +141,7 @@ export class FakeBroker {
       case 'whoami':
         return {name: 'guest', tags: ['administrator']}
       case 'users':
+        if (name?.startsWith('rmqctl-')) return this.users.get(name)
         return segments[0] === 'permissions' ? [{user: name, vhost: '/', configure: '.*', write: '.*', read: '.*'}] : []
       case 'vhosts':
         return name === undefined ? [{name: '/', cluster_state: {'rabbit@one': 'running'}}] : []
@@ -234,6 +236,11 @@ export class FakeBroker {
         return [201]
       case 'DELETE policies':
         return this.policies.delete(name) ? [204] : [404, notFound]
+      case 'PUT users':
+        this.users.set(name, {...body, name})
+        return [201]
+      case 'DELETE users':
+        return this.users.delete(name) ? [204] : [404, notFound]
       case 'PUT global-parameters':
         this.globalParameters.set(name, body.value)
         return [201]
@@ -289,6 +296,7 @@ export class FakeBroker {
 
   /** A message rejected by a queue returns to the source only if the shovel waits for publisher confirms. */
   #runShovel(name: string, definition: Fields): void {
+    if (definition['src-delete-after'] === 0) return
     this.startedShovels.push(definition)
     this.startedShovelNames.push(name)
     const {messages} = this.queues.get(String(definition['src-queue'])) as FakeQueue

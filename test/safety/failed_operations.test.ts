@@ -13,10 +13,11 @@ import {
   getConnectionLimit,
   ids,
   listJournalNames,
+  readConfirmation,
   runUntil,
   startConsumer,
 } from './interruptions.js'
-import {findPid, runCtl} from './nodes.js'
+import {findPid, restartShovelPlugins, runCtl} from './nodes.js'
 
 const issuer = createTokenIssuer()
 let cluster: Cluster
@@ -207,8 +208,9 @@ describe('an unfinished conversion', () => {
     const value = {vhost: 'trapped', items: [item], shovels: [], keptOut: [{user: 'app', limit: null}]}
     await sendRequest(broker, 'PUT', '/global-parameters/rmqctl-replacing-old', {value})
     expect(await rmqctl('convert_queues', '-p', 'trapped', 'spare')).toMatchObject({exitCode: 0})
-    expect((await rmqctl(...convert('trapped'))).stderr).toContain('Roll it back with convert_queues --abort')
-    expect(await rmqctl('apply', '--abort')).toMatchObject({exitCode: 0})
+    const confirmation = readConfirmation(await rmqctl(...convert('trapped')))
+    expect((await rmqctl(...convert('trapped'), ...confirmation)).stderr).toContain('run back instead, add --abort')
+    expect(await rmqctl('apply', '--abort', ...confirmation)).toMatchObject({exitCode: 0})
     expect(await rmqctl(...convert('trapped'))).toMatchObject({exitCode: 0})
     expect(await drainQueue(broker, 'trapped', 'orders')).toEqual(ids)
   })
@@ -217,19 +219,83 @@ describe('an unfinished conversion', () => {
     await createOrders('silent')
     const pid = await findPid(broker)
     let restart: Promise<void> | undefined
-    const {output} = await runUntil(
-      broker,
-      ['convert_queues', '-p', 'silent', 'orders'],
-      /^GET \/api\/parameters\/shovel\/silent/,
-      () => {
-        process.kill(pid, 'SIGKILL')
-        // The broker stays away for longer than the first line takes.
-        restart = sleep(7000).then(() => cluster.restart(broker))
+    let hasRoute = false
+    // The test shovel is polled too, before the route exists.
+    const whileMoving = {
+      test(request: string) {
+        hasRoute ||= /^PUT \/api\/exchanges\/.*-out/.test(request)
+        return hasRoute && request.startsWith('GET /api/parameters/shovel/silent')
       },
-    )
+    }
+    const {output} = await runUntil(broker, ['convert_queues', '-p', 'silent', 'orders'], whileMoving, () => {
+      process.kill(pid, 'SIGKILL')
+      // The broker stays away for longer than the first line takes.
+      restart = sleep(7000).then(() => cluster.restart(broker))
+    })
     await restart
     expect(output).toMatch(/^Waiting for the broker, up to 120 seconds: .* \(\d+ s\)$/m)
     expect(await rmqctl('convert_queues', '-p', 'silent', 'orders')).toMatchObject({exitCode: 0})
     expect(new Set(await drainQueue(broker, 'silent', 'orders'))).toEqual(new Set(ids))
+  })
+})
+
+describe('with a crashed shovel supervisor', () => {
+  const crashSupervisor = async () =>
+    void (await runCtl(
+      broker,
+      'eval',
+      'supervisor:terminate_child(rabbit_shovel_sup, rabbit_shovel_dyn_worker_sup_sup).',
+    ))
+  const listBoundQueues = async (vhost: string) =>
+    (await sendRequest(broker, 'GET', `/exchanges/${vhost}/amq.topic/bindings/source`)).map(
+      ({destination}: {destination: string}) => destination,
+    )
+
+  async function expectRerunAfterCure(vhost: string): Promise<void> {
+    await restartShovelPlugins(broker)
+    expect(await rmqctl(...convert(vhost))).toMatchObject({exitCode: 0})
+    expect([await getConnectionLimit(broker, vhost), await listJournalNames(broker)]).toEqual([7, []])
+    expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+  }
+
+  it('a conversion disconnects nobody', async () => {
+    await createConsumedQueue(broker, 'early')
+    await crashSupervisor()
+    expect((await rmqctl(...convert('early'))).stdout).toContain('supervisor has crashed: restart the nodes')
+    expect(await runCtl(broker, 'list_consumers', '-p', 'early')).toContain('orders')
+    expect(await listJournalNames(broker)).toEqual([])
+    await expectRerunAfterCure('early')
+  })
+
+  it('a conversion that has begun restores service, and says where the messages are', async () => {
+    await createConsumedQueue(broker, 'midway')
+    const {exitCode, output} = await runUntil(
+      broker,
+      convert('midway'),
+      /^PUT \/api\/queues\/midway\/orders/,
+      crashSupervisor,
+    )
+    expect(output).toMatch(/noproc.*restart the nodes.*is in 'rmqctl-queue-/)
+    expect([exitCode, await getConnectionLimit(broker, 'midway'), await listBoundQueues('midway')]).toEqual([
+      3,
+      7,
+      ['orders'],
+    ])
+    await expectRerunAfterCure('midway')
+  })
+
+  it.each(['--abort', '--disconnect'])('convert_queues %s restores service after a kill', async (option) => {
+    const vhost = `killed${option}`
+    await createConsumedQueue(broker, vhost)
+    await runUntil(broker, convert(vhost), /^PUT \/api\/queues\/[^/]+\/orders/, (kill) => kill())
+    await crashSupervisor()
+    const {exitCode, stdout, stderr} = await rmqctl('convert_queues', '-p', vhost, option)
+    for (const text of ['restart the nodes', "in 'rmqctl-queue-"]) expect(stdout + stderr).toContain(text)
+    expect([exitCode, await getConnectionLimit(broker, vhost), await listBoundQueues(vhost)]).toEqual([
+      3,
+      7,
+      ['orders'],
+    ])
+    await expectRerunAfterCure(vhost)
   })
 })

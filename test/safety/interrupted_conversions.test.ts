@@ -137,10 +137,14 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
       convertGroup(`killed-${index}`, (write) => write === target && killedAt.push(write) > 0),
     )
     expect(killedAt.toSorted()).toEqual(writes.toSorted())
+    expect(JSON.stringify(await send('GET', '/users?columns=name'))).not.toContain('rmqctl-')
   })
 
   for (const [when, isMeant] of [
-    ['is about to move the messages', () => (request: string) => request.startsWith('PUT /api/policies/shop/rmqctl-')],
+    [
+      'is about to move the messages',
+      () => (request: string) => request.startsWith('PUT /api/policies/shop/rmqctl-queue-'),
+    ],
     [
       'shows that it lives',
       (seen = 0) =>

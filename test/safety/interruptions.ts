@@ -3,7 +3,7 @@ import {once} from 'node:events'
 import amqp from 'amqplib'
 import {expect, onTestFinished} from 'vitest'
 
-import type {Broker} from '../helpers/broker/index.js'
+import type {Broker, CommandOutcome} from '../helpers/broker/index.js'
 import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
 import {recordRun} from '../helpers/live/last_run.js'
 import {fillQueue} from '../helpers/live/queue_messages.js'
@@ -55,7 +55,7 @@ export const listJournalNames = async (node: Broker): Promise<string[]> =>
 export async function runUntil(
   node: Broker,
   args: string[],
-  trigger: RegExp,
+  trigger: Pick<RegExp, 'test'>,
   onTrigger: (kill: () => void) => Promise<void> | void,
   otherUrls: string[] = [],
 ) {
@@ -79,4 +79,10 @@ export async function runUntil(
   await proxy.close()
   expect(triggered, `no request matched: ${output}`).toBeDefined()
   return {exitCode, output}
+}
+
+/** Returns the option with which a refusal says to confirm a journal. */
+export function readConfirmation({exitCode, stderr}: CommandOutcome): string[] {
+  expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('--trust-journal')})
+  return /--trust-journal \w+/.exec(stderr)?.[0].split(' ') ?? []
 }

@@ -37,3 +37,9 @@ export async function takeDown(node: Broker, outage: Outage, observer: Broker): 
     clusterPollOptions,
   )
 }
+
+/** Cures a node whose shovel supervisor has crashed, as the error of rmqctl advises. */
+export async function restartShovelPlugins(node: Broker): Promise<void> {
+  for (const action of ['disable', 'enable'])
+    await node.tool('rabbitmq-plugins', [action, 'rabbitmq_shovel', 'rabbitmq_shovel_management'])
+}

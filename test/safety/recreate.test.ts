@@ -8,8 +8,9 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {HttpClient} from '../../src/client/http/client.js'
 import {consumeConcurrently} from '../../src/lib/parallel.js'
-import {ReplacementRun} from '../../src/operations/recreate/journal.js'
 import {removeOrphanedQueue} from '../../src/operations/recreate/queues/orphaned_queue.js'
+import {inspectRun} from '../../src/operations/recreate/recovery.js'
+import {ReplacementRun} from '../../src/operations/recreate/run.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {startNodes} from '../helpers/live/dedicated_brokers.js'
@@ -18,6 +19,7 @@ import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctlInNewProcess, spawnRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 import {createSettings} from '../helpers/settings.js'
+import {readConfirmation} from './interruptions.js'
 import {findPid} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
@@ -82,10 +84,13 @@ async function build(vhost: string) {
   await send('PUT', `/policies/${v}/own`, {pattern: `^(${names.join('|')})$`, priority: 5, ...definition(100_000)})
   await send('PUT', `/policies/${v}/others`, {pattern: '.*', priority: 1, ...definition(1)})
   for (const name of full) await fillQueue(broker, vhost, name, count)
-  const uri = `amqp:///${v}`
-  await send('PUT', `/parameters/shovel/${v}/incoming`, {
-    value: {'src-uri': uri, 'src-queue': 'empty', 'dest-uri': uri, 'dest-queue': 'plain'},
-  })
+  await send('PUT', `/parameters/shovel/${v}/incoming`, defineShovel(vhost))
+}
+
+function defineShovel(vhost: string) {
+  const uri = `amqp:///${e(vhost)}`
+  const value = {'src-uri': uri, 'src-queue': 'empty', 'dest-uri': uri, 'dest-queue': 'plain'}
+  return {component: 'shovel', name: 'incoming', value}
 }
 
 /** Everything but the queues themselves. */
@@ -121,7 +126,7 @@ function writeFile(vhost: string) {
     {name: 'events', type: 'topic', ...more},
     {name: 'matched', type: 'headers', ...more},
   ]
-  writeFileSync(file, JSON.stringify({rmqctl: {vhost}, exchanges, queues: items}))
+  writeFileSync(file, JSON.stringify({rmqctl: {vhost}, exchanges, queues: items, parameters: [defineShovel(vhost)]}))
   return file
 }
 
@@ -298,9 +303,9 @@ describe('apply --replace', {timeout: 600_000}, () => {
       await sleep(1000)
     }
     const clients = [1, 2].map(() => HttpClient.connect(createSettings(broker.url, {password: broker.password})))
-    expect(
-      await Promise.all(clients.map((client) => ReplacementRun.recoverInterrupted(client, () => true, finish))),
-    ).toEqual([true, true])
+    const stored = {name: 'rmqctl-replacing-0-00000000', journal: notes}
+    const run = await inspectRun(clients[0] as HttpClient, stored, {includes: () => true, includesVhost: () => true})
+    await Promise.all(clients.map((client) => ReplacementRun.recover(client, run, finish)))
     await Promise.all(clients.map((client) => client.close()))
     expect(finished).toBe(1)
     expect(await send('GET', '/queues/%2F?columns=name')).toEqual([])
@@ -334,10 +339,13 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await send('PUT', '/user-limits/patient/max-connections', {value: 3})
     const file = join(folder, 'since.json')
     writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues: [{name: 'q', arguments: {'x-max-length': 9}}]}))
-    expect((await runRmqctlInNewProcess(broker, ['apply', file], asRmqctl)).exitCode).toBe(0)
+    const apply = (...args: string[]) => runRmqctlInNewProcess(broker, ['apply', file, ...args], asRmqctl)
+    expect(await apply(...readConfirmation(await apply()))).toMatchObject({exitCode: 0})
     expect((await send('GET', `/parameters/shovel/${v}/moved`)).value).toEqual(shovel('new'))
     expect((await send('GET', '/user-limits/patient'))[0].value).toEqual({'max-connections': 3})
-    expect(JSON.stringify(await send('GET', '/global-parameters'))).not.toContain('rmqctl-')
+    const journalPath = '/global-parameters/rmqctl-replacing-0-00000000'
+    expect((await send('GET', journalPath)).value).toMatchObject({items: [], keptOut: [], shovels: notes.shovels})
+    await send('DELETE', journalPath)
   })
 
   it('keeps clients out that would lose messages, and lets them in again', async () => {
@@ -388,6 +396,8 @@ describe('convert_queues', {timeout: 120_000}, () => {
     await first
     expect(await convert()).toMatchObject({exitCode: 65, stderr: expect.stringContaining("'short' does not exist")})
     expect(await limit()).toBe(7)
+    expect(await runRmqctlInNewProcess(broker, ['apply', '--abort'], asRmqctl)).toMatchObject({exitCode: 0})
+    expect(JSON.stringify(await send('GET', '/global-parameters'))).not.toContain('rmqctl-')
     await stopped
   })
 })

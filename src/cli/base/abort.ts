@@ -1,40 +1,61 @@
 import type {Command} from '@oclif/core/command'
+import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import {describeMessages} from '../../client/api/queue_counts.js'
-import {ToolError, UsageError} from '../../lib/errors.js'
+import {NothingChanged, ToolError, UsageError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {preflight} from '../../operations/preflight.js'
 import {type AbortedItem, abortRuns} from '../../operations/recreate/abort.js'
-import {describeJournal, type JournalFilter, listJournals} from '../../operations/recreate/journal.js'
+import {
+  describeJournal,
+  describeKeptShovels,
+  quoteName,
+  readJournals,
+  stoppedShovelsWarning,
+} from '../../operations/recreate/journal.js'
+import {reconstructJournal} from '../../operations/recreate/lost_journal.js'
+import {
+  findTrustProblem,
+  inspectRun,
+  listRecoverySteps,
+  type Selection,
+  selectsRun,
+  type UnfinishedRun,
+} from '../../operations/recreate/recovery.js'
 import {fromJson} from '../../output/columns.js'
 
 import type {ApiCommand} from './api.js'
 
+interface AbortOptions {
+  selection: Selection
+  /** The virtual host in which to look for temporary queues that have lost their journal. */
+  vhost: string | undefined
+  /** The values of --trust-journal. */
+  trustedChecksums: readonly string[]
+  isDryRun: boolean
+}
+
 /**
- * Implements --abort: rolls the selected runs back and prints where their messages are. A dry run only names the runs.
+ * Implements --abort: rolls the selected runs back and prints where their messages are. A dry run only prints the steps.
+ * A run that must not be aborted does not hold up the others.
  *
- * @throws ToolError (3) if an object could not be rolled back, (75) if a run is still active, (77) without the tag
+ * @throws ToolError (2) if a run needs --trust-journal, (3) if an object could not be rolled back, (75) if a run is still
+ *   active, (77) without the tag
  */
-export async function abortAndReport(
-  command: ApiCommand<typeof Command>,
-  isSelected: JournalFilter,
-  isDryRun: boolean,
-): Promise<void> {
+export async function abortAndReport(command: ApiCommand<typeof Command>, options: AbortOptions): Promise<void> {
   const {client, io, context, recording} = command
   await preflight(client, {purpose: 'abort a replacement', tag: 'policymaker'})
-  const journals = (await listJournals(client)).map(({journal}) => journal)
-  for (const journal of journals.filter((each) => !isSelected(each)))
-    io.warn(`Note: ${describeJournal(journal)} is also unfinished, but was not selected.`)
-  const selected = journals.filter(isSelected)
-  if (isDryRun || recording) {
-    for (const journal of selected) io.warn(`Dry run: nothing was changed. It would abort ${describeJournal(journal)}.`)
-    if (selected.length > 0) return
+  const {runs, refusals} = await selectRuns(command, options)
+  if ((options.isDryRun || recording) && runs.length > 0) {
+    for (const run of runs) io.warn(`Dry run: nothing was changed. It would abort ${formatSteps(run)}`)
+    if (refusals[0]) throw refusals[0]
+    return
   }
-  // A run that has started since the listing must not be aborted, least of all in a dry run.
-  const {items, unblockedUsers, errors} =
-    selected.length > 0
-      ? await abortRuns(client, isSelected, context.signal)
-      : {items: [], unblockedUsers: [], errors: []}
-  const [error] = errors
+  const {items, unblockedUsers, errors} = await abortRuns(client, runs, context.signal)
+  for (const run of runs) {
+    if (run.journal.shovels?.length) io.error(`Warning: ${describeKeptShovels(run)}.`)
+    if (run.journal.hasStoppedShovels) io.error(`Warning: ${stoppedShovelsWarning}.`)
+  }
+  const [error] = [...errors, ...refusals]
   if (error && items.length + unblockedUsers.length === 0) throw error
   const lines = items.map(formatItem)
   if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
@@ -43,13 +64,53 @@ export async function abortAndReport(
     object: fromJson({items, unblocked_users: unblockedUsers}),
     rows: items.map((item) => Object.entries({error: '', ...item}).map(([name, value]) => [name, fromJson(value)])),
   })
+  if (error instanceof NothingChanged) throw error
   if (error) throw new ToolError(error.message, 'partial', {cause: error})
   const unfinishedCount = items.filter(({result}) => result === 'unfinished').length
   if (unfinishedCount > 0)
     throw new ToolError(
-      `${pluralize(unfinishedCount, 'object')} could not be rolled back, for the reasons above. No messages were lost: run ${command.id} --abort again later.`,
+      `${pluralize(unfinishedCount, 'object')} could not be rolled back, for the reasons above. No messages were lost: fix the cause, then run ${command.id} --abort again.`,
       'partial',
     )
+}
+
+async function selectRuns(
+  {client, io}: ApiCommand<typeof Command>,
+  {selection, vhost, trustedChecksums}: AbortOptions,
+) {
+  const {journals, unusable} = await readJournals(client)
+  for (const {problem} of unusable) io.warn(`Note: ${problem}.`)
+  const reconstructed = vhost && (await ignoreNotFound(reconstructJournal(client, vhost, journals)))
+  if (reconstructed) journals.push(reconstructed)
+  const runs: UnfinishedRun[] = []
+  const refusals: ToolError[] = []
+  for (const stored of journals) {
+    if (!selectsRun(selection, stored.journal)) {
+      io.warn(`Note: ${describeJournal(stored.journal)} is also unfinished, but was not selected.`)
+      continue
+    }
+    try {
+      const run = await inspectRun(client, stored, selection)
+      const problem = findTrustProblem(run, trustedChecksums)
+      if (problem) {
+        io.error(`To abort ${formatSteps(run)}`)
+        refusals.push(new NothingChanged(problem))
+      } else runs.push(run)
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      refusals.push(error)
+    }
+  }
+  return {runs, refusals}
+}
+
+/** Names a run, and lists the writes of its rollback on the following lines. */
+function formatSteps(run: UnfinishedRun): string {
+  const {defaultType} = run.journal
+  const steps = listRecoverySteps(run)
+  if (defaultType !== undefined && run.objects.every(({isReplaced}) => isReplaced))
+    steps.push(`sets the default queue type to ${quoteName(defaultType)}`)
+  return [`${describeJournal(run.journal)}:`, ...steps].join('\n  ')
 }
 
 const resultTexts = {
@@ -61,8 +122,8 @@ const resultTexts = {
 
 /** Such as `queue 'orders' in vhost '/' is as before: 200 messages in 'orders'`. */
 function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): string {
-  const locations = queues.map((queue) => `${describeMessages(queue.messages)} in '${queue.name}'`).join(', ')
-  return `${kind} '${name}' in vhost '${vhost}' ${resultTexts[result]}${locations && `: ${locations}`}${error ? `\n  ${error}` : ''}`
+  const locations = queues.map((queue) => `${describeMessages(queue.messages)} in ${quoteName(queue.name)}`).join(', ')
+  return `${kind} ${quoteName(name)} in vhost ${quoteName(vhost)} ${resultTexts[result]}${locations && `: ${locations}`}${error ? `\n  ${error}` : ''}`
 }
 
 /** @throws UsageError if --abort comes with a flag that only a plan has */

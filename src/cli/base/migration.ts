@@ -117,7 +117,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const isExcluded = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
     const comparison = await Comparison.fromDesiredState(this.client, {...desired, notes}, {isExcluded})
-    for (const change of comparison.excludedChanges) notes.push(formatExclusionNote(change))
+    for (const change of comparison.excludedChanges) comparison.notes.push(formatExclusionNote(change))
     for (const change of comparison.plan.changes.filter(({kind}) => kind === queue)) {
       const migrated = queues.get(keyOf({vhost: String(change.item.vhost), name: String(change.item.name)}))
       if (migrated) recordBehaviour(change, migrated.after, migrated.behaviour)

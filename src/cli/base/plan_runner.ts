@@ -2,22 +2,22 @@ import {existsSync} from 'node:fs'
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import * as session from '../../client/api/session.js'
-import {isPartialFailure, isTimeoutOrRateLimit, NothingChanged, ToolError} from '../../lib/errors.js'
+import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
+import {assertExpectedPlan} from '../../operations/definitions/apply/expected_plan.js'
+import {addRecoveredChanges, applyRecovery, continuePlan} from '../../operations/definitions/apply/recovery.js'
 import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
 import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
-import type {Change, RequiredFlag} from '../../operations/definitions/plan/plan.js'
+import {type Change, hasWrites, type RequiredFlag} from '../../operations/definitions/plan/plan.js'
 import {preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../../operations/definitions/report/report.js'
-import {preflight} from '../../operations/preflight.js'
-import {recoverInterruptedRuns} from '../../operations/recreate/index.js'
-import type {JournalFilter} from '../../operations/recreate/journal.js'
-import {describeJournal, type Journal, listJournals} from '../../operations/recreate/journal.js'
-import {toResumeRequirements} from '../../operations/recreate/requirements.js'
-import {writeDefinitionsText} from '../flags/definition_files.js'
+import {waitForLeaseRelease} from '../../operations/recreate/lease.js'
+import {findTrustProblem} from '../../operations/recreate/recovery.js'
+import {readDefinitionsText, writeDefinitionsText} from '../flags/definition_files.js'
+import {trustJournalFlag} from '../flags/trust_journal.js'
 import type {ApiCommand} from './api.js'
 import {PlanProgress} from './plan_progress.js'
 
@@ -36,7 +36,8 @@ export const planFlags = {
 }
 
 /** For the commands that replace queues. */
-export const abortFlag = {
+export const recoveryFlags = {
+  ...trustJournalFlag,
   abort: Flags.boolean({
     summary: 'Roll back an interrupted replacement where possible, unblock its users, and show where its messages are',
   }),
@@ -48,17 +49,16 @@ export const planExits = {
   partial: 'Only some changes were applied',
 }
 
-/** The flags that allow destructive changes, and the file to save the old state to. */
-export type PlanFlags = Partial<Record<RequiredFlag, boolean>> & {'undo-file'?: string | undefined}
+/** The flags that allow destructive changes, the file to save the old state to, and the file with the reviewed plan. */
+export type PlanFlags = Partial<Record<RequiredFlag, boolean>> &
+  Partial<Record<'undo-file' | 'expect', string | undefined>>
 
 interface PlanSteps {
   /** Compares the desired state with the broker. */
   compare(): Promise<Comparison>
   getFlags(): PlanFlags
-  /** Checks a plan that the flags allow, before anything is changed. */
-  review?(comparison: Comparison): Promise<void>
-  /** Whether the command line names the objects of a run. Such a run is finished before the comparison. */
-  isNamed?: JournalFilter
+  /** Returns the values of --trust-journal, if the command has that option. */
+  getTrustedChecksums?(): readonly string[]
 }
 
 function formatOutageAdvice({plan: {changes, losses}}: Comparison): string | undefined {
@@ -68,12 +68,10 @@ function formatOutageAdvice({plan: {changes, losses}}: Comparison): string | und
 
 /**
  * Plans changes, prints them, and applies them if the flags allow all of them: for `apply`, `convert_queues` and `migrate`.
- * It first finishes the interrupted runs that concern its objects, and reports an interruption itself.
+ * The recovery of the interrupted runs that concern its objects is part of the plan. It reports an interruption itself.
  */
 export class PlanRunner {
   #comparison: Comparison | undefined
-  /** The runs that the last plan has left unfinished. */
-  #unfinished: readonly Journal[] = []
   readonly #progress = new PlanProgress()
 
   constructor(
@@ -88,59 +86,46 @@ export class PlanRunner {
 
   /** Prints the plan and changes nothing. @throws NothingChanged if the broker could not carry it out */
   async preview(): Promise<void> {
-    const comparison = await this.plan({isReadOnly: true})
+    const comparison = await this.plan()
     await this.print(comparison)
-    for (const journal of this.#unfinished)
-      if (!journal.isAborted && (this.steps.isNamed?.(journal) || comparison.dependsOn(journal)))
-        await preflight(this.command.client, toResumeRequirements(journal))
-    await preflightPlan(this.command.client, comparison.plan.changes)
+    this.#assertTrusted(comparison)
+    await preflightPlan(this.command.client, comparison.plan)
     const objection = comparison.plan.changes.find((change) => change.objection !== undefined)?.objection
     if (objection !== undefined) throw new NothingChanged(`${objection}.`)
     const advice = formatOutageAdvice(comparison)
     if (advice) this.command.io.warn(`Note: ${advice}`)
   }
 
-  /** Computes the plan. Unless it is read-only or recorded, the interrupted runs that it concerns are finished first. */
-  async plan({isReadOnly = this.command.recording !== undefined} = {}): Promise<Comparison> {
-    this.#comparison = isReadOnly ? await this.#compareOnly() : await this.#recoverAndCompare()
-    for (const note of this.#comparison.notes) this.command.io.warn(`Note: ${note}.`)
+  /** Computes the plan, prints the notes that are new, and changes nothing. */
+  async plan(): Promise<Comparison> {
+    const printedNotes = new Set(this.#comparison?.notes)
+    this.#comparison = await this.steps.compare()
+    for (const note of this.#comparison.notes) if (!printedNotes.has(note)) this.command.io.warn(`Note: ${note}.`)
     return this.#comparison
   }
 
-  /** The notes come first, because an unfinished run may be why the comparison fails. */
-  async #compareOnly(): Promise<Comparison> {
-    this.#noteUnfinished(await this.#listJournals())
-    return this.steps.compare()
-  }
-
-  async #recoverAndCompare(): Promise<Comparison> {
-    const {isNamed, compare} = this.steps
-    if (isNamed) await this.#recover(isNamed)
-    const comparison = await compare()
-    const journals = await this.#listJournals()
-    this.#noteUnfinished(journals.filter((journal) => !comparison.dependsOn(journal)))
-    if (!journals.some(comparison.dependsOn)) return comparison
-    await this.#recover(comparison.dependsOn)
-    return compare()
-  }
-
-  #listJournals = async () => (await listJournals(this.command.client)).map(({journal}) => journal)
-
-  #noteUnfinished(journals: readonly Journal[]): void {
-    this.#unfinished = journals
-    for (const journal of journals) this.command.io.warn(`Note: ${describeJournal(journal)} is unfinished.`)
+  /** Like `plan`, once the runs that it concerns have stopped. @throws ToolError (75) if one stays active */
+  async #planAfterOtherRuns(): Promise<Comparison> {
+    const comparison = await this.plan()
+    const {recoveries} = comparison.plan
+    for (const {run} of recoveries)
+      await waitForLeaseRelease(this.command.client, {vhost: run.leaseVhost, name: run.name})
+    return recoveries.length > 0 ? this.plan() : comparison
   }
 
   /** @throws ToolError (2) if nothing was changed, (3) if only some changes were made */
   async apply(): Promise<void> {
     const {client, io, context, recording} = this.command
-    const comparison = await this.plan()
+    const initial = await this.#planAfterOtherRuns()
+    if (!hasWrites(initial.plan)) return this.print(initial)
+    await this.#assertAllowed(initial)
+    const {expect} = this.steps.getFlags()
+    if (expect !== undefined) await assertExpectedPlan(await readDefinitionsText(io, expect), initial)
+    await preflightPlan(client, initial.plan)
+    const needsRecovery = initial.plan.recoveries.length > 0 && !recording
+    const comparison = needsRecovery ? await this.#recover(initial) : initial
     const {changes} = comparison.plan
-    if (changes.length === 0) return this.print(comparison)
-    await this.#assertAllowed(comparison)
-    await this.steps.review?.(comparison)
-    await preflightPlan(this.command.client, changes)
-    if (!recording) await this.#writeUndoFile(changes)
+    if (!recording && changes.length > 0) await this.#writeUndoFile(changes)
     const user = await session.whoami(client)
     const stopDeferring = context.shutdown.defer(() =>
       io.warn('Finishing the changes in flight. Interrupt again to exit immediately.'),
@@ -152,6 +137,7 @@ export class PlanRunner {
       signal: context.signal,
       io,
     })
+    if (needsRecovery) addRecoveredChanges(comparison.plan, initial.plan)
     if (!recording) await verifyChanges(client, comparison, user.name)
     redactErrors(io.redactor, changes, comparison.secrets)
     await this.print(comparison)
@@ -169,15 +155,32 @@ export class PlanRunner {
     return listRequiredFlags(plan).filter((name) => !this.steps.getFlags()[name])
   }
 
-  /** Finishes the selected runs. Any failure names the way out, since the command cannot go on without them. */
-  async #recover(isSelected: JournalFilter): Promise<boolean> {
-    const {client, io, id} = this.command
-    return recoverInterruptedRuns(client, io, isSelected).catch((error) => {
-      if (!(error instanceof ToolError) || isPartialFailure(error) || isTimeoutOrRateLimit(error)) throw error
-      const abortCommand = `${id === 'convert_queues' ? id : 'apply'} --abort`
-      const message = `an interrupted run cannot be finished: ${error.message.replace(/\.?$/, '.')} Roll it back with ${abortCommand}.`
-      throw new ToolError(message, client.changes.effectiveCount > 0 ? 'partial' : error.exit, {cause: error})
-    })
+  /**
+   * Ends the interrupted runs of a plan, and plans again: their messages and bindings are visible only afterwards.
+   *
+   * @throws ToolError (3) if that fails, or if the new plan exceeds what the command line allows
+   */
+  async #recover({plan: initial}: Comparison): Promise<Comparison> {
+    const {client, io} = this.command
+    const flags = this.steps.getFlags()
+    for (const recovery of initial.recoveries)
+      await applyRecovery(client, recovery, {io, allowsLoss: flags['allow-data-loss'] === true}).catch((error) => {
+        if (!(error instanceof ToolError) || client.changes.effectiveCount === 0) throw error
+        throw new ToolError(error.message, 'partial', {cause: error})
+      })
+    const comparison = await this.plan()
+    continuePlan(comparison.plan, initial, {isReviewed: flags.expect !== undefined})
+    await this.#assertAllowed(comparison)
+    await preflightPlan(client, comparison.plan)
+    return comparison
+  }
+
+  #findTrustProblem = ({plan}: Comparison): string | undefined =>
+    plan.recoveries.map(({run}) => findTrustProblem(run, this.steps.getTrustedChecksums?.())).find(Boolean)
+
+  #assertTrusted(comparison: Comparison): void {
+    const problem = this.#findTrustProblem(comparison)
+    if (problem) throw new NothingChanged(problem)
   }
 
   /** An existing file is never replaced: it may be the only rollback for an earlier run. */
@@ -199,10 +202,11 @@ export class PlanRunner {
     const {changes} = comparison.plan
     const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
     const objection = changes.find((change) => change.objection !== undefined)?.objection
-    if (objection === undefined && missingFlags.length === 0) return
+    if (objection === undefined && missingFlags.length === 0 && !this.#findTrustProblem(comparison)) return
     await this.print(comparison)
+    this.#assertTrusted(comparison)
     // No flag would help if the broker cannot do it.
-    await preflightPlan(this.command.client, changes)
+    await preflightPlan(this.command.client, comparison.plan)
     const reason = objection ?? `it needs ${missingFlags.join(' and ')}`
     const advice = formatOutageAdvice(comparison)
     throw new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)

@@ -1,5 +1,5 @@
-import {HttpError, ignoreError, translateStatus} from '../../lib/errors.js'
-import type {Json} from '../../lib/json.js'
+import {HttpError, ignoreError, TooLarge, translateStatus, UnexpectedResponse} from '../../lib/errors.js'
+import {isObject, type Json} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound, ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import * as policies from './policies.js'
@@ -89,6 +89,34 @@ export async function clear(client: HttpClient, {vhost, component, name}: Omit<P
 /** Lists the global runtime parameters: `GET /api/global-parameters`. */
 export const listGlobal = (client: HttpClient) =>
   client.list<GlobalParameter>('/global-parameters', {}, {name: 'string'})
+
+/**
+ * Lists the global parameters whose names have a prefix: `GET /api/global-parameters`. Any policymaker can make that
+ * response too large or too deep to read; the values then come from `GET /api/global-parameters/{name}`.
+ *
+ * @returns `null` as the value if it is unreadable, or unsafe to traverse
+ */
+export async function listGlobalByPrefix(client: HttpClient, prefix: string): Promise<GlobalParameter[]> {
+  const all = await ifReadable(listGlobal(client))
+  const listed = all ?? (await client.list<GlobalParameter>('/global-parameters', {columns: 'name'}, {name: 'string'}))
+  const result: GlobalParameter[] = []
+  for (const each of listed.filter(({name}) => name.startsWith(prefix))) {
+    const fetchOne = () => ignoreNotFound(client.get<GlobalParameter>(path`/global-parameters/${each.name}`))
+    const value = (all ? each : await ifReadable(fetchOne()))?.value ?? null
+    result.push({name: each.name, value: isPlain(value) ? value : null})
+  }
+  return result
+}
+
+const ifReadable = <T>(request: Promise<T>) =>
+  request.catch(ignoreError(UnexpectedResponse)).catch(ignoreError(TooLarge))
+
+/** Whether a value is shallow and has no inherited fields, which the key `__proto__` can cause. */
+function isPlain(value: Json, depth = 0): boolean {
+  if (!isObject(value) && !Array.isArray(value)) return true
+  const hasOwnFields = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
+  return depth < 50 && hasOwnFields && Object.values(value).every((child) => isPlain(child, depth + 1))
+}
 
 /** Creates or replaces a global runtime parameter: `PUT /api/global-parameters/{name}`. */
 export const setGlobal = (client: HttpClient, {name, value}: GlobalParameter) =>

@@ -1,3 +1,4 @@
+import {unescape as percentDecode} from 'node:querystring'
 import {HttpError, ignoreError, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
@@ -69,6 +70,24 @@ export type ShovelDefinition = JsonObject
 export const toLocalUri = (vhost: string) => `amqp:///${encodeURIComponent(vhost)}`
 
 /**
+ * `URL` cannot be used, because it rejects a user without a host.
+ *
+ * @see https://www.rabbitmq.com/docs/uri-spec
+ */
+const uriPattern =
+  /^amqps?:\/\/(?:[^\s/?#@:]*(?::[^\s/?#@:]*)?@)?(?<address>(?:\[[\da-f:.]+\]|[\w.%-]*)(?::\d+)?)(?:\/(?<vhost>[^\s/?#]*))?(?:\?[^\s#]*)?$/i
+
+/**
+ * Splits an AMQP URI. `address` is the host and port. It is empty for a direct connection within the cluster.
+ *
+ * @returns `undefined` if the URI is malformed
+ */
+export function parseUri(uri: string): {address: string; vhost: string} | undefined {
+  const {address, vhost = '/'} = uriPattern.exec(uri)?.groups ?? {}
+  return address === undefined ? undefined : {address, vhost: percentDecode(vhost)}
+}
+
+/**
  * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`, or `POST /api/definitions` for an
  * administrator, who then needs no permissions in the virtual host. It replaces a shovel of the same name, and deletes
  * one that fails to start.
@@ -95,15 +114,26 @@ export async function start(
   } catch (error) {
     // The broker stores the parameter first (seen on 4.2.5), and would start the shovel when a node restarts.
     if (HttpError.is(error, 400, 500)) await remove(client, vhost, name).catch(ignoreError(ToolError))
+    // Unlike an import, a PUT does not reveal the reason.
+    if (HttpError.is(error, 500))
+      throw new ToolError(
+        `the broker failed to start a shovel (500). If its log says noproc, ${crashedSupervisorAdvice}`,
+        'unavailable',
+        {cause: error},
+      )
     throw HttpError.is(error, 400) ? new ToolError(explainRejection(error.reason), 'unavailable') : error
   }
 }
+
+/** A long outage of one node can crash the supervisors of the others too, and they are not restarted (seen on 4.2.5). */
+const crashedSupervisorAdvice =
+  'a shovel supervisor has crashed: restart the nodes one at a time, or disable and enable the shovel plugins on each.'
 
 function explainRejection(reason: string): string {
   if (reason.includes('component shovel not found'))
     return 'this requires the shovel plugin: enable it with rabbitmq-plugins enable rabbitmq_shovel.'
   if (reason.startsWith('{noproc,'))
-    return 'the broker cannot reach a shovel supervisor (noproc): after a network partition, restart the node that was isolated.'
+    return `the broker failed to start a shovel (noproc), because ${crashedSupervisorAdvice}`
   return `the broker rejected the shovel: ${reason.trim()}`
 }
 

@@ -1,4 +1,4 @@
-import {HttpError, InvalidName, isTransient, ToolError, UnknownOutcome} from '../../lib/errors.js'
+import {HttpError, InvalidName, isTransient, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
 import {parse, smallJsonLength, stringify} from '../../lib/json.js'
 import {findUnsupportedError, listFeaturesOfPath, supports} from '../capabilities.js'
 import {normalizeResponse} from '../old_responses.js'
@@ -190,10 +190,7 @@ export class HttpClient {
     const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength
     if (isLarge && (await import('./response_size.js')).isTooExpensiveToParse(response.text)) {
-      throw new ToolError(
-        `${source} with more data than rmqctl can read: request fewer columns or one vhost.`,
-        'unavailable',
-      )
+      throw new UnexpectedResponse(`${source} with more data than rmqctl can read: request fewer columns or one vhost.`)
     }
     try {
       const value = await parse(response.text)
@@ -203,7 +200,7 @@ export class HttpClient {
       // Excessively nested JSON causes a RangeError.
       if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error
       if (!/json/i.test(response.contentType)) throw toResponseError(request, response)
-      throw new ToolError(`${source} with invalid JSON.`, 'unavailable')
+      throw new UnexpectedResponse(`${source} with invalid JSON.`)
     }
   }
 

@@ -3,6 +3,7 @@ import * as exchanges from '../../client/api/exchanges.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as queues from '../../client/api/queues.js'
 import {Routing} from '../../client/api/routing.js'
+import {parseUri} from '../../client/api/shovels.js'
 import {assertAvailable} from '../../client/api/unavailable_queues.js'
 import {clusterSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
@@ -11,7 +12,6 @@ import type {JsonObject} from '../../lib/json.js'
 import {toMap} from '../definitions/kinds/values.js'
 import {fetchDeadLetterPredicate, fetchQueueLimits} from '../messages/move/capacity.js'
 import type {Link, LinkKind} from './declare.js'
-import {parseUri} from './uris.js'
 
 /** The keys of RabbitMQ 3.6, which later versions still accept. */
 const renamedKeys = {

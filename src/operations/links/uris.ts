@@ -1,25 +1,7 @@
-import {unescape as percentDecode} from 'node:querystring'
+import {parseUri} from '../../client/api/shovels.js'
 import {ToolError} from '../../lib/errors.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import {interpolate} from '../definitions/load/interpolation.js'
-
-/**
- * `URL` cannot be used, because it rejects a user without a host.
- *
- * @see https://www.rabbitmq.com/docs/uri-spec
- */
-const uriPattern =
-  /^amqps?:\/\/(?:[^\s/?#@:]*(?::[^\s/?#@:]*)?@)?(?<address>(?:\[[\da-f:.]+\]|[\w.%-]*)(?::\d+)?)(?:\/(?<vhost>[^\s/?#]*))?(?:\?[^\s#]*)?$/i
-
-/**
- * Splits an AMQP URI. `address` is the host and port. It is empty for a direct connection within the cluster.
- *
- * @returns `undefined` if the URI is malformed
- */
-export function parseUri(uri: string): {address: string; vhost: string} | undefined {
-  const {address, vhost = '/'} = uriPattern.exec(uri)?.groups ?? {}
-  return address === undefined ? undefined : {address, vhost: percentDecode(vhost)}
-}
 
 /**
  * Resolves `${env:NAME}` and `${file:PATH}` in the values of a flag, as in definitions files. A file or a variable may

@@ -5,12 +5,13 @@ import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {isTimeoutOrRateLimit, ToolError} from '../../lib/errors.js'
 import {quorumRefreshMs, type ResourceRef} from '../messages/move/counts.js'
-import {unblockClients, usesItem} from './block_clients.js'
+import {unblockClients} from './block_clients.js'
 import {abortExchange} from './exchange.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
-import {describeJournal, type Journal, type JournalFilter, listJournals, ReplacementRun} from './journal.js'
 import {type AbortOutcome, abortQueues} from './queues/abort.js'
-import {ForeignRunError, IncompleteReplacementError, LeaseLostError} from './rollback.js'
+import type {UnfinishedRun} from './recovery.js'
+import {LeaseLostError} from './rollback.js'
+import {ReplacementRun} from './run.js'
 
 /** The state in which an abort leaves one queue or exchange. */
 export interface AbortedItem extends ResourceRef {
@@ -26,77 +27,59 @@ export interface AbortedItem extends ResourceRef {
   queues: {name: string; messages: Count}[]
 }
 
-export interface AbortResult {
+interface AbortResult {
   items: AbortedItem[]
   unblockedUsers: string[]
   /** Why runs were not aborted at all, or not to the end: 75 for one that is still active. */
   errors: ToolError[]
 }
 
-const createResult = (): AbortResult => ({items: [], unblockedUsers: [], errors: []})
-
 /**
- * Rolls the selected runs back where possible, and unblocks their users in any case. The journal keeps the items that
- * could not be rolled back, and the shovels that use them, for a later attempt. An active run is left alone.
+ * Rolls runs back where possible, and unblocks their users in any case. If messages cannot be moved, a queue still gets
+ * its bindings back, and the journal keeps it for a later attempt. An active run is left alone.
  */
 export async function abortRuns(
   client: HttpClient,
-  isSelected: JournalFilter,
+  runs: readonly UnfinishedRun[],
   signal: AbortSignal,
 ): Promise<AbortResult> {
-  const result = createResult()
-  for (const stored of (await listJournals(client)).filter(({journal}) => isSelected(journal))) {
+  const result: AbortResult = {items: [], unblockedUsers: [], errors: []}
+  for (const unfinished of runs) {
     let hasLease = false
     const abort = (run: ReplacementRun) => {
       hasLease = true
       return abortRun(run, result, signal)
     }
-    await ReplacementRun.recover(client, stored, abort).catch(async (error) => {
+    await ReplacementRun.recover(client, unfinished, abort).catch(async (error) => {
       if (!(error instanceof ToolError)) throw error
-      if (hasLease || isTimeoutOrRateLimit(error) || error instanceof ForeignRunError) result.errors.push(error)
-      else await unblockWithoutLease(client, stored.journal, error, result)
+      if (hasLease || isTimeoutOrRateLimit(error) || unfinished.objects.length === 0) result.errors.push(error)
+      if (!hasLease && !isTimeoutOrRateLimit(error)) await unblockWithoutLease(client, unfinished, error, result)
     })
   }
   return result
 }
 
-/**
- * Rolls back what an earlier abort has left.
- *
- * @throws IncompleteReplacementError (3) if that still fails
- */
-export async function resumeAbort(run: ReplacementRun): Promise<void> {
-  const result = createResult()
-  await abortRun(run, result)
-  const unfinished = result.items.find(({error}) => error !== undefined)
-  if (unfinished)
-    throw new IncompleteReplacementError(
-      `${describeJournal(run.journal)} still cannot be rolled back: ${unfinished.error}`,
-      'partial',
-    )
-}
-
 /** The lease is a queue in the run's virtual host, which may be down or at its queue limit. Users need neither. */
 async function unblockWithoutLease(
   client: HttpClient,
-  {vhost, items, keptOut}: Journal,
+  {journal}: UnfinishedRun,
   cause: ToolError,
   result: AbortResult,
 ) {
-  result.unblockedUsers.push(...(await unblockClients(client, {keptOut, shovels: []})))
-  const outcomes = new Map(items.map((item) => [item, cause]))
-  result.items.push(...(await toAbortedItems(client, vhost, outcomes)))
+  result.unblockedUsers.push(...(await unblockClients(client, journal)))
+  const outcomes = new Map(journal.items.map((item) => [item, cause]))
+  result.items.push(...(await toAbortedItems(client, journal.vhost, outcomes)))
 }
 
 /** What has become of each item; the error if it could not be rolled back. */
 type Outcomes = Map<ReplacementItem, AbortOutcome | ToolError>
 
-async function abortRun(run: ReplacementRun, result: AbortResult, signal?: AbortSignal): Promise<void> {
+async function abortRun(run: ReplacementRun, result: AbortResult, signal: AbortSignal): Promise<void> {
   const {client, journal, saveJournal} = run
-  const {items, keptOut, shovels, defaultType} = journal
+  const {items, defaultType} = journal
   const outcomes: Outcomes = new Map()
   try {
-    journal.isAborted = true
+    if (items.length === 0) return
     await saveJournal()
     // Exchanges may be bound to each other.
     for (const item of items.filter(({kind}) => kind === 'exchange'))
@@ -106,15 +89,13 @@ async function abortRun(run: ReplacementRun, result: AbortResult, signal?: Abort
     if (defaultType !== undefined && items.every((item) => outcomes.get(item) === 'replaced'))
       await vhosts.update(client, journal.vhost, {default_queue_type: defaultType})
   } finally {
-    result.unblockedUsers.push(...(await unblockClients(client, {keptOut, shovels: []})))
+    result.unblockedUsers.push(...(await unblockClients(client, journal)))
     result.items.push(...(await toAbortedItems(client, journal.vhost, outcomes)))
   }
   const unfinished = items.filter((item) => outcomes.get(item) instanceof ToolError)
-  // A shovel would declare a missing queue with its own settings.
-  const stoppedShovels = shovels.filter((shovel) => unfinished.some((item) => usesItem(shovel, item)))
-  await unblockClients(client, {keptOut: [], shovels: shovels.filter((shovel) => !stoppedShovels.includes(shovel))})
   if (unfinished.length === 0) return
-  Object.assign(journal, {items: unfinished, shovels: stoppedShovels, keptOut: [], defaultType: undefined})
+  if (items.some((item) => !unfinished.includes(item) && outcomes.get(item) !== 'replaced')) delete journal.defaultType
+  journal.items = unfinished
   await saveJournal()
   run.keepsJournal = true
 }

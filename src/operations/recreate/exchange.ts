@@ -9,7 +9,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {copyBindings, listBindingCopies} from './bindings.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
-import {replaceOrRollBack} from './rollback.js'
+import {createRedeclaredError, replaceOrRollBack} from './rollback.js'
 
 /**
  * Replaces an exchange and preserves its bindings and topic permissions, which a temporary exchange holds in the
@@ -22,13 +22,13 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem)
   const find = () => exchanges.find(client, item.vhost, item.name)
   await replaceOrRollBack(item, {
     rollBack: () => recreateAndRestore(client, item, item.from),
-    async isReplaced() {
-      const exchange = await find()
-      return exchange !== undefined && matchesDefinition(exchange, item.to)
-    },
+    isReplaced: async () => matchesExchange(await find(), item.to),
     async replace() {
       const exchange = await find()
-      if (exchange && !matchesDefinition(exchange, item.to)) await saveAndDelete(client, item)
+      if (exchange && !matchesExchange(exchange, item.to)) {
+        if (!matchesExchange(exchange, item.from)) throw createRedeclaredError(item)
+        await saveAndDelete(client, item)
+      }
       await recreateAndRestore(client, item, item.to)
     },
   })
@@ -41,14 +41,16 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem)
  */
 export async function abortExchange(client: HttpClient, item: ReplacementItem): Promise<boolean> {
   await recreateAndRestore(client, item, item.from)
-  const exchange = await exchanges.find(client, item.vhost, item.name)
-  return exchange !== undefined && matchesDefinition(exchange, item.to)
+  return matchesExchange(await exchanges.find(client, item.vhost, item.name), item.to)
 }
 
-const matchesDefinition = (
-  {type, durable, auto_delete, internal, arguments: args}: exchanges.Exchange,
-  definition: ResourceDefinition,
-) => toCanonicalJson({type, durable, auto_delete, internal, arguments: args}) === toCanonicalJson(definition)
+/** Whether an exchange exists as defined. RabbitMQ 3.10 may report `auto_delete` as the string `undefined`. */
+export function matchesExchange(exchange: exchanges.Exchange | undefined, definition: ResourceDefinition): boolean {
+  if (!exchange) return false
+  const {type, durable, internal, auto_delete, arguments: args} = exchange
+  const live = {type, durable, internal, auto_delete: auto_delete === true, arguments: {...args}}
+  return toCanonicalJson(live) === toCanonicalJson(definition)
+}
 
 const toTemporaryExchange = (item: ReplacementItem) => ({...item, name: temporaryObjectName(item)})
 

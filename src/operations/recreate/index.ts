@@ -2,36 +2,49 @@ import * as deletionMarks from '../../client/api/deletion_marks.js'
 import {assertNoNewline} from '../../client/api/session.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
-import {InvalidName, isPartialFailure, ToolError} from '../../lib/errors.js'
+import {InvalidName, ignoreError, isPartialFailure, ToolError} from '../../lib/errors.js'
+import {formatList} from '../../lib/text.js'
 import type {Io} from '../../output/io.js'
+import type {ResourceRef} from '../messages/move/counts.js'
+import {removeShovel} from '../messages/move/shovel.js'
 import {isTemporary} from '../messages/move/temporary.js'
-import {assertRequirements} from '../preflight.js'
-import {resumeAbort} from './abort.js'
-import {areConflicting, blockClients, listShovelsToStop, unblockClients} from './block_clients.js'
+import {blockClients, unblockClients} from './block_clients.js'
 import {replaceExchange} from './exchange.js'
-import type {ReplacementItem} from './item.js'
-import {describeJournal, type JournalFilter, ReplacementRun} from './journal.js'
+import type {ItemRef, ReplacementItem} from './item.js'
+import {describeJournal, describeKeptShovels, quoteName, stoppedShovelsWarning} from './journal.js'
+import {abortQueues} from './queues/abort.js'
 import {type ProgressOptions, replaceQueues} from './queues/replace.js'
-import {toResumeRequirements} from './requirements.js'
-import {IncompleteReplacementError, LeaseLostError, LeftoverMessagesError, QueueVanishedError} from './rollback.js'
+import {inspectObjects, type UnfinishedRun} from './recovery.js'
+import {
+  createIncompleteError,
+  IncompleteReplacementError,
+  LeaseLostError,
+  LeftoverMessagesError,
+  QueueVanishedError,
+} from './rollback.js'
+import {ReplacementRun} from './run.js'
+import {assertShovelsWork, finishPendingMoves, listShovelsToStop, restoreShovels, type Shovel} from './shovels.js'
 
 export interface ReplaceOptions extends ProgressOptions {
   /** Users whose clients are disconnected and blocked until the run has finished. */
   blockedUsers?: readonly string[]
+  /** The shovels that may be deleted meanwhile, because the command's files can restore them after an interruption. */
+  shovels?: readonly ResourceRef[]
   /** The default queue type to set on the virtual host if all queues are replaced. */
   defaultType?: string | undefined
 }
 
 /**
  * Replaces queues and exchanges of one virtual host and preserves their messages, bindings and topic permissions. An
- * interruption loses nothing: progress is stored on the broker, and the next call for one of its objects, from any machine,
- * finishes the run first. The errors of individual items are passed to `onItemDone`.
+ * interruption loses nothing: progress is stored on the broker, and `resumeRun` finishes the run from any machine. The
+ * errors of individual items are passed to `onItemDone`.
  *
  * @returns whether all items were replaced
  * @throws IncompleteReplacementError (3) if an item could not be rolled back, for example because the broker is
  *   unreachable
  * @throws LeaseLostError (3) if another run has taken over
- * @throws ToolError (75) if a run that concerns the same objects is still active after a timeout, (77) if the user could not restart a shovel
+ * @throws ToolError (75) if a run that concerns the same objects is still active after a timeout; (2) if it was
+ *   interrupted, or if an unexpected shovel uses a queue
  */
 export async function replaceAll(
   client: HttpClient,
@@ -42,24 +55,19 @@ export async function replaceAll(
   const items = requestedItems.filter((item) => isAddressable(item, options))
   const [firstItem] = items
   if (!firstItem) return false
-  const shovels = await listShovelsToStop(client, items)
+  const shovels = await listShovelsToStop(client, items, options.shovels ?? [])
   const keptOut = (options.blockedUsers ?? []).map((user) => ({user}))
   const {defaultType} = items.length === requestedItems.length ? options : {}
-  const journal = {vhost: firstItem.vhost, items, shovels, keptOut, defaultType}
+  const journal = {vhost: firstItem.vhost, items, keptOut, defaultType, hasStoppedShovels: shovels.length > 0}
   const effectiveCount = client.changes.effectiveCount
   let isRolledBack = true
-  const recover = async (interruptedRun: ReplacementRun) => {
-    isRolledBack = false
-    const leftoverError = await recoverRun(io, interruptedRun)
-    if (leftoverError) io.error(`Warning: ${leftoverError.message}`)
-  }
   const onItemDone = (item: ReplacementItem, error?: ToolError) => {
     isRolledBack &&= error !== undefined && !isPartialFailure(error)
     options.onItemDone?.(item, error)
   }
-  const run = await ReplacementRun.start(client, journal, (other) => areConflicting(journal, other), recover)
-  const isComplete = await run.execute(async () => {
-    const error = await blockOrRollBack(run)
+  const run = await ReplacementRun.start(client, journal)
+  const replace = async () => {
+    const error = await stopClients(run, items, shovels)
     if (error) {
       for (const item of items) onItemDone(item, error)
       return false
@@ -67,20 +75,117 @@ export async function replaceAll(
     // Connections that were closed cannot be rolled back.
     if (keptOut.length > 0) isRolledBack = false
     return replaceItems(run, {...options, onItemDone})
-  })
+  }
+  const isComplete = await run.execute(() => restoringClients(client, io, run, shovels, replace))
   if (isRolledBack) client.changes.effectiveCount = effectiveCount
   return isComplete && items.length === requestedItems.length
 }
 
-/** Blocks the clients of a new run. If that fails, unblocks them and returns the error, so that no journal remains. */
-async function blockOrRollBack({client, journal, saveJournal}: ReplacementRun): Promise<ToolError | undefined> {
+/** How to finish an interrupted run. It comes from the plan and the command line, not from the journal. */
+export interface ResumeOptions extends ReplaceOptions {
+  /** The items of the journal, with the definitions and permissions that apply now. */
+  items: ReplacementItem[]
+  /** Those that still have to be declared. The others only get their messages and bindings back. */
+  changedItems: readonly ItemRef[]
+}
+
+/**
+ * Finishes an interrupted run. An item that fails is rolled back, with a warning.
+ *
+ * @throws LeftoverMessagesError (3) after the run has finished, if a new queue could not accept all messages
+ * @throws ToolError as `replaceAll` and `ReplacementRun.recover` do
+ */
+export async function resumeRun(client: HttpClient, io: Io, unfinished: UnfinishedRun, options: ResumeOptions) {
+  const {items, changedItems, blockedUsers = [], defaultType} = options
+  const shovels = await listShovelsToStop(client, changedItems, options.shovels ?? [])
+  let failure: ToolError | undefined
+  const onItemDone = ({name}: ReplacementItem, error?: ToolError) => {
+    if (error instanceof LeftoverMessagesError) failure = error
+    else if (error && !(error instanceof IncompleteReplacementError))
+      io.warn(`Warning: ${isPartialFailure(error) ? '' : `${quoteName(name)} is unchanged: `}${error.message}`)
+  }
+  const resume = async (run: ReplacementRun) => {
+    const {journal} = run
+    io.warn(`Finishing ${describeJournal(journal)}, which was interrupted.`)
+    const newUsers = blockedUsers.filter((name) => unfinished.blockedUsers.every(({user}) => user !== name))
+    const keptOut = [...unfinished.blockedUsers, ...newUsers.map((user) => ({user}))]
+    Object.assign(journal, {items, keptOut, defaultType})
+    journal.hasStoppedShovels ||= shovels.length > 0
+    if (items.length === 0) return
+    await run.saveJournal()
+    const error = await stopClients(run, changedItems, shovels)
+    if (error) throw await rollBackAfter(run, error)
+    await replaceItems(run, {onItemDone})
+    await deletionMarks.clear(run.client, ({vhost, name}) => vhost === journal.vhost && isTemporary(name))
+  }
+  await ReplacementRun.recover(client, unfinished, (run) =>
+    restoringClients(client, io, run, shovels, () => resume(run)),
+  )
+  if (unfinished.journal.shovels?.length) io.error(`Warning: ${describeKeptShovels(unfinished)}.`)
+  if (failure) throw failure
+}
+
+/** Puts the queues of a run that cannot be resumed back in service. @returns the error to report */
+async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<ToolError> {
+  let error = new ToolError(cause.message, 'partial', {cause})
+  await abortQueues(run, undefined, (item, outcome) => {
+    if (outcome instanceof ToolError) error = createIncompleteError(item, cause)
+  })
+  return error
+}
+
+/** Stops the shovels and blocks the users, once it is certain that messages can be moved. @returns the error, if any */
+async function stopClients(run: ReplacementRun, changedItems: readonly ItemRef[], shovels: readonly Shovel[]) {
+  const {client, journal} = run
   try {
-    await blockClients(client, journal, saveJournal)
+    if (changedItems.some(({kind}) => kind === 'queue')) await assertShovelsWork(client, journal.vhost)
+    for (const shovel of shovels) await removeShovel(client, shovel)
+    await finishPendingMoves(client, journal.items)
+    await blockClients(run)
     return undefined
   } catch (error) {
-    if (!(error instanceof ToolError)) throw error
-    await unblockClients(client, journal).catch(() => Promise.reject(error))
+    if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
     return error
+  }
+}
+
+/**
+ * Runs `work`, and then unblocks the users and restores the shovels. If `work` fails, it does so only where that is safe.
+ *
+ * @param unguardedClient needed if the lease has been deleted with its virtual host
+ */
+async function restoringClients<T>(
+  unguardedClient: HttpClient,
+  io: Io,
+  run: ReplacementRun,
+  shovels: readonly Shovel[],
+  work: () => Promise<T>,
+): Promise<T> {
+  const {client, journal} = run
+  const restoreAfterFailure = async () => {
+    if (!(await vhosts.exists(client, journal.vhost))) return void (await unblockClients(unguardedClient, journal))
+    // Messages are dropped while a queue is missing, or an exchange lacks its bindings.
+    const objects = await inspectObjects(client, journal)
+    if (objects.some((each) => !each.exists || (each.item.kind === 'exchange' && each.hasTemporaryObject))) return
+    await unblockClients(client, journal)
+    await run.saveJournal()
+    await restoreShovels(client, shovels)
+    journal.hasStoppedShovels &&= shovels.length === 0
+  }
+  try {
+    const result = await work()
+    await unblockClients(client, journal)
+    await restoreShovels(client, shovels)
+    return result
+  } catch (error) {
+    if (error instanceof LeaseLostError || journal.keptOut.length + shovels.length === 0) throw error
+    await restoreAfterFailure().catch(ignoreError(ToolError))
+    const users = formatList(journal.keptOut.map(({user}) => `user ${quoteName(user)}`))
+    if (journal.keptOut.some(({limit}) => limit !== undefined))
+      io.error(`Warning: the clients of ${users} stay blocked until you run the command again, or with --abort.`)
+    else if (users) io.warn(`Note: the clients of ${users} can connect again.`)
+    if (journal.hasStoppedShovels) io.error(`Warning: ${stoppedShovelsWarning}.`)
+    throw error
   }
 }
 
@@ -96,47 +201,7 @@ function isAddressable(item: ReplacementItem, {onItemDone = () => {}}: ReplaceOp
   }
 }
 
-/**
- * Finishes the selected runs, if they were interrupted.
- *
- * @returns whether there were any
- * @throws LeftoverMessagesError (3) after all runs are finished, if a new queue could not accept all messages
- * @throws IncompleteReplacementError (3) if a run still cannot be finished
- * @throws ToolError (75) if a run is still active after a timeout
- */
-export async function recoverInterruptedRuns(client: HttpClient, io: Io, isSelected: JournalFilter): Promise<boolean> {
-  let leftoverError: LeftoverMessagesError | undefined
-  const hasRecovered = await ReplacementRun.recoverInterrupted(client, isSelected, async (run) => {
-    const error = await recoverRun(io, run)
-    leftoverError ??= error
-  })
-  if (leftoverError) throw leftoverError
-  return hasRecovered
-}
-
-async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessagesError | undefined> {
-  if (run.journal.isAborted) {
-    io.warn(`Rolling back ${describeJournal(run.journal)}, which was aborted.`)
-    await resumeAbort(run)
-    return undefined
-  }
-  const names = run.journal.items.map(({name}) => `'${name}'`)
-  const nameList = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} others` : ''}`
-  if (nameList) io.warn(`Finishing an earlier run that was interrupted while replacing ${nameList}.`)
-  let leftoverError: LeftoverMessagesError | undefined
-  const onItemDone = ({name}: ReplacementItem, error?: ToolError) => {
-    if (error instanceof LeftoverMessagesError) leftoverError = error
-    else if (error && !(error instanceof IncompleteReplacementError))
-      io.warn(`Warning: ${isPartialFailure(error) ? '' : `'${name}' is unchanged: `}${error.message}`)
-  }
-  await assertRequirements(run.client, toResumeRequirements(run.journal))
-  await blockClients(run.client, run.journal, run.saveJournal)
-  await replaceItems(run, {onItemDone})
-  await deletionMarks.clear(run.client, ({vhost, name}) => vhost === run.journal.vhost && isTemporary(name))
-  return leftoverError
-}
-
-/** Replaces the items while their clients are blocked, and then unblocks them. */
+/** Replaces the items while their clients are blocked. */
 async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   const {client} = run
   let remainingCount = run.journal.items.length
@@ -161,6 +226,5 @@ async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   // With a different default, clients that omit the queue type could not declare the new queues.
   if (remainingCount === 0 && defaultType !== undefined)
     await vhosts.update(client, vhost, {default_queue_type: defaultType})
-  await unblockClients(client, run.journal)
   return remainingCount === 0
 }

@@ -12,7 +12,7 @@ import {formatList} from '../../lib/text.js'
 import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
 import {isRmqctlObject, isTemporary} from '../messages/move/temporary.js'
 import {temporaryObjectName} from './item.js'
-import {type Journal, listJournals} from './journal.js'
+import {describeJournal, isEmpty, isVerified, type Journal, readJournals, type UnusableJournal} from './journal.js'
 import {isLeaseHeld} from './lease.js'
 
 const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
@@ -21,7 +21,7 @@ const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
   find: (journals) =>
     journals.map(({vhost, items, keptOut}) => {
       const names = items.map(({name}) => JSON.stringify(name))
-      const users = keptOut.map(({user}) => user)
+      const users = keptOut.filter(({limit}) => limit !== undefined).map(({user}) => user)
       const blockedClause = users.length > 0 ? `, and ${formatList(users, 3)} cannot connect` : ''
       return {
         objects: [vhostSubject(vhost)],
@@ -29,6 +29,13 @@ const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
         command: ['apply', '--abort', '-p', vhost],
       }
     }),
+}
+
+/** Any policymaker can cause these findings, so they do not fail the command. */
+const unverifiedJournalRule: DiagnosticRule<readonly UnusableJournal[]> = {
+  name: 'unverified-journal',
+  category: 'unknown',
+  find: (journals) => journals.map(({problem, command}) => ({objects: [], message: problem, command})),
 }
 
 /** A replaced queue and the temporary queue that still holds some of its messages. */
@@ -43,7 +50,7 @@ const leftoverMessagesRule: DiagnosticRule<readonly LeftoverMessages[]> = {
   find: (leftovers) =>
     leftovers.map(({queue: {vhost, name}, tempQueue}) => ({
       objects: [{kind: 'queue', vhost, name}],
-      message: `was full when it was replaced, so "${tempQueue.name}" still holds ${describeMessages(countOf(tempQueue))} for it`,
+      message: `was full when it was replaced, or its journal was lost, so "${tempQueue.name}" still holds ${describeMessages(countOf(tempQueue))} for it`,
       command: ['move_messages', '-p', vhost, '--', tempQueue.name, name],
     })),
 }
@@ -60,7 +67,12 @@ const interruptedDeletionRule: DiagnosticRule<readonly deletionMarks.DeletionMar
 }
 
 /** The rules that `findInterrupted` runs. */
-export const interruptionRules = [interruptedReplacementRule, leftoverMessagesRule, interruptedDeletionRule]
+export const interruptionRules = [
+  interruptedReplacementRule,
+  unverifiedJournalRule,
+  leftoverMessagesRule,
+  interruptedDeletionRule,
+]
 
 /**
  * Returns `doctor` findings for interrupted replacements that no run is finishing, messages left in temporary queues,
@@ -70,13 +82,25 @@ export const interruptionRules = [interruptedReplacementRule, leftoverMessagesRu
  */
 export async function findInterrupted(client: HttpClient, snapshot: Snapshot, vhost?: string): Promise<Finding[]> {
   const abandonedJournals: Journal[] = []
-  const storedJournals = await listJournals(client)
-  for (const {name, journal} of storedJournals)
-    if ((vhost ?? journal.vhost) === journal.vhost && !(await mayBeActive(client, journal.vhost, name)))
-      abandonedJournals.push(journal)
-  const leftovers = storedJournals.length === 0 ? await listLeftoverMessages(client, snapshot) : []
+  const runningJournals: Journal[] = []
+  const {journals, unusable} = await readJournals(client)
+  for (const stored of journals.filter(
+    ({journal}) => (vhost ?? journal.vhost) === journal.vhost && !isEmpty(journal),
+  )) {
+    const {name, journal} = stored
+    if (await mayBeActive(client, journal.vhost, name)) runningJournals.push(journal)
+    else if (await isVerified(client, stored)) abandonedJournals.push(journal)
+    else
+      unusable.push({
+        command: ['apply', '--abort', '--dry-run', '-p', journal.vhost],
+        problem: `the global parameter '${name}' says that ${describeJournal(journal)} is unfinished, but cannot be verified`,
+      })
+  }
+  const journaledKeys = new Set([...abandonedJournals, ...runningJournals].flatMap(({items}) => items.map(keyOf)))
+  const leftovers = (await listLeftoverMessages(client, snapshot)).filter(({queue}) => !journaledKeys.has(keyOf(queue)))
   return [
     ...runRules([interruptedReplacementRule], abandonedJournals),
+    ...runRules([unverifiedJournalRule], unusable),
     ...runRules([leftoverMessagesRule], leftovers),
     ...runRules([interruptedDeletionRule], await listStaleDeletionMarks(client, vhost)),
   ]

@@ -39,6 +39,8 @@ export interface ReplacementItem {
   pending?: PendingRequest
 }
 
+export type ItemRef = Pick<ReplacementItem, 'kind' | 'vhost' | 'name'>
+
 export interface PendingRequest {
   action: 'create' | 'delete'
   queue: string

@@ -1,215 +1,121 @@
 import * as parameters from '../../client/api/parameters.js'
-import * as session from '../../client/api/session.js'
-import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
-import {clock} from '../../lib/clock.js'
-import {HttpError} from '../../lib/errors.js'
-import type {Json} from '../../lib/json.js'
+import {ignoreStatus} from '../../lib/errors.js'
+import {isObject, type Json} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
-import {generateTemporaryName} from '../messages/move/temporary.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
+import {type ChecksumStore, computeChecksum, createPolicyStore, createUserStore} from '../checksums.js'
 import type {ReplacementItem} from './item.js'
-import {Lease, waitForLeaseRelease} from './lease.js'
-import {ForeignRunError, LeaseLostError} from './rollback.js'
+import {isJournal} from './journal_schema.js'
 
 /**
- * The state that another run needs to finish this one. It is stored on the broker as a global parameter before the
- * first change, so the field names are a persistent format.
+ * What another run needs to know to clean up after this one. It is stored on the broker as a global parameter before the
+ * first change, so the field names are a persistent format. Every policymaker can read and write it: it must hold no
+ * secret, and nothing may be done on its word alone; see `isVerified`.
  */
 export interface Journal {
   /** The virtual host of the items, which also contains the run's lease. */
   vhost: string
   items: ReplacementItem[]
-  /**
-   * The shovels that are stopped during the run. They would otherwise redeclare a missing queue with their own
-   * settings.
-   */
-  shovels: parameters.Parameter[]
-  /** The users who are blocked during the run, each with the previous connection limit (`null` for none). */
+  /** The users to block. Those who may be blocked now have their previous connection limit (`null` for none). */
   keptOut: {user: string; limit?: Json}[]
   /** The default queue type to set on the virtual host after all queues are replaced, before users are unblocked. */
   defaultType?: string | undefined
-  /** Whether --abort has begun. Its users are no longer blocked, so the rest may only be rolled back. */
-  isAborted?: boolean
+  /** Whether shovels of the run's definitions files may be deleted at the moment. */
+  hasStoppedShovels?: boolean | undefined
+  /** The shovels that a run of 1.0.0-rc.3 or earlier has deleted. They are kept for the operator, and never created. */
+  shovels?: Json[] | undefined
   /** The lease owner that last wrote the journal. Every run writes the journal before it changes anything else. */
   owner?: number
 }
 
-/** A journal and the name of its global parameter, which is also the name of the run's lease. */
-interface StoredJournal {
+/** A journal and the name of its global parameter, which is also the name of the run's lease and checksum store. */
+export interface StoredJournal {
   name: string
   journal: Journal
+  /** Set if the parameter does not exist yet; see `reconstructJournal`. */
+  isReconstructed?: true
 }
 
-export type JournalFilter = (journal: Journal) => boolean
-
-/** Finishes or aborts an interrupted run. */
-type Recover = (interruptedRun: ReplacementRun) => Promise<unknown>
-
-const purpose = 'replacing'
-const journalPrefix = `rmqctl-${purpose}-`
-
-/** A journaled run that replaces queues and exchanges. Another run can finish it once its lease has expired. */
-export class ReplacementRun {
-  /** The client for all requests of the run. Its writes fail with LeaseLostError once another run has taken over. */
-  readonly client: HttpClient
-  /** Set if something is left for a later run, although this one succeeds. */
-  keepsJournal = false
-  #lastWrite: Promise<unknown> = Promise.resolve()
-  #isWriteQueued = false
-
-  private constructor(
-    client: HttpClient,
-    readonly name: string,
-    private readonly lease: Lease,
-    readonly journal: Journal,
-  ) {
-    this.client = client.withGuard(lease.assertHeld)
-  }
-
-  /**
-   * Starts a run as soon as no other run concerns its objects.
-   *
-   * @param isConflicting whether another run does
-   * @param recover called first, for each such run that was interrupted
-   * @throws ToolError (75) if such a run is still active after a timeout
-   */
-  static async start(
-    client: HttpClient,
-    journal: Journal,
-    isConflicting: JournalFilter,
-    recover: Recover,
-  ): Promise<ReplacementRun> {
-    await ReplacementRun.recoverInterrupted(client, isConflicting, recover)
-    const name = generateTemporaryName(purpose)
-    const lease = await acquireLease(client, journal.vhost, name)
-    if (!lease) throw new LeaseLostError()
-    const run = new ReplacementRun(client, name, lease, journal)
-    if (await run.#isOnlyRun(isConflicting)) return run
-    await run.execute(async () => {})
-    await clock.sleep(1000 * Math.random())
-    return ReplacementRun.start(client, journal, isConflicting, recover)
-  }
-
-  /** If two conflicting runs start at the same time, at least one of them sees the other and must retry. */
-  async #isOnlyRun(isConflicting: JournalFilter): Promise<boolean> {
-    try {
-      await this.saveJournal()
-      return (await listJournals(this.client)).every(({name, journal}) => name === this.name || !isConflicting(journal))
-    } catch (error) {
-      await this.lease.release()
-      throw error
-    }
-  }
-
-  /**
-   * Calls `recover` for each of the selected runs, after its lease has expired. Other runs are not touched.
-   *
-   * @returns whether any run was selected
-   * @throws ToolError (75) if a selected run is still active after a timeout
-   */
-  static async recoverInterrupted(client: HttpClient, isSelected: JournalFilter, recover: Recover): Promise<boolean> {
-    const storedJournals = (await listJournals(client)).filter(({journal}) => isSelected(journal))
-    for (const storedJournal of storedJournals) await ReplacementRun.recover(client, storedJournal, recover)
-    return storedJournals.length > 0
-  }
-
-  /** Like `recoverInterrupted`, for one run. */
-  static async recover(client: HttpClient, storedJournal: StoredJournal, recover: Recover): Promise<void> {
-    while (!(await ReplacementRun.#recoverOne(client, storedJournal, recover)));
-  }
-
-  /** @returns true if the run is finished, false if another process is recovering it */
-  static async #recoverOne(client: HttpClient, {name, journal}: StoredJournal, recover: Recover) {
-    const {vhost} = await withoutMissingVhosts(client, journal)
-    await waitForLeaseRelease(client, {vhost, name})
-    const lease = await acquireLease(client, vhost, name)
-    if (!lease) return false
-    try {
-      // The run may have resumed in the meantime and completed normally.
-      const latestJournal = await findJournal(client, name)
-      if (!latestJournal) return true
-      const run = new ReplacementRun(client, name, lease, await withoutMissingVhosts(client, latestJournal))
-      await run.execute(() => recover(run))
-      return true
-    } finally {
-      await lease.release()
-    }
-  }
-
-  /** Writes the journal. Writes are serialized, and all calls made during one request share the next request. */
-  saveJournal = async (): Promise<void> => {
-    this.journal.owner = this.lease.owner
-    const write = () => {
-      this.#isWriteQueued = false
-      return parameters.setGlobal(this.client, {name: this.name, value: this.journal as unknown as Json})
-    }
-    if (!this.#isWriteQueued) this.#lastWrite = this.#lastWrite.then(write, write)
-    this.#isWriteQueued = true
-    await this.#lastWrite
-  }
-
-  /**
-   * Runs `work` and deletes the journal if it succeeds; otherwise the journal remains for the next run. Always releases
-   * the lease.
-   */
-  async execute<T>(work: () => Promise<T>): Promise<T> {
-    try {
-      const result = await work()
-      if (!this.keepsJournal) await parameters.clearGlobal(this.client, this.name)
-      return result
-    } finally {
-      await this.lease.release()
-    }
-  }
+/** A global parameter that has the name of a journal, but from which no run can be recovered. */
+export interface UnusableJournal {
+  /** The arguments of the rmqctl command to run next. */
+  command: string[]
+  /** A sentence that starts in lower case and has no final period. */
+  problem: string
 }
 
-const acquireLease = (client: HttpClient, vhost: string, name: string): Promise<Lease | undefined> =>
-  Lease.acquire(client, {vhost, name}, async () => (await findJournal(client, name))?.owner)
-
-const findJournal = async (client: HttpClient, name: string) =>
-  (await listJournals(client)).find((storedJournal) => storedJournal.name === name)?.journal
+export const journalPurpose = 'replacing'
+export const journalPrefix = `rmqctl-${journalPurpose}-`
 
 /**
- * Drops the items and shovels of virtual hosts that have been deleted.
- *
- * @throws ForeignRunError (77) if one is not listed and the user is not an administrator, for whom it may merely be hidden
+ * Reads the journals of active and interrupted runs, sorted by name: `GET /api/global-parameters`. There are none for
+ * users who may not read global parameters; they cannot write a journal either.
  */
-async function withoutMissingVhosts(client: HttpClient, journal: Journal): Promise<Journal> {
-  const vhostNames = (await vhosts.list(client, ['name'])).map(({name}) => name)
-  const missing = [journal, ...journal.shovels].find(({vhost}) => !vhostNames.includes(vhost))
-  if (!missing) return journal
-  const caller = await session.whoami(client)
-  if (!session.isAdministrator(caller))
-    throw new ForeignRunError(
-      `${describeJournal(journal)} needs vhost '${missing.vhost}', to which user '${caller.name}' has no access: ask an administrator.`,
-      'noPermission',
-    )
-  const shovels = journal.shovels.filter(({vhost}) => vhostNames.includes(vhost))
-  if (vhostNames.includes(journal.vhost)) return {...journal, shovels}
-  return {vhost: vhostNames[0] ?? journal.vhost, items: [], shovels, keptOut: journal.keptOut}
+export async function readJournals(
+  client: HttpClient,
+): Promise<{journals: StoredJournal[]; unusable: UnusableJournal[]}> {
+  const candidates = (await parameters.listGlobalByPrefix(client, journalPrefix).catch(ignoreStatus(401, 403))) ?? []
+  const journals: StoredJournal[] = []
+  const unusable: UnusableJournal[] = []
+  for (const {name, value} of candidates.sort((a, b) => compareBytes(a.name, b.name))) {
+    const journal: unknown = value
+    if (!/^[\w-]{1,64}$/.test(name) || !isJournal(journal))
+      unusable.push({
+        command: ['clear_global_parameter', name],
+        problem: `the global parameter ${quoteName(name)} is not a valid journal, and is ignored`,
+      })
+    else if (isEmpty(journal) && journal.shovels?.length)
+      unusable.push({command: ['list_global_parameters'], problem: describeKeptShovels({name, journal})})
+    else journals.push({name, journal})
+  }
+  return {journals, unusable}
 }
 
-/**
- * Lists the journals of active and interrupted runs, sorted by name. Returns an empty array for users who may not read
- * global parameters; they cannot write a journal either.
- */
-export async function listJournals(client: HttpClient): Promise<StoredJournal[]> {
-  const globalParameters = await parameters.listGlobal(client).catch((error) => {
-    if (HttpError.is(error, 401, 403)) return []
-    throw error
+/** Like `readJournals`, for the usable ones. They are well-formed, but may be forged. */
+export const listJournals = async (client: HttpClient): Promise<StoredJournal[]> =>
+  (await readJournals(client)).journals
+
+/** Whether a journal asks for nothing. It is empty while its checksum store is created or deleted. */
+export const isEmpty = ({items, keptOut}: Journal): boolean => items.length === 0 && keptOut.length === 0
+
+/** Omits the owner and the pending requests, which change often. A recovery checks the latter against the broker. */
+export const checksumOf = ({name, journal}: StoredJournal): string =>
+  computeChecksum({
+    ...journal,
+    name,
+    owner: undefined,
+    items: journal.items.map((item) => ({...item, pending: undefined})),
   })
-  return globalParameters
-    .filter(({name}) => name.startsWith(journalPrefix))
-    .sort((a, b) => compareBytes(a.name, b.name))
-    .map(({name, value}) => ({name, journal: value as unknown as Journal}))
-}
+
+/** Only an administrator may change the limits of a user and the settings of a virtual host. */
+export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
+  journal.keptOut.length > 0 || journal.defaultType !== undefined
+    ? createUserStore(client, name)
+    : createPolicyStore(client, journal.vhost, name)
+
+/** Whether a journal was written by a user who could make its changes without it. False for 1.0.0-rc.3 and earlier. */
+export const isVerified = async (client: HttpClient, stored: StoredJournal): Promise<boolean> =>
+  isEmpty(stored.journal) || (await checksumStoreOf(client, stored).read()).includes(checksumOf(stored))
+
+/** Quotes a name from a journal, so that it cannot add a line to the output. */
+export const quoteName = (name: string): string => `'${escapeLineForTerminal(name)}'`
 
 /** Describes a run, such as `the replacement of 'orders' and 'invoices' in vhost '/'`. */
-export const describeJournal = ({vhost, items}: Journal): string =>
-  `the replacement of ${
-    formatList(
-      items.map(({name}) => `'${name}'`),
-      3,
-    ) || 'objects'
-  } in vhost '${vhost}'`
+export function describeJournal({vhost, items}: Journal): string {
+  const names = items.map(({name}) => quoteName(name))
+  return `the replacement of ${formatList(names, 3) || 'objects'} in vhost ${quoteName(vhost)}`
+}
+
+/** Explains what to do about `Journal.shovels`, in a sentence without a final period. */
+export function describeKeptShovels({name, journal: {shovels = []}}: StoredJournal): string {
+  const names = shovels.map((shovel) =>
+    quoteName(isObject(shovel) && typeof shovel.name === 'string' ? shovel.name : ''),
+  )
+  return `the global parameter '${name}' holds shovels (${formatList(names, 3)}) that are not restored, because any policymaker can write it: review them with list_global_parameters, create yours with set_parameter, and then delete it with clear_global_parameter`
+}
+
+/** Explains `Journal.hasStoppedShovels`, without a final period. */
+export const stoppedShovelsWarning =
+  'shovels that use the replaced queues may be missing: apply the definitions files with --only parameters to restore them'

@@ -1,5 +1,5 @@
 import type {Requirements} from '../preflight.js'
-import type {Journal} from './journal.js'
+
 /** The messages wait in a quorum queue, and shovels move them. */
 export const queueReplacementRequirements: Requirements = {
   purpose: 'replace queues',
@@ -18,9 +18,3 @@ export const minGroupSize = 8
 /** Returns how many more queues a run needs room for: its lease, and the temporary queues of one group. */
 export const countAdditionalQueues = (replacedQueueCount: number): number =>
   1 + Math.min(replacedQueueCount, minGroupSize)
-
-/** Returns what is needed to finish an interrupted run. The broker may have changed since its plan. */
-export const toResumeRequirements = ({items, keptOut}: Journal): Requirements => ({
-  ...(items.some(({kind}) => kind === 'queue') ? queueReplacementRequirements : {purpose: 'replace exchanges'}),
-  blockedUsers: items.length > 0 ? keptOut.map(({user}) => user) : [],
-})

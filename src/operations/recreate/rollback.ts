@@ -1,5 +1,5 @@
 import {ToolError} from '../../lib/errors.js'
-import type {ReplacementItem} from './item.js'
+import {type ReplacementItem, temporaryObjectName} from './item.js'
 
 /** The replacement failed, and so did its rollback. The next run resumes it. */
 export class IncompleteReplacementError extends ToolError {}
@@ -16,9 +16,6 @@ export class QueueVanishedError extends ToolError {
     )
   }
 }
-
-/** A run concerns a virtual host that the user cannot see, so the user may neither finish nor abort it. */
-export class ForeignRunError extends ToolError {}
 
 /** Another run considers this one dead and has taken over its work. */
 export class LeaseLostError extends ToolError {
@@ -65,7 +62,11 @@ export async function replaceOrRollBack(
 /** @param error why the replacement failed, before its rollback failed too */
 export const createIncompleteError = ({kind, name}: ReplacementItem, error: ToolError) =>
   new IncompleteReplacementError(
-    `${error.message} The ${kind} '${name}' is partially replaced. No messages were lost: run the command again to finish it, or with --abort to roll it back and unblock its users.`,
+    `${error.message} The ${kind} '${name}' is partially replaced. No messages were lost: whatever it lacks is in '${temporaryObjectName({kind, name})}'. Fix the cause, then run the command again to finish it, or with --abort to roll it back.`,
     'partial',
     {cause: error},
   )
+
+/** For an object that is neither the old one nor the new one (2). */
+export const createRedeclaredError = ({name}: ReplacementItem) =>
+  new ToolError(`another client has declared '${name}' with different properties since the plan was made.`, 'differs')

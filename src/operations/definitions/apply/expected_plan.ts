@@ -43,7 +43,8 @@ const listRisks = ({changes}: JsonObject): string[] =>
       .map(({feature = ''}) => toCanonicalJson([vhost, name, feature])),
   )
 
-const toComparablePlan = ({cluster, changes}: JsonObject): JsonObject => ({
+const toComparablePlan = ({cluster, changes, recoveries = []}: JsonObject): JsonObject => ({
+  recoveries,
   cluster: cluster ?? '',
   changes: (changes as JsonObject[]).map((change) =>
     omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs', 'behaviour']),

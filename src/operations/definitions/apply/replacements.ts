@@ -44,6 +44,7 @@ async function replaceInVhost(client: HttpClient, changes: Change[], {io, signal
   try {
     const isComplete = await replaceAll(client, io, [...changesByItem.keys()], {
       blockedUsers: [...users],
+      shovels: replacements.flatMap(({shovels = []}) => shovels),
       defaultType: vhostChange?.item.default_queue_type as string | undefined,
       signal,
       onItemProgress: (item, progress) =>
@@ -59,7 +60,7 @@ async function replaceInVhost(client: HttpClient, changes: Change[], {io, signal
   } catch (error) {
     // If everything was replaced, users or shovels could not be restored. The next run restores them.
     const pendingChanges = changes.filter(({result}) => result === undefined)
-    for (const change of pendingChanges.length > 0 ? pendingChanges : changes.filter(({result}) => result === 'done'))
+    for (const change of changes.every(({result}) => result === 'done') ? changes : pendingChanges)
       recordFailure(change, error)
   } finally {
     for (const change of changes) change.isInFlight = false
@@ -67,7 +68,7 @@ async function replaceInVhost(client: HttpClient, changes: Change[], {io, signal
 }
 
 /** A queue whose file specifies no type keeps its current type. */
-function toReplacementItem({kind, item, live = {}, outage}: Change): ReplacementItem {
+export function toReplacementItem({kind, item, live = {}, outage}: Change): ReplacementItem {
   const toResourceDefinition = (source: JsonObject) => {
     const definition = toDefinition(kind, {...source, type: source.type ?? live.type ?? null})
     const {type, ...properties} = omitFields(definition, ['vhost', 'name'])

@@ -3,9 +3,8 @@ import * as session from '../../../client/api/session.js'
 import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ConfigError} from '../../../lib/errors.js'
-import type {Journal} from '../../recreate/journal.js'
+import type {Selection} from '../../recreate/recovery.js'
 import {kinds} from '../kinds/index.js'
-import type {DefinitionItem} from '../kinds/kind.js'
 import type {Difference} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
@@ -15,13 +14,16 @@ import {ItemFilter} from './item_filter.js'
 import {fetchLiveState} from './live_state.js'
 import type {PruneOptions} from './plan.js'
 import {type Change, createPlan, type Plan} from './plan.js'
-import {concernsRun} from './unfinished_runs.js'
+import {addShovelEffects} from './shovel_effects.js'
+import {planRecoveries} from './unfinished_runs.js'
 
 export interface ComparisonOptions extends PruneOptions {
   /** Selectors such as `queues` or `queues/^billing\.`. Default: all objects. */
   only?: readonly string[] | undefined
   /** Whether to exclude a change from the plan. */
   isExcluded?: (change: Change) => boolean
+  /** The queues and exchanges that the command line names. Default: those of the desired state. */
+  selection?: Selection
 }
 
 /** The result of comparing the desired state with the live state of a broker. */
@@ -31,18 +33,13 @@ export class Comparison {
     readonly plan: Plan,
     /** The values of resolved references, which must not appear in any message. */
     readonly secrets: ReadonlySet<string>,
-    /** Warnings about the files. */
-    readonly notes: readonly string[],
+    /** Warnings about the files and the broker. */
+    readonly notes: string[],
     /** Plans again against the current live state, to verify the applied changes. */
     readonly replan: (client: HttpClient) => Promise<Plan>,
     /** The changes that `isExcluded` removed from the plan. */
     readonly excludedChanges: readonly Change[],
-    /** The selected objects that must exist, and those that must not. */
-    private readonly listedItems: readonly DefinitionItem[],
   ) {}
-
-  /** Whether the plan is valid only after an unfinished replacement has been finished. */
-  dependsOn = (journal: Journal): boolean => concernsRun(journal, this.listedItems, this.plan.changes)
 
   /**
    * Loads definitions files and compares them with the broker. No request is sent if the files are invalid.
@@ -88,7 +85,11 @@ export class Comparison {
     const listedItems = [...desired.present.values(), ...desired.absent.values()].filter(({kind, item}) =>
       filter.matches(kind, item),
     )
-    return new Comparison(cluster, plan, desired.secrets, desired.notes, replan, excludedChanges, listedItems)
+    const shovelNotes = await addShovelEffects(client, listedItems, plan.changes)
+    const {recoveries, notes: journalNotes} = await planRecoveries(client, listedItems, plan, options.selection)
+    plan.recoveries = recoveries
+    const notes = [...new Set([...desired.notes, ...shovelNotes, ...journalNotes])]
+    return new Comparison(cluster, plan, desired.secrets, notes, replan, excludedChanges)
   }
 }
 

@@ -13,16 +13,20 @@ import {compareBehaviour} from '../../behaviour/compare.js'
 import {derivePreservingPolicies, describePreservingPolicies, type QueueTransition} from '../../behaviour/policies.js'
 import {fetchQueueStates, withoutMigration} from '../../behaviour/settings.js'
 import {isTemporary} from '../../messages/move/temporary.js'
+import {type Journal, listJournals} from '../../recreate/journal.js'
+import {describeOrphans} from '../../recreate/lost_journal.js'
+import {type Selection, selectsRun} from '../../recreate/recovery.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
 import {isPluginQueue, toQueueDefinition} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
+import {toResourceRef} from './live_state.js'
 
 export interface ConversionOptions {
   vhosts: readonly string[]
   /** The names of the queues to convert; empty for all queues. */
   names: readonly string[]
-  isMatch: (name: string) => boolean
+  selection: Selection
   /** Whether to convert a queue even if that breaks its clients. */
   ignoresClients: boolean
 }
@@ -42,10 +46,14 @@ export interface QuorumConversion {
  */
 export async function planQuorumConversion(client: HttpClient, options: ConversionOptions): Promise<QuorumConversion> {
   const [{rabbitmq_version: version}, liveVhosts] = await Promise.all([overview.get(client), vhost.list(client, [])])
+  const journals = await listJournals(client)
   const conversions = []
   for (const name of options.vhosts) {
     const defaultType = resolveDefaultType(liveVhosts.find((item) => item.name === name)?.default_queue_type, version)
-    conversions.push(await planVhostConversion(client, {name, defaultType, version}, options))
+    const unfinished = journals
+      .map(({journal}) => journal)
+      .filter((journal) => journal.vhost === name && selectsRun(options.selection, journal))
+    conversions.push(await planVhostConversion(client, {name, defaultType, version, unfinished}, options))
   }
   return {
     definitions: {
@@ -55,7 +63,9 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
       policies: conversions.flatMap(({policies}) => policies),
       queues: conversions.flatMap(({queues}) => queues),
     },
-    notes: [...new Set(conversions.flatMap(({notes}) => notes))],
+    notes: [
+      ...new Set(conversions.flatMap(({notes, queueRefs}) => [...notes, ...describeOrphans(queueRefs, journals)])),
+    ],
   }
 }
 
@@ -63,12 +73,14 @@ interface VhostInfo {
   name: string
   defaultType: string | undefined
   version: string
+  /** The journals that have a selected queue. The plan is applied only if they are verified or confirmed. */
+  unfinished: readonly Journal[]
 }
 
 async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, options: ConversionOptions) {
   const {name, version, defaultType: before} = vhostInfo
   const [liveQueues, states, rules, activity, hasRelaxedChecks] = await Promise.all([
-    queue.list(client, [name]),
+    listQueues(client, vhostInfo),
     fetchQueueStates(client, name),
     fetchPolicyRules(client, name).then(withoutMigration),
     fetchActivity(client, name),
@@ -110,16 +122,27 @@ async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, opt
     existingQueues: liveQueues.map(toQueueDefinition),
     includesFutureQueues: after !== before,
   })
+  const isConverting = convertedQueues.length > 0 || vhostInfo.unfinished.some((each) => each.defaultType === 'quorum')
   return {
-    vhosts: after === before || convertedQueues.length === 0 ? [] : [{name, default_queue_type: 'quorum'}],
+    vhosts: after === before || !isConverting ? [] : [{name, default_queue_type: 'quorum'}],
     policies: policies as unknown as JsonObject[],
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
+    queueRefs: liveQueues.map(toResourceRef),
     notes: [...notes, ...describePreservingPolicies(policies)],
   }
 }
 
+/** Lists the queues of a virtual host, and those that an interrupted run has deleted but not declared again. */
+async function listQueues(client: HttpClient, {name, unfinished}: VhostInfo): Promise<JsonObject[]> {
+  const queuesByName = new Map((await queue.list(client, [name])).map((item) => [item.name, item]))
+  for (const item of unfinished.flatMap(({items}) => items))
+    if (item.kind === 'queue' && !queuesByName.has(item.name))
+      queuesByName.set(item.name, queue.normalize({...item.from, vhost: name, name: item.name}))
+  return [...queuesByName.values()]
+}
+
 /** @throws ToolError (65) if a named queue does not exist or cannot be converted */
-function createQueueSelector(liveQueues: JsonObject[], vhostName: string, {names, isMatch}: ConversionOptions) {
+function createQueueSelector(liveQueues: JsonObject[], vhostName: string, {names, selection}: ConversionOptions) {
   for (const name of names) {
     const liveQueue = liveQueues.find((item) => item.name === name)
     if (!liveQueue) throw new ToolError(`there is no queue '${name}' in vhost '${vhostName}'.`, 'dataError')
@@ -128,7 +151,7 @@ function createQueueSelector(liveQueues: JsonObject[], vhostName: string, {names
     if (blocker !== undefined)
       throw new ToolError(`'${name}' cannot become a quorum queue: it is ${blocker}.`, 'dataError')
   }
-  return ({name}: JsonObject) => (names.length === 0 || names.includes(String(name))) && isMatch(String(name))
+  return ({name}: JsonObject) => selection.includes({kind: 'queue', vhost: vhostName, name: String(name)})
 }
 
 /**

@@ -15,6 +15,7 @@ import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors
 import type {JsonObject} from '../../../lib/json.js'
 import {emptyVolume, fetchQueueLimits, findLossReason, type QueueLimits} from '../../messages/move/capacity.js'
 import {fetchMessageBytes} from '../../messages/move/counts.js'
+import {listBlockedUsers} from '../../recreate/block_clients.js'
 import {listJournals} from '../../recreate/journal.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
@@ -135,7 +136,8 @@ async function addBlockedUsers(client: HttpClient, vhostName: string, changes: r
 
 /** The clients of these users are invisible now, and return as soon as the other run unblocks them. */
 async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): Promise<{user: string}[]> {
-  const blocked = (await listJournals(client)).flatMap(({journal}) => journal.keptOut)
+  const journaled = (await listJournals(client)).flatMap(({journal}) => journal.keptOut)
+  const blocked = (await listBlockedUsers(client, journaled).catch(ignoreStatus(401, 403))) ?? journaled
   const grants = blocked.length > 0 ? await permissions.listInVhost(client, vhost).catch(ignoreStatus(401, 403)) : []
   return blocked.filter(({user}) => grants?.some((grant) => grant.user === user) ?? true)
 }

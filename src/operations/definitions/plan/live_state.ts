@@ -1,5 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
+import type {ResourceRef} from '../../messages/move/counts.js'
 import {isRmqctlObject} from '../../messages/move/temporary.js'
 import {binding, exchange, kinds, permission, queue, user, vhost} from '../kinds/index.js'
 import type {DefinitionItem} from '../kinds/kind.js'
@@ -7,7 +8,11 @@ import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'
 
 /** The objects on a broker, for some kinds and virtual hosts, indexed by kind and key. */
 export class LiveState {
-  constructor(private readonly objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>) {}
+  constructor(
+    private readonly objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>,
+    /** The queues of rmqctl, which `objects` omits. */
+    readonly internalQueues: readonly ResourceRef[] = [],
+  ) {}
 
   /** @param item an item with at least its identity fields */
   find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.objects.get(kind)?.get(keyOf(kind, item))
@@ -32,14 +37,16 @@ export async function fetchLiveState(
   const requiredKinds = new Set(requestedKinds.flatMap((kind) => [kind, ...listDependencyKinds(kind)]))
   const liveVhosts = await vhost.list(client, [])
   const existingVhosts = [...vhosts].filter((name) => liveVhosts.some((liveVhost) => liveVhost.name === name))
+  let internalQueues: ResourceRef[] = []
   const fetchKind = async (kind: Kind): Promise<[Kind, Map<string, JsonObject>]> => {
     if (kind === vhost) return [kind, indexByKey(kind, liveVhosts)]
     const shouldFetch = requiredKinds.has(kind) && (existingVhosts.length > 0 || !isInVhost(kind))
     const items = shouldFetch ? await kind.list(client, existingVhosts) : []
+    if (kind === queue) internalQueues = items.filter(isInternalItem).map(toResourceRef)
     const visibleItems = items.filter((item) => !isInternalItem(item))
     return [kind, indexByKey(kind, visibleItems)]
   }
-  return new LiveState(new Map(await Promise.all(kinds.map(fetchKind))))
+  return new LiveState(new Map(await Promise.all(kinds.map(fetchKind))), internalQueues)
 }
 
 /**
@@ -68,5 +75,8 @@ export const listVhostNames = async (client: HttpClient): Promise<string[]> =>
 /** Objects that rmqctl is using, or needs in order to finish an interrupted run, are not part of the live state. */
 const isInternalItem = (item: JsonObject) =>
   [item.name, item.source, item.destination, item.user].some((name) => typeof name === 'string' && isRmqctlObject(name))
+
+/** Identifies a queue or an exchange. */
+export const toResourceRef = (item: JsonObject): ResourceRef => ({vhost: String(item.vhost), name: String(item.name)})
 
 const indexByKey = (kind: Kind, items: readonly JsonObject[]) => new Map(items.map((item) => [keyOf(kind, item), item]))

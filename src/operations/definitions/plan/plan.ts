@@ -4,6 +4,7 @@ import {describeMissing} from '../../../client/capabilities.js'
 import {isObject, type JsonObject} from '../../../lib/json.js'
 import type {BehaviourChange} from '../../behaviour/change.js'
 import type {EffectiveSettings} from '../../behaviour/settings.js'
+import type {ResourceRef} from '../../messages/move/counts.js'
 import {binding, byKindAndName, permission, user, vhost} from '../kinds/index.js'
 import type {DefinitionItem} from '../kinds/kind.js'
 import {isDefaultValue, isInVhost, type Kind, keyOf, nameOf, toDefinition} from '../kinds/kind.js'
@@ -13,6 +14,7 @@ import type {Override} from '../load/overrides.js'
 import {createMissingDependencyError, DependencyResolver, listDependencies} from './dependencies.js'
 import type {LiveState} from './live_state.js'
 import type {QueueLoss} from './queue_losses.js'
+import type {Recovery} from './unfinished_runs.js'
 
 export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
 
@@ -46,6 +48,8 @@ export interface Change {
    * as.
    */
   blockedUsers?: string[]
+  /** The shovels that are deleted while a queue is replaced, and then restored. */
+  shovels?: ResourceRef[]
   /** What may be lost while the object is replaced or updated, as clauses. */
   risks?: string[]
   /** How a replaced or migrated queue will behave differently, beyond what `differences` shows. */
@@ -73,6 +77,10 @@ export const keepsMessages = ({action, live, outage}: Change): boolean =>
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
 
 export interface Plan {
+  /** The interrupted runs that are ended first. */
+  recoveries: Recovery[]
+  /** The queues of rmqctl in the compared virtual hosts. */
+  internalQueues: readonly ResourceRef[]
   changes: Change[]
   /** The data that queues lose because their policies or arguments change. */
   losses: QueueLoss[]
@@ -92,6 +100,9 @@ export interface Plan {
   /** The changes made by `--override` files. */
   overrides: Override[]
 }
+
+/** Whether applying a plan would write to the broker. */
+export const hasWrites = ({recoveries, changes}: Plan): boolean => recoveries.length + changes.length > 0
 
 export interface PruneOptions {
   prune?: boolean
@@ -136,6 +147,8 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
   })
   const allChanges = [...changes, ...omitCascadingDeletions([...absentLiveItems, ...prunedItems]).map(toDeletion)]
   return {
+    recoveries: [],
+    internalQueues: live.internalQueues,
     changes: allChanges.sort(byKindAndName),
     losses: [],
     unchanged: comparisons.length - changes.length,

@@ -2,14 +2,15 @@ import type {Grant} from '../../../client/api/permissions.js'
 import * as session from '../../../client/api/session.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {countBy} from '../../../lib/collections.js'
+import {NothingChanged} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {Requirements, ResourceAccess} from '../../preflight.js'
 import {preflight} from '../../preflight.js'
-import {listShovelsToStop} from '../../recreate/block_clients.js'
 import {temporaryObjectName} from '../../recreate/item.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../recreate/requirements.js'
 import {binding, exchange, parameter, permission, queue} from '../kinds/index.js'
-import type {Change} from './plan.js'
+import type {Change, Plan} from './plan.js'
+import type {Recovery} from './unfinished_runs.js'
 
 /**
  * Checks that the broker and the user can carry out the changes of a plan. The features that single objects need are
@@ -17,17 +18,25 @@ import type {Change} from './plan.js'
  *
  * @throws NothingChanged (69, 77) as `preflight` does
  */
-export async function preflightPlan(client: HttpClient, changes: readonly Change[]): Promise<void> {
+export async function preflightPlan(client: HttpClient, plan: Plan): Promise<void> {
   const {name} = await session.whoami(client)
-  for (const requirements of listRequirements(changes, name)) await preflight(client, requirements)
-  const replacedQueues = changes.filter(({kind, action}) => kind === queue && action === 'replace')
-  await listShovelsToStop(
-    client,
-    replacedQueues.map(({item}) => ({kind: 'queue', vhost: String(item.vhost), name: String(item.name)})),
-  )
+  try {
+    for (const requirements of [...plan.recoveries.map(toRecoveryRequirements), ...listRequirements(plan, name)])
+      await preflight(client, requirements)
+  } catch (error) {
+    if (!(error instanceof NothingChanged) || plan.recoveries.length === 0) throw error
+    throw new NothingChanged(`${error.reason} To roll the interrupted run back instead, add --abort.`, error.exit)
+  }
 }
 
-function listRequirements(changes: readonly Change[], username: string): Requirements[] {
+const toRecoveryRequirements = ({run: {journal, objects}, blockedUsers}: Recovery): Requirements => ({
+  ...(objects.some(({item}) => item.kind === 'queue') && queueReplacementRequirements),
+  ...(journal.keptOut.length > 0 && {tag: 'administrator'}),
+  purpose: 'finish an interrupted replacement',
+  blockedUsers,
+})
+
+function listRequirements({changes, recoveries}: Plan, username: string): Requirements[] {
   const ownGrants = changes.filter(
     ({kind, action, item}) => kind === permission && action !== 'delete' && item.user === username,
   )
@@ -36,8 +45,15 @@ function listRequirements(changes: readonly Change[], username: string): Require
     replacements.filter(({kind}) => kind === queue),
     ({item}) => String(item.vhost),
   )
+  const existingCounts = countBy(
+    recoveries.flatMap(({run}) => run.objects).filter((each) => each.item.kind === 'queue' && each.hasTemporaryObject),
+    ({item}) => item.vhost,
+  )
   const additionalQueues = new Map(
-    [...replacedQueueCounts].map(([vhost, count]) => [vhost, countAdditionalQueues(count)]),
+    [...replacedQueueCounts].map(([vhost, count]) => [
+      vhost,
+      countAdditionalQueues(count) - (existingCounts.get(vhost) ?? 0),
+    ]),
   )
   const blockedUsers = [...new Set(replacements.flatMap((change) => change.blockedUsers ?? []))]
   const hasShovel = changes.some(
@@ -56,6 +72,10 @@ function listRequirements(changes: readonly Change[], username: string): Require
       needsStatistics: true,
     },
     blockedUsers.length > 0 && {purpose: 'disconnect clients', tag: 'administrator', blockedUsers},
+    replacements.some(({shovels}) => shovels) && {
+      purpose: 'restart the shovels of a replaced queue',
+      tag: 'administrator',
+    },
     hasShovel && {purpose: 'create shovels', plugins: ['rabbitmq_shovel']},
     {
       purpose: 'delete queues, exchanges and bindings',

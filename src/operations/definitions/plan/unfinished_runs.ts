@@ -1,10 +1,98 @@
 import {compileBytePattern} from '../../../client/api/byte_pattern.js'
-import {usesItem} from '../../recreate/block_clients.js'
-import {temporaryObjectName} from '../../recreate/item.js'
-import type {Journal} from '../../recreate/journal.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {formatList} from '../../../lib/text.js'
+import {type ItemRef, temporaryObjectName} from '../../recreate/item.js'
+import {describeJournal, isVerified, type Journal, quoteName, readJournals} from '../../recreate/journal.js'
+import {describeOrphans} from '../../recreate/lost_journal.js'
+import {inspectRun, listRecoverySteps, type Selection, selectsRun, type UnfinishedRun} from '../../recreate/recovery.js'
+import {usesItem} from '../../recreate/shovels.js'
 import {binding, exchange, operatorPolicy, parameter, policy, queue, user, vhost} from '../kinds/index.js'
-import type {DefinitionItem} from '../kinds/kind.js'
-import type {Change} from './plan.js'
+import {type DefinitionItem, keyOf} from '../kinds/kind.js'
+import type {Change, Plan, RequiredFlag} from './plan.js'
+
+/**
+ * The part of a plan that ends an interrupted run, before any other change. The plan decides what its objects become:
+ * one without a change only gets its messages and bindings back.
+ */
+export interface Recovery {
+  run: UnfinishedRun
+  /** The changes of the plan that create or replace the run's objects. */
+  changes: Map<ItemRef, Change>
+  /** The users to block for these changes. */
+  blockedUsers: string[]
+  /** The default queue type that the plan sets, if it is due with these changes. */
+  defaultType: string | undefined
+  /** Its writes besides those of `changes`, as clauses without control characters. */
+  steps: string[]
+  needs: RequiredFlag[]
+  result?: 'done'
+}
+
+const toKey = ({kind, vhost, name}: ItemRef) => keyOf(kind === 'queue' ? queue : exchange, {vhost, name})
+
+/** Selects the queues and exchanges among some definitions. */
+export function toSelection(items: readonly DefinitionItem[]): Selection {
+  const resources = items.filter(({kind}) => kind === queue || kind === exchange)
+  const keys = new Set(resources.map(({kind, item}) => keyOf(kind, item)))
+  return {
+    includes: (item) => keys.has(toKey(item)),
+    includesVhost: (name) => resources.some(({item}) => item.vhost === name),
+  }
+}
+
+/**
+ * Plans the recovery of the unfinished runs that a plan concerns, and changes nothing.
+ *
+ * @returns also notes about the journals that it leaves alone
+ */
+export async function planRecoveries(
+  client: HttpClient,
+  listedItems: readonly DefinitionItem[],
+  {changes, internalQueues}: Plan,
+  selection = toSelection([...listedItems, ...changes]),
+): Promise<{recoveries: Recovery[]; notes: string[]}> {
+  const {journals, unusable} = await readJournals(client)
+  const notes = [...unusable.map(({problem}) => problem), ...describeOrphans(internalQueues, journals)]
+  const recoveries: Recovery[] = []
+  for (const stored of journals) {
+    const {journal} = stored
+    const concernsObjects = selectsRun(selection, journal) || concernsRun(journal, listedItems, changes)
+    if (concernsObjects || (concernsUsers(journal, changes) && (await isVerified(client, stored))))
+      recoveries.push(toRecovery(await inspectRun(client, stored, selection), changes))
+    else if (selection.includesVhost(journal.vhost)) notes.push(`${describeJournal(journal)} is unfinished`)
+  }
+  return {recoveries, notes}
+}
+
+function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery {
+  const changesByKey = new Map(allChanges.map((change) => [keyOf(change.kind, change.item), change]))
+  const changes: Recovery['changes'] = new Map()
+  const needs = new Set<RequiredFlag>()
+  for (const {item, isReplaced, hasTemporaryObject} of run.objects) {
+    const change = changesByKey.get(toKey(item))
+    if (change && change.action !== 'delete') changes.set(item, change)
+    // A change does not count the messages in a temporary queue. The journal can ask for the flag, but not grant it.
+    const mayLoseMessages = change?.action === 'delete' || (item.allowsLoss && (change || isReplaced))
+    if (item.kind === 'queue' && hasTemporaryObject && mayLoseMessages) needs.add('allow-data-loss')
+  }
+  const journaledUsers = changes.size > 0 ? run.journal.keptOut.map(({user}) => user) : []
+  const connectedUsers = [...changes.values()].flatMap((change) => change.blockedUsers ?? [])
+  const blockedUsers = [...new Set([...journaledUsers, ...connectedUsers])]
+  const steps = listRecoverySteps(run, (item) => changes.has(item))
+  if (changes.size > 0) needs.add('replace')
+  if (blockedUsers.length > 0) needs.add('disconnect')
+  if (journaledUsers.length > 0)
+    steps.unshift(`temporarily blocks clients of ${formatList(journaledUsers.map(quoteName))}`)
+  const plannedType = changesByKey.get(keyOf(vhost, {name: run.journal.vhost}))?.item.default_queue_type
+  const defaultType = plannedType === run.journal.defaultType ? run.journal.defaultType : undefined
+  return {run, changes, blockedUsers, defaultType, steps, needs: [...needs]}
+}
+
+/** Whether a plan changes or blocks a user whom an unfinished replacement has blocked. */
+export const concernsUsers = ({keptOut}: Journal, changes: readonly Change[]): boolean =>
+  changes.some(({kind, item, blockedUsers}) =>
+    keptOut.some((blocked) => (kind === user ? blocked.user === item.name : blockedUsers?.includes(blocked.user))),
+  )
 
 /**
  * Whether a plan concerns the objects of an unfinished replacement, so that the live state is incomplete or a change
@@ -28,18 +116,13 @@ function refersToItem(journal: Journal, {kind, item}: DefinitionItem): boolean {
   if (kind === binding)
     return isReplaced('exchange', item.source) || isReplaced(item.destination_type, item.destination)
   if (kind === parameter)
-    return (
-      journal.shovels.some(({vhost, name}) => vhost === item.vhost && name === item.name) ||
-      journal.items.some((replaced) => usesItem({value: item.value ?? null}, replaced))
-    )
+    return journal.items.some((replaced) => usesItem({value: item.value ?? null}, replaced, 'local'))
   return isReplaced('exchange', item.exchange)
 }
 
 function affects(journal: Journal, change: Change): boolean {
   const {kind, action, item, live} = change
   if (kind === vhost) return item.name === journal.vhost && action !== 'update'
-  if (change.blockedUsers?.some((name) => journal.keptOut.some((blocked) => blocked.user === name))) return true
-  if (kind === user) return journal.keptOut.some((blocked) => blocked.user === item.name)
   if (kind !== policy && kind !== operatorPolicy) return refersToItem(journal, change)
   const names = journal.items.flatMap((replaced) => [replaced.name, temporaryObjectName(replaced)])
   const patterns = [item, live ?? item].map(({pattern}) => String(pattern))

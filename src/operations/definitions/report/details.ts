@@ -83,5 +83,6 @@ function describeEffects(change: Change): string[] {
   if (bindings.length > 0)
     effects.push(`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`)
   if (blockedUsers.length > 0) effects.push(`temporarily blocks clients of ${blockedUsers.join(', ')}`)
+  for (const {name} of change.shovels ?? []) effects.push(`temporarily deletes shovel ${escapeLineForTerminal(name)}`)
   return [...effects, ...risks]
 }

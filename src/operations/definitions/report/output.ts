@@ -6,6 +6,7 @@ import type {Output} from '../../../output/io.js'
 import {foldText} from '../../../output/terminal.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {Change, RequiredFlag} from '../plan/plan.js'
+import type {Recovery} from '../plan/unfinished_runs.js'
 import * as report from './report.js'
 
 const colors = {create: green, update: yellow, replace: yellow, delete: red, failed: red}
@@ -29,7 +30,7 @@ export function renderPlan(
     text: lines.map((line) => `${line}\n`).join(''),
     markdown: formatPlanMarkdown(cluster, groups, summary),
     object: fromJson(report.toPlanJson(cluster, plan)),
-    rows: plan.changes.map(toRow),
+    rows: [...plan.recoveries.map(toRecoveryRow), ...plan.changes.map(toRow)],
   }
 }
 
@@ -45,6 +46,17 @@ function formatPlanLines(stdout: Output, groups: Map<string, report.PlanEntry[]>
       .map((line) => (stdout.hasColor ? colors[tone](line) : line))
   return [...groups].flatMap(([heading, entries]) => [heading, ...entries.flatMap(formatEntry).flatMap(wrapAndColor)])
 }
+
+const toRecoveryRow = ({run, needs, result}: Recovery): Row =>
+  Object.entries({
+    action: 'recover',
+    kind: 'journal',
+    vhost: run.journal.vhost,
+    name: run.name,
+    needs: needs.join(' '),
+    result: result ?? '',
+    error: '',
+  })
 
 function toRow(change: Change): Row {
   const {action, kind, needs, result, error} = change

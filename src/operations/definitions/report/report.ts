@@ -8,8 +8,9 @@ import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {isInVhost, type Kind} from '../kinds/kind.js'
 import {describeItem} from '../load/naming.js'
 import {formatOverrides} from '../load/overrides.js'
-import type {Change, ChangeAction, Plan, RequiredFlag} from '../plan/plan.js'
+import {type Change, type ChangeAction, hasWrites, type Plan, type RequiredFlag} from '../plan/plan.js'
 import type {QueueLoss} from '../plan/queue_losses.js'
+import type {Recovery} from '../plan/unfinished_runs.js'
 import {describeChange, describeQueueLoss, redactDifference} from './details.js'
 
 /** Determines the color of an entry. */
@@ -32,28 +33,45 @@ export interface PlanEntry {
 const marks: Readonly<Record<ChangeAction, string>> = {create: '+', update: '~', replace: '±', delete: '-'}
 
 /** Lists the flags that a plan requires before it can be applied. */
-export const listRequiredFlags = ({changes, losses}: Plan): RequiredFlag[] =>
+export const listRequiredFlags = ({recoveries, changes, losses}: Plan): RequiredFlag[] =>
   (['replace', 'disconnect', 'allow-data-loss', 'ignore-clients'] as const).filter(
-    (flag) => changes.some(({needs}) => needs.includes(flag)) || (flag === 'allow-data-loss' && losses.length > 0),
+    (flag) =>
+      [...recoveries, ...changes].some(({needs}) => needs.includes(flag)) ||
+      (flag === 'allow-data-loss' && losses.length > 0),
   )
 
 /** Returns the entries of a plan, grouped by virtual host name. Cluster-wide objects come last, under `cluster`. */
-export function groupPlanEntries({changes, losses}: Plan): Map<string, PlanEntry[]> {
+export function groupPlanEntries({recoveries, changes, losses}: Plan): Map<string, PlanEntry[]> {
   const groups = groupBy(changes, ({kind, item}) => (isInVhost(kind) ? `vhost ${item.vhost}` : 'cluster'))
-  const names = [...groups.keys()].sort(
+  const recoveryGroups = groupBy(recoveries, ({run}) => `vhost ${run.journal.vhost}`)
+  const names = [...new Set([...groups.keys(), ...recoveryGroups.keys()])].sort(
     (a, b) => Number(a === 'cluster') - Number(b === 'cluster') || compareBytes(a, b),
   )
   return new Map(
     names.map((name) => [
       escapeLineForTerminal(name.replace(/^vhost (?!(vhost )*cluster$)/, '')),
       [
-        ...(groups.get(name) as Change[]).map(toChangeEntry),
+        ...(recoveryGroups.get(name) ?? []).map(toRecoveryEntry),
+        ...(groups.get(name) ?? []).map(toChangeEntry),
         ...losses.filter(({vhost}) => name === `vhost ${vhost}`).map(toLossEntry),
-        ...toBehaviourEntries(groups.get(name) as Change[]),
+        ...toBehaviourEntries(groups.get(name) ?? []),
       ],
     ]),
   )
 }
+
+const toRecoveryEntry = ({run, steps, needs}: Recovery): PlanEntry => ({
+  tone: 'update',
+  mark: marks.update,
+  isDestructive: run.distrustReason !== undefined || needs.some((flag) => flag !== 'replace'),
+  kind: 'journal',
+  title: run.name,
+  details: [
+    `ends an interrupted replacement${run.distrustReason ? ', if confirmed with --trust-journal' : ''}`,
+    ...steps,
+  ],
+  outcome: [],
+})
 
 const toChangeEntry = (change: Change): PlanEntry => ({
   tone: change.action,
@@ -145,20 +163,21 @@ const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
  * and the missing flags.
  */
 export function formatSummary(plan: Plan, missingFlags: readonly RequiredFlag[]): string[] {
-  const {changes, unchanged, unmanaged, builtIn, dangling} = plan
-  const isApplied = changes.some(({result}) => result !== undefined)
+  const {recoveries, changes, unchanged, unmanaged, builtIn, dangling} = plan
+  const isApplied = [...recoveries, ...changes].some(({result}) => result !== undefined)
   const countedChanges = isApplied ? changes.filter(({result}) => result === 'done') : changes
   const formatCount = (label: string, count?: number) => (count ? [`${count} ${label}`] : [])
   const byAction = countBy(countedChanges, ({action}) => action)
   const byResult = countBy(changes, ({result}) => result)
   const counts = [
+    ...formatCount(isApplied ? 'recovered' : 'to recover', recoveries.length),
     ...(Object.keys(verbs) as ChangeAction[]).flatMap((action) =>
       formatCount(verbs[action][isApplied ? 1 : 0], byAction.get(action)),
     ),
     ...formatCount('failed', byResult.get('failed')),
     ...formatCount('not started', byResult.get('skipped')),
   ]
-  const totals = [changes.length === 0 ? 'There is nothing to change' : counts.join(', ')]
+  const totals = [!hasWrites(plan) ? 'There is nothing to change' : counts.join(', ')]
   if (unchanged > 0) totals.push(`${unchanged} unchanged`)
   if (unmanaged > 0) totals.push(`${pluralize(unmanaged, 'unmanaged object')} ignored`)
 
@@ -188,6 +207,7 @@ export function toPlanJson(cluster: string, plan: Plan): JsonObject {
       ...pickIdentityFields(kind, item),
       fields,
     })),
+    ...(plan.recoveries.length > 0 && {recoveries: plan.recoveries.map(toRecoveryJson)}),
     changes: plan.changes.map(toChangeJson),
     losses: plan.losses.map((loss) => ({...loss, fields: loss.fields.map((field) => ({...field}))})),
   }
@@ -195,6 +215,15 @@ export function toPlanJson(cluster: string, plan: Plan): JsonObject {
 
 const pickIdentityFields = ({identity}: Kind, item: JsonObject): JsonObject =>
   Object.fromEntries(identity.map((field) => [field, item[field] as Json]))
+
+const toRecoveryJson = ({run, steps, result}: Recovery): JsonObject => ({
+  journal: run.name,
+  vhost: run.journal.vhost,
+  checksum: run.checksum,
+  trusted: run.distrustReason === undefined,
+  steps,
+  ...omitUndefined({result}),
+})
 
 function toChangeJson(change: Change): JsonObject {
   const {action, kind, item, differences, needs} = change
@@ -209,6 +238,7 @@ function toChangeJson(change: Change): JsonObject {
     ...pickIdentityFields(kind, item),
     fields,
     needs,
+    ...(change.shovels && {shovels: change.shovels.map((each) => ({...each}))}),
     ...(change.behaviour && {behaviour: change.behaviour.map((each) => ({...each}))}),
     ...omitUndefined({messages, consumers, outage, queues, bindings: bindings?.length, objection, result, error}),
   }

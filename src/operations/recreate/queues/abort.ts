@@ -1,9 +1,8 @@
 import {ToolError} from '../../../lib/errors.js'
-import {assertRequirements} from '../../preflight.js'
 import type {ReplacementItem} from '../item.js'
-import type {ReplacementRun} from '../journal.js'
+import type {ReplacementRun} from '../run.js'
 import {isReplaced, matchesDefinition} from './definition.js'
-import {type QueueGroup, type QueueReplacement, toReplacement} from './group.js'
+import {type QueueReplacement, toReplacement} from './group.js'
 import {splitIntoGroups} from './grouping.js'
 import {rollBackQueues} from './roll_back.js'
 import {ShovelScheduler} from './shovel_scheduler.js'
@@ -27,7 +26,7 @@ export async function abortQueues(
   let isComplete = true
   for (const items of splitIntoGroups(run.journal.items.filter(({kind}) => kind === 'queue'))) {
     const replacements = items.map(toReplacement)
-    const failures = await rollBackQueues(context, replacements, assertMovesPossible)
+    const failures = await rollBackQueues(context, replacements)
     for (const each of replacements) onItemDone(each.item, failures.get(each) ?? toOutcome(each))
     isComplete &&= failures.size === 0
   }
@@ -37,18 +36,8 @@ export async function abortQueues(
   })
 }
 
-/** An abort has no preflight check, because it must unblock the users in any case. */
-async function assertMovesPossible(group: QueueGroup): Promise<void> {
-  let check: Promise<void> | undefined
-  const requirements = {purpose: 'move the messages back', plugins: ['rabbitmq_shovel'], publishes: true} as const
-  await group.forEach(
-    group.members.filter(({hasTempQueue}) => hasTempQueue),
-    () => (check ??= assertRequirements(group.client, requirements)),
-  )
-}
-
 function toOutcome(replacement: QueueReplacement): AbortOutcome {
-  if (isReplaced(replacement)) return 'replaced'
   const {item, queue, wasDeletedByOthers} = replacement
-  return queue && matchesDefinition(queue, item.from) && !wasDeletedByOthers ? 'rolled back' : 'changed'
+  if (queue && matchesDefinition(queue, item.from)) return wasDeletedByOthers ? 'changed' : 'rolled back'
+  return isReplaced(replacement) ? 'replaced' : 'changed'
 }

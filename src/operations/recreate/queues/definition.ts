@@ -1,9 +1,9 @@
 import type {Queue} from '../../../client/api/queue.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import type {ReplacementItem, ResourceDefinition} from '../item.js'
+import {createRedeclaredError} from '../rollback.js'
 import type {QueueReplacement} from './group.js'
 
 /** The fields of a queue that `matchesDefinition` compares, and its name. */
@@ -40,8 +40,5 @@ export const toPlannedQueue = (name: string, {arguments: args}: ResourceDefiniti
 export async function assertAsPlanned(client: HttpClient, item: ReplacementItem, queue: Queue): Promise<void> {
   if (matchesDefinition(queue, item.from)) return
   await assertAvailable(client, item.vhost, [item.name])
-  throw new ToolError(
-    `another client has declared '${item.name}' with different properties since the plan was made.`,
-    'differs',
-  )
+  throw createRedeclaredError(item)
 }

@@ -6,8 +6,8 @@ import {ToolError} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import type {ResourceRef} from '../../messages/move/counts.js'
 import {type PendingRequest, type ReplacementItem, temporaryObjectName} from '../item.js'
-import type {ReplacementRun} from '../journal.js'
 import {LeaseLostError} from '../rollback.js'
+import type {ReplacementRun} from '../run.js'
 import type {ShovelScheduler} from './shovel_scheduler.js'
 
 /** What the phases know about one queue. It is not stored: another run reads it from the broker again. */

@@ -76,9 +76,10 @@ export async function prepareCapacityCheck(group: QueueGroup, destination: 'plan
         : {messages: (await fetchDepth(client, item)).messages, bytes: () => fetchMessageBytes(client, item)}
     if (dropsRejected && (await mayOverflow(limits.retention, incoming, current)))
       return `'${item.name}' lacks capacity for all messages, and the delivery-limit of an operator policy would drop those that it rejects`
-    // The plan has shown the TTL of the new queue, but not that of a queue that another client has declared.
-    return isPlanned
-      ? findDropReason(limits, incoming, current)
-      : findLossReason(client, limits, incoming, {...current, isIdle: true}, fetchPredicate)
+    const dropReason = isPlanned ? await findDropReason(limits, incoming, current) : undefined
+    // The plan has weighed the TTL of the new queue, but not for the messages of an interrupted run, and not that of a
+    // queue that another client has declared.
+    if (dropReason || (isPlanned && !group.context.run.isRecovered)) return dropReason
+    return findLossReason(client, limits, incoming, {...current, isIdle: true}, fetchPredicate)
   }
 }

@@ -1,12 +1,12 @@
 import {isPartialFailure, ToolError} from '../../../lib/errors.js'
 import type {ReplacementItem} from '../item.js'
-import type {ReplacementRun} from '../journal.js'
 import {
   createIncompleteError,
   type IncompleteReplacementError,
   LeftoverMessagesError,
   QueueVanishedError,
 } from '../rollback.js'
+import type {ReplacementRun} from '../run.js'
 import {assertAsPlanned, hasOldQueue, isReplaced} from './definition.js'
 import {discardUnavailableQueues} from './discard.js'
 import {CancelledError, confirmQuorumQueuesEmpty, drainOldQueues} from './drain.js'

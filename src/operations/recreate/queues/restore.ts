@@ -13,8 +13,13 @@ import {countReady, moveMessages} from './moves.js'
 /**
  * Moves everything back from the temporary queues. A member fails with LeftoverMessagesError (3) if its queue rejects
  * or would drop messages: the queue gets the bindings, and these messages stay in the temporary queue.
+ *
+ * @param moveBacklog moves a member's messages, before its bindings
  */
-export async function restoreQueues(group: QueueGroup): Promise<void> {
+export async function restoreQueues(
+  group: QueueGroup,
+  moveBacklog = (member: QueueReplacement): Promise<unknown> => moveMessages(group, member, 'back'),
+): Promise<void> {
   const {client, vhost} = group
   await sleepUntil(Math.max(...group.members.map(({durableAt}) => durableAt)))
   await refreshQueues(group)
@@ -31,8 +36,7 @@ export async function restoreQueues(group: QueueGroup): Promise<void> {
     if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
     const reason = await findCapacityProblem(member)
     // Messages are moved before bindings, to preserve their order.
-    if (!reason && (member.hasBacklog || (await countReady(client, tempQueue)) > 0))
-      await moveMessages(group, member, 'back')
+    if (!reason && (member.hasBacklog || (await countReady(client, tempQueue)) > 0)) await moveBacklog(member)
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name)
     if (reason) throw createLeftoverError(member, reason, await countReady(client, tempQueue))
     await moveRemainingMessages(group, member)

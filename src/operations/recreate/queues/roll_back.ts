@@ -1,6 +1,11 @@
-import {finishPendingMoves} from '../block_clients.js'
+import {ToolError} from '../../../lib/errors.js'
+import {fetchFreshDepth} from '../../messages/move/counts.js'
+import {assertRequirements} from '../../preflight.js'
+import {moveBindings} from '../bindings.js'
+import {finishPendingMoves} from '../shovels.js'
 import {type GroupContext, QueueGroup, type QueueReplacement} from './group.js'
 import {inspectQueues} from './inspect.js'
+import {moveMessages} from './moves.js'
 import {restoreQueues} from './restore.js'
 import {redeclareMissingQueues} from './swap.js'
 import {deleteTemporaryQueues} from './temporary_queue.js'
@@ -14,21 +19,37 @@ const finishMoves: Phase = ({client, members}) =>
     members.map(({item}) => item),
   )
 
+/** A queue gets its bindings back even if its messages cannot be moved, so that its clients can work again. */
+const restoreService: Phase = (group) => {
+  const {client} = group
+  const requirements = {purpose: 'move the messages back', plugins: ['rabbitmq_shovel'], publishes: true} as const
+  let check: Promise<void> | undefined
+  return restoreQueues(group, async (member) => {
+    try {
+      check ??= assertRequirements(client, requirements)
+      await check
+      await moveMessages(group, member, 'back')
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      await moveBindings(client, {...member.tempQueue, kind: 'queue'}, member.item.name)
+      if ((await fetchFreshDepth(client, member.tempQueue)).messages > 0) throw error
+    }
+  })
+}
+
 /**
  * Ends failed or interrupted replacements, and moves the messages and bindings back to the queues. A missing queue is
  * declared as it was. If the new queue exists already, it stays.
  *
- * @param check a phase that runs before anything is declared or moved
  * @returns the errors of those that could not be rolled back; their messages stay where they are
  * @throws LeaseLostError (3) if another run has taken over
  */
 export async function rollBackQueues(
   context: GroupContext,
   replacements: readonly QueueReplacement[],
-  check: Phase = async () => {},
 ): Promise<QueueGroup['failures']> {
   const group = new QueueGroup(context, replacements)
-  for (const phase of [finishMoves, inspectQueues, check, redeclareMissingQueues, restoreQueues, deleteTemporaryQueues])
+  for (const phase of [finishMoves, inspectQueues, redeclareMissingQueues, restoreService, deleteTemporaryQueues])
     await group.runPhase(phase)
   return group.failures
 }

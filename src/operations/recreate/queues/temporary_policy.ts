@@ -2,7 +2,7 @@ import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import * as policies from '../../../client/api/policies.js'
 import * as queues from '../../../client/api/queues.js'
 import {temporaryObjectName} from '../item.js'
-import type {ReplacementRun} from '../journal.js'
+import type {ReplacementRun} from '../run.js'
 
 // Temporary queues need a policy of their own, because other policies may limit all queues. A run sets one for all of
 // them, since the broker matches every queue of the virtual host again whenever a policy changes.

@@ -15,6 +15,7 @@ const testFiles: Record<string, string> = {
   'unsynchronised-mirror': 'test/cluster/doctor.test.ts',
   'limit-reached': 'test/safety/doctor.test.ts',
   'interrupted-replacement': 'test/safety/doctor.test.ts',
+  'unverified-journal': 'test/safety/untrusted_journals.test.ts',
   'messages-in-temporary-queue': 'test/safety/interrupted_conversions.test.ts',
   'interrupted-deletion': 'test/safety/interrupted_requests.test.ts',
 }

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import {countBy} from '../../../../src/lib/collections.js'
-import {recoverInterruptedRuns, replaceAll} from '../../../../src/operations/recreate/index.js'
+import {replaceAll} from '../../../../src/operations/recreate/index.js'
 import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/recreate/item.js'
 import {countAdditionalQueues} from '../../../../src/operations/recreate/requirements.js'
 import {useFakeClock} from '../../../helpers/clock.js'
@@ -110,7 +110,7 @@ describe('a group of queues', {timeout: 120_000}, () => {
       ['full', 'bound'].map((name) => `PUT /queues/${toTempName(name)}`).sort(),
     )
     expect(broker.startedShovels.map((shovel) => shovel['src-queue'])).toEqual(['full', toTempName('full')])
-    expect(new Set(broker.writes.filter((request) => request.startsWith('PUT /parameters/'))).size).toBe(1)
+    expect(new Set(broker.startedShovelNames).size).toBe(1)
     expect([...broker.queues.values()].map(({type}) => type)).toEqual(['quorum', 'quorum', 'quorum'])
     expect(broker.leftovers).toEqual([])
   })
@@ -244,7 +244,10 @@ describe('a group of queues', {timeout: 120_000}, () => {
     broker.policies.set(temp, {name: temp, pattern: `^${temp}$`, 'apply-to': 'queues', priority: 9, definition: {}})
     const items = [{...item, pending: {action: 'delete', queue: 'orders'}}]
     broker.globalParameters.set('rmqctl-replacing-1', {vhost: '/', items, shovels: [], keptOut: []})
-    await recoverInterruptedRuns(client, createTestContext().io, () => true)
+    const {stderr} = await run('convert_queues')
+    broker.addQueue('other')
+    const confirmation = stderr.trim().split(' ').slice(-2)
+    expect(await run('convert_queues', 'orders', ...confirmation)).toMatchObject({exitCode: 0})
     expectQueue('orders', 'quorum', ['m1', 'm2'])
     expect(broker.leftovers).toEqual([])
   })

@@ -1,7 +1,7 @@
-import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import type {ToolError} from '../../../../src/lib/errors.js'
-import {recoverInterruptedRuns, replaceAll} from '../../../../src/operations/recreate/index.js'
+import {type ReplaceOptions, replaceAll} from '../../../../src/operations/recreate/index.js'
 import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/recreate/item.js'
 import {
   IncompleteReplacementError,
@@ -10,9 +10,11 @@ import {
 } from '../../../../src/operations/recreate/rollback.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createTestContext} from '../../../helpers/context.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
 import {createSettings} from '../../../helpers/settings.js'
 
 mockNetwork()
@@ -45,9 +47,10 @@ const queueItem = (from: Arguments, to: Arguments): ReplacementItem => ({
 })
 
 /** @returns the error of the item, if it was not replaced */
-async function replace(item: ReplacementItem): Promise<ToolError | undefined> {
+async function replace(item: ReplacementItem, options: ReplaceOptions = {}): Promise<ToolError | undefined> {
   let failure: ToolError | undefined
   await replaceAll(client, createTestContext().io, [item], {
+    ...options,
     onItemDone: (_, error) => {
       failure = error
     },
@@ -123,15 +126,14 @@ describe('replacing a queue', () => {
   })
 
   it('is finished by the next run if the broker fails while the queue is deleted', async () => {
-    const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
-    onTestFinished(() => stderr.mockRestore())
     let isFailing = true
     broker.on(/^PUT \/queues\/orders/, () => (isFailing ? [500, {error: 'internal'}] : undefined))
     await expect(replace(queueItem(classic, quorum))).rejects.toThrow(IncompleteReplacementError)
     expect(['orders', holder].map(broker.getPayloads)).toEqual([undefined, all])
 
     isFailing = false
-    expect(await recoverInterruptedRuns(client, createTestContext().io, () => true)).toBe(true)
+    const file = writeDefinitionsFile('queues: [{name: orders, type: quorum}]')
+    expect(await run('apply', '--replace', file)).toMatchObject({exitCode: 0})
     expectQueue(quorum)
   })
 
@@ -147,12 +149,14 @@ describe('replacing a queue', () => {
     expect(later.filter((request) => !request.startsWith('PUT /queues/rmqctl-replacing-'))).toEqual([])
   })
 
-  it('stops a shovel on the queue meanwhile, and starts it again', async () => {
+  it('stops a shovel on the queue only if the plan names it, and starts it again', async () => {
     const definition = {'src-uri': 'amqp://', 'src-queue': 'orders', 'dest-uri': 'amqp://remote'}
     broker.shovels.set('export', definition)
     const runningAtDeletion: string[] = []
     broker.on(/^DELETE \/queues\/orders/, () => void runningAtDeletion.push(...broker.shovels.keys()))
-    expect(await replace(queueItem(classic, quorum))).toBeUndefined()
+    await expect(replace(queueItem(classic, quorum))).rejects.toThrow("the shovel 'export' uses the queue 'orders'")
+    expect(broker.writes).toEqual([])
+    expect(await replace(queueItem(classic, quorum), {shovels: [{vhost: '/', name: 'export'}]})).toBeUndefined()
     expect(runningAtDeletion).toEqual([])
     expect([...broker.shovels]).toEqual([['export', definition]])
   })

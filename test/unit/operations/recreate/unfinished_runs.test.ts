@@ -12,10 +12,10 @@ import {
   vhost,
 } from '../../../../src/operations/definitions/kinds/index.js'
 import type {Change} from '../../../../src/operations/definitions/plan/plan.js'
-import {concernsRun} from '../../../../src/operations/definitions/plan/unfinished_runs.js'
-import {areConflicting} from '../../../../src/operations/recreate/block_clients.js'
+import {concernsRun, concernsUsers} from '../../../../src/operations/definitions/plan/unfinished_runs.js'
 import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/recreate/item.js'
-import type {Journal} from '../../../../src/operations/recreate/journal.js'
+import {checksumOf, type Journal} from '../../../../src/operations/recreate/journal.js'
+import {areConflicting} from '../../../../src/operations/recreate/run.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
@@ -44,7 +44,6 @@ const shovel = {
 const createJournal = (): Journal => ({
   vhost: '/',
   items: [createItem('orders')],
-  shovels: [shovel],
   keptOut: [{user: 'web', limit: 5}],
 })
 
@@ -55,7 +54,7 @@ describe('two runs', () => {
     ['the same name in another vhost', {vhost: 'web', items: [createItem('orders', {vhost: 'web'})]}, false],
     ['an exchange of the same vhost', {items: [createItem('events', {kind: 'exchange'})]}, true],
     ['the same blocked user', {vhost: 'web', items: [], keptOut: [{user: 'web'}]}, true],
-    ['the other end of a stopped shovel', {items: [createItem('copy')]}, true],
+    ['a stopped shovel in the same vhost', {hasStoppedShovels: true}, true],
   ])('with %s', (_, overrides, isConflict) => {
     const other = {vhost: '/', items: [createItem('other')], shovels: [], keptOut: [{user: 'app'}], ...overrides}
     expect([areConflicting(createJournal(), other), areConflicting(other, createJournal())]).toEqual([
@@ -77,7 +76,7 @@ describe('a plan', () => {
     ['create', 'exchange', {name: 'orders'}, false],
     ['keep', 'binding', route, true],
     ['create', 'binding', {...route, destination_type: 'exchange'}, false],
-    ['keep', 'parameter', {name: 'feed'}, true],
+    ['keep', 'parameter', shovel, true],
     ['create', 'parameter', {name: 'new', value: {'src-uri': 'amqp://', 'src-queue': 'orders'}}, true],
     ['create', 'parameter', {name: 'new', value: {'src-uri': 'amqp://', 'src-queue': 'other'}}, false],
     ['create', 'policy', {pattern: '^ord'}, true],
@@ -91,7 +90,10 @@ describe('a plan', () => {
   ])('to %s the %s %j concerns a run: %s', (action, kindName, fields, expected) => {
     const entry = {kind: kinds[kindName], item: {vhost: '/', ...fields}}
     const changes = action === 'keep' ? [] : [{...entry, action} as unknown as Change]
-    expect(concernsRun(createJournal(), action === 'keep' ? [entry] : [], changes)).toBe(expected)
+    const journal = createJournal()
+    expect(concernsRun(journal, action === 'keep' ? [entry] : [], changes) || concernsUsers(journal, changes)).toBe(
+      expected,
+    )
   })
 })
 
@@ -103,7 +105,7 @@ describe('with an interrupted run', () => {
   beforeEach(() => {
     useFakeClock()
     broker = new FakeBroker()
-    broker.globalParameters.set(journalName, createJournal())
+    storeJournal(createJournal())
     broker.addExchange('events', 'direct')
     connectionLimit = 0
     broker.on(/^GET \/user-limits/, () => [200, [{user: 'web', value: {'max-connections': connectionLimit}}]])
@@ -113,6 +115,17 @@ describe('with an interrupted run', () => {
     })
     broker.on(/^DELETE \/connections/, () => [204])
   })
+
+  /** Stores a journal with its checksum, as an administrator's run does. */
+  function storeJournal(journal: Journal): void {
+    broker.globalParameters.set(journalName, journal)
+    broker.users.set(journalName, {name: journalName, tags: [checksumOf({name: journalName, journal})]})
+  }
+
+  const applyQueue = (fields: string, ...args: string[]) =>
+    run('apply', writeDefinitionsFile(`queues: [{name: orders, ${fields}}]`), ...args)
+  const rerun = (...args: string[]) => applyQueue('type: quorum', '--replace', '--disconnect', ...args)
+  const readConfirmation = ({stderr}: {stderr: string}) => /--trust-journal \w+/.exec(stderr)?.[0].split(' ') ?? []
 
   /** Puts the messages and the binding into the temporary queue. @param args those of `orders`, if it exists */
   function interrupt(args?: Record<string, string | number>): void {
@@ -134,13 +147,13 @@ describe('with an interrupted run', () => {
       ['the messages are in the temporary queue', () => interrupt(classic), 'is in its original state', 'classic'],
       ['the queue is missing', () => interrupt(), 'is in its original state', 'classic'],
       ['the new queue exists', () => interrupt(quorum), 'was already replaced', 'quorum'],
-    ])('restores messages, bindings, shovels and users if %s', async (_, arrange, result, type) => {
+    ])('restores messages, bindings and users if %s', async (_, arrange, result, type) => {
       arrange()
       const stdout = `queue 'orders' in vhost '/' ${result}: 3 messages in 'orders'\nUnblocked: user 'web'\n`
       expect(await abort()).toEqual({exitCode: 0, stdout, stderr: ''})
       expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual([type, payloads])
       expect(broker.bindings).toMatchObject([{source: 'events', destination: 'orders', routing_key: 'paid'}])
-      expect([connectionLimit, [...broker.shovels.keys()], broker.leftovers]).toEqual([5, ['feed'], []])
+      expect([connectionLimit, broker.leftovers]).toEqual([5, []])
     })
 
     it('unblocks the users and keeps the journal if the rollback fails, so that it can be repeated', async () => {
@@ -156,17 +169,12 @@ describe('with an interrupted run', () => {
       expect([connectionLimit, broker.shovels.size]).toEqual([5, 0])
       expect(broker.globalParameters.get(journalName)).toMatchObject({
         items: [{name: 'orders'}],
-        shovels: [shovel],
-        keptOut: [],
+        keptOut: [{user: 'web'}],
       })
 
       isFailing = false
       expect(await abort()).toMatchObject({exitCode: 0})
-      expect([broker.getPayloads('orders'), [...broker.shovels.keys()], broker.leftovers]).toEqual([
-        payloads,
-        ['feed'],
-        [],
-      ])
+      expect([broker.getPayloads('orders'), broker.leftovers]).toEqual([payloads, []])
     })
 
     it.each([
@@ -220,13 +228,9 @@ describe('with an interrupted run', () => {
     expect(broker.globalParameters.has(journalName)).toBe(!isAborted)
   })
 
-  it('only rolls back a run whose abort has begun, since its users are no longer blocked', async () => {
+  it('declares the queue as the file says, not as the journal does', async () => {
     interrupt()
-    broker.globalParameters.set(journalName, {...createJournal(), keptOut: [], isAborted: true})
-    expect(await run('apply', writeDefinitionsFile('queues: [{name: orders, type: classic}]'))).toMatchObject({
-      exitCode: 0,
-      stderr: expect.stringContaining("Rolling back the replacement of 'orders' in vhost '/', which was aborted."),
-    })
+    expect(await applyQueue('type: classic', '--replace', '--disconnect')).toMatchObject({exitCode: 0})
     expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual(['classic', payloads])
     expect(broker.leftovers).toEqual([])
   })
@@ -242,8 +246,6 @@ describe('with an interrupted run', () => {
   })
 
   describe('whose broker has changed since', () => {
-    const rerun = (...args: string[]) =>
-      run('apply', writeDefinitionsFile('queues: [{name: orders, type: quorum}]'), ...args)
     const raiseAlarm = () =>
       broker.on(/^GET \/health\/checks\/alarms/, () => [
         503,
@@ -280,7 +282,7 @@ describe('with an interrupted run', () => {
 
     it('does not delete a stream that has taken the place of the queue', async () => {
       broker.addQueue('orders', createMessages(3), {'x-queue-type': 'stream'})
-      expect((await rerun()).stderr).toMatch(/'orders' is unchanged.*it needs --replace and --allow-data-loss/s)
+      expect((await rerun()).stderr).toMatch(/nothing was changed: it needs --allow-data-loss/)
       expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual(['stream', payloads])
     })
 
@@ -327,9 +329,11 @@ describe('with an interrupted run', () => {
     expect(broker.writes).toEqual([])
   })
 
-  it('a dry run names it even if it cannot plan', async () => {
+  it('a dry run plans the conversion of a queue that the run has deleted', async () => {
     interrupt()
-    expect((await run('convert_queues', 'orders', '--dry-run')).stderr).toMatch(/^Note: .* is unfinished/)
+    const {exitCode, stdout} = await run('convert_queues', 'orders', '--dry-run')
+    expect(stdout).toMatch(/~ journal +rmqctl-replacing-1 .*\+ queue +orders +quorum/s)
+    expect([exitCode, broker.writes]).toEqual([0, []])
   })
 
   it('apply does not touch the run if --only leaves its objects out', async () => {
@@ -349,12 +353,128 @@ describe('with an interrupted run', () => {
   })
 
   it('apply does not claim that nothing was changed if it has finished the run', async () => {
-    interrupt()
-    const {exitCode, stderr} = await run('apply', writeDefinitionsFile('queues: [{name: orders, type: classic}]'))
-    expect({exitCode, stderr}).toEqual({
+    interrupt(classic)
+    expect(await applyQueue('arguments: {x-max-length: 2}', '--replace', '--disconnect')).toMatchObject({
       exitCode: 3,
-      stderr: expect.stringContaining('stopped after it had made changes: it needs --replace'),
+      stderr: expect.stringContaining('stopped after it had made changes: it needs --allow-data-loss'),
     })
     expect(broker.getPayloads('orders')).toEqual(payloads)
+  })
+
+  describe('the recovery', () => {
+    it('is part of the plan, and needs the options of a replacement', async () => {
+      interrupt()
+      const {exitCode, stdout, stderr} = await applyQueue('type: quorum')
+      expect(stdout).toContain(`moves the messages and bindings of '${temporary}' to queue 'orders'`)
+      expect(stdout).toContain("unblocks user 'web' (max-connections: 0 → 5)")
+      expect(stderr).toBe('Error: nothing was changed: it needs --replace and --disconnect.\n')
+      expect([exitCode, broker.writes]).toEqual([2, []])
+    })
+
+    it('is a difference, and is subject to --expect', async () => {
+      interrupt(quorum)
+      const file = writeDefinitionsFile('queues: [{name: orders, type: quorum}]')
+      const {exitCode, stdout} = await run('diff', file, '--formatter', 'json', '--exit-code')
+      expect(exitCode).toBe(2)
+      const {recoveries: _, ...withoutRecovery} = JSON.parse(stdout)
+      expect(await rerun('--expect', writeDefinitionsFile(JSON.stringify(withoutRecovery)))).toMatchObject({
+        exitCode: 2,
+      })
+      expect(broker.writes).toEqual([])
+      expect(await rerun('--expect', writeDefinitionsFile(stdout))).toMatchObject({
+        exitCode: 0,
+        stdout: expect.stringContaining('1 recovered'),
+      })
+      expect([connectionLimit, broker.getPayloads('orders'), broker.leftovers]).toEqual([5, payloads, []])
+    })
+
+    it('takes the permission to lose messages only from the command line', async () => {
+      const args = {...classic, 'x-message-ttl': 0}
+      const to = {durable: true, auto_delete: false, arguments: args}
+      storeJournal({...createJournal(), items: [createItem('orders', {to, allowsLoss: true})]})
+      interrupt(args)
+      expect((await applyQueue('arguments: {x-message-ttl: 0}')).stderr).toContain('it needs --allow-data-loss')
+      expect(await run('apply', '--abort')).toMatchObject({exitCode: 3})
+      expect(broker.getPayloads(temporary)).toEqual(payloads)
+    })
+
+    it('needs a confirmation for a queue that the command does not select, and does not replace that', async () => {
+      storeJournal({...createJournal(), items: [createItem('orders'), createItem('other')]})
+      interrupt()
+      broker.addQueue('other', [], classic)
+      const refusal = await rerun()
+      expect(refusal).toMatchObject({exitCode: 2, stderr: expect.stringContaining("does not select the queue 'other'")})
+      expect(await rerun(...readConfirmation(refusal))).toMatchObject({exitCode: 0})
+      expect(['orders', 'other'].map((name) => broker.queues.get(name)?.type)).toEqual(['quorum', 'classic'])
+    })
+
+    it('stops if the journal changes after the plan', async () => {
+      interrupt()
+      const forged = {...createJournal(), keptOut: [{user: 'web', limit: 999}]}
+      broker.on(/^PUT \/queues\/rmqctl-replacing/, () => void broker.globalParameters.set(journalName, forged))
+      expect((await rerun()).stderr).toContain('has changed since it was read')
+      expect([connectionLimit, broker.queues.has('orders')]).toEqual([0, false])
+    })
+  })
+
+  describe('whose journal another user has written', () => {
+    const forge = (fields: object) => broker.globalParameters.set(journalName, {...createJournal(), ...fields})
+    const lossy = {durable: true, auto_delete: false, arguments: {'x-message-ttl': 0}}
+    const route = {vhost: '/', source: 'events', destination: 'orders', destination_type: 'queue' as const}
+    const ownBinding = {...route, routing_key: '#', arguments: {}}
+
+    it.each<[string, Partial<Journal>]>([
+      ['an old definition', {items: [createItem('orders', {from: lossy})]}],
+      ['a new definition', {items: [createItem('orders', {to: lossy, allowsLoss: true})]}],
+      ['a binding', {items: [createItem('orders', {bindings: [ownBinding]})]}],
+      ['a limit', {keptOut: [{user: 'web', limit: null}]}],
+      ['a default queue type', {defaultType: 'stream'}],
+      ['a shovel', {shovels: [shovel]}],
+    ])('nothing is written after a change to %s', async (_, fields) => {
+      interrupt()
+      forge(fields)
+      for (const command of [rerun, () => run('apply', '--abort'), () => run('convert_queues', '--disconnect')])
+        expect(await command()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('--trust-journal')})
+      expect(broker.writes).toEqual([])
+    })
+
+    it('a confirmation holds only for the journal that was shown', async () => {
+      interrupt()
+      forge({keptOut: []})
+      const confirmation = readConfirmation(await rerun())
+      forge({keptOut: [{user: 'web', limit: 999}]})
+      expect(await rerun(...confirmation)).toMatchObject({exitCode: 2})
+      expect(broker.writes).toEqual([])
+    })
+
+    it.each([
+      ['a rerun', rerun],
+      ['--abort', (...args: string[]) => run('apply', '--abort', ...args)],
+    ])('%s neither creates nor discards the shovels in a confirmed journal of 1.0.0-rc.3', async (_, command) => {
+      interrupt()
+      forge({shovels: [shovel]})
+      const stderr = expect.stringContaining("holds shovels ('feed') that are not restored")
+      expect(await command(...readConfirmation(await command()))).toMatchObject({exitCode: 0, stderr})
+      expect(await command()).toMatchObject({exitCode: 0, stderr})
+      expect([broker.getPayloads('orders'), connectionLimit, broker.shovels.size]).toEqual([payloads, 5, 0])
+      expect(broker.globalParameters.get(journalName)).toMatchObject({items: [], shovels: [shovel]})
+    })
+
+    it.each<[string, object]>([
+      ['no list of items', {items: {}}],
+      ['an item in another vhost', {items: [createItem('orders', {vhost: 'web'})]}],
+      ['a definition with a name', {items: [{...createItem('orders'), from: {...lossy, name: 'other'}}]}],
+      [
+        'a binding of another queue',
+        {items: [createItem('orders', {bindings: [{...ownBinding, destination: 'spy'}]})]},
+      ],
+      ['a request for another queue', {items: [createItem('orders', {pending: {action: 'delete', queue: 'other'}})]}],
+      ['a limit that is no number', {keptOut: [{user: 'web', limit: {}}]}],
+    ])('it is reported and ignored if it has %s', async (_, fields) => {
+      broker.addQueue('orders', [], quorum)
+      forge(fields)
+      expect(await rerun()).toMatchObject({exitCode: 0, stderr: expect.stringContaining('is not a valid journal')})
+      expect(broker.writes).toEqual([])
+    })
   })
 })

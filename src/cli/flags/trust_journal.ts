@@ -1,0 +1,11 @@
+import * as Flags from '@oclif/core/flags'
+
+/** For the commands that resume a run. The value is a checksum, so that it confirms only what the user has seen. */
+export const trustJournalFlag = {
+  'trust-journal': Flags.string({
+    multiple: true,
+    helpValue: '<checksum>',
+    summary:
+      'Confirm the recovery of an interrupted run whose journal rmqctl cannot verify; the refusal shows the checksum',
+  }),
+}

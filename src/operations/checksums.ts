@@ -1,0 +1,84 @@
+import {createHash} from 'node:crypto'
+import {ignoreNotFound} from '../client/api/broker_errors.js'
+import * as policies from '../client/api/policies.js'
+import * as session from '../client/api/session.js'
+import * as users from '../client/api/users.js'
+import type {HttpClient} from '../client/http/client.js'
+import {isAccessDenied} from '../lib/errors.js'
+import {isObject, type Json, toCanonicalJson} from '../lib/json.js'
+
+// A journal is a global parameter, which every policymaker of every virtual host can write. So a run also stores the
+// journal's checksum, in an object that only a user with the rights for the journal's changes can write.
+
+/** Returns 128 bits of the SHA-256 of a value, in hexadecimal. Field order and `undefined` fields do not matter. */
+export const computeChecksum = (value: object): string =>
+  createHash('sha256')
+    .update(toCanonicalJson(withoutUndefined(value)))
+    .digest('hex')
+    .slice(0, 32)
+
+function withoutUndefined(value: unknown): Json {
+  if (Array.isArray(value)) return value.map(withoutUndefined)
+  if (!isObject(value)) return value as Json
+  const fields = Object.entries(value).filter(([, field]) => field !== undefined)
+  return Object.fromEntries(fields.map(([name, field]) => [name, withoutUndefined(field)]))
+}
+
+/** A temporary object that has the name of a journal, and holds its checksums. */
+export interface ChecksumStore {
+  /** Returns an empty array if the object does not exist, or if the user may not read it. */
+  read(): Promise<string[]>
+  write(checksums: readonly string[]): Promise<void>
+  /** Does nothing if the object does not exist. */
+  remove(): Promise<void>
+}
+
+/** For what only an administrator may do: the tags of a user without a password or permissions (`/api/users/{name}`). */
+export const createUserStore = (client: HttpClient, name: string): ChecksumStore => ({
+  read: async () => session.parseTags((await findIfVisible(users.get(client, name)))?.tags ?? []),
+  write: (checksums) => users.put(client, name, {password_hash: ''}, checksums.join()),
+  remove: () => ignoreNotFound(users.remove(client, name)),
+})
+
+/** For changes within a virtual host: the pattern of a policy that matches no queue (`/api/policies/{vhost}`). */
+export const createPolicyStore = (client: HttpClient, vhost: string, name: string): ChecksumStore => ({
+  async read() {
+    const vhostPolicies = await findIfVisible(policies.listInVhost(client, 'policies', vhost))
+    return vhostPolicies?.find((policy) => policy.name === name)?.pattern.match(/[0-9a-f]{32}/g) ?? []
+  },
+  write: (checksums) =>
+    policies.set(client, 'policies', vhost, name, {
+      pattern: `^rmqctl-checksum-${checksums.join('-')}$`,
+      'apply-to': 'queues',
+      priority: 0,
+      // The broker rejects an empty definition. This key has no effect on a queue.
+      definition: {'alternate-exchange': name},
+    }),
+  remove: () => ignoreNotFound(policies.clear(client, 'policies', vhost, name)),
+})
+
+const findIfVisible = <T>(request: Promise<T>): Promise<T | undefined> =>
+  ignoreNotFound(request).catch((error) => (isAccessDenied(error) ? undefined : Promise.reject(error)))
+
+/** Writes the versions of one journal so that, whichever request fails, the broker has the stored version's checksum. */
+export class ChecksumWriter {
+  /** The checksums of the versions that the broker may have. */
+  #candidates: string[]
+  #lastStored: string | undefined
+
+  /** @param initial the checksum of a journal that the run takes over */
+  constructor(initial?: string) {
+    this.#candidates = initial === undefined ? [] : [initial]
+  }
+
+  /** Stores a checksum if it has changed, and then calls `writeJournal`. Calls must not overlap. */
+  async write(store: ChecksumStore, checksum: string, writeJournal: () => Promise<unknown>): Promise<void> {
+    if (checksum !== this.#lastStored) {
+      this.#candidates = [...new Set([...this.#candidates, checksum])]
+      await store.write(this.#candidates)
+      this.#lastStored = checksum
+    }
+    await writeJournal()
+    this.#candidates = [checksum]
+  }
+}

@@ -1,0 +1,59 @@
+import {isObject, type Json, type JsonObject} from '../../lib/json.js'
+import {isRmqctlObject} from '../messages/move/temporary.js'
+import {temporaryObjectName} from './item.js'
+import type {Journal} from './journal.js'
+
+type Value = Json | undefined
+
+/** Whether a value has the shape of a journal, and each of its items refers only to itself and its temporary object. */
+export function isJournal(value: unknown): value is Journal {
+  if (!isObject(value)) return false
+  const {vhost, items, keptOut, defaultType = 'classic', shovels = []} = value
+  return (
+    isName(vhost) &&
+    isListOf(items, (item) => item.vhost === vhost && isItem(item)) &&
+    isListOf(keptOut, ({user, limit = null}) => isName(user) && (limit === null || isInteger(limit))) &&
+    isName(defaultType) &&
+    Array.isArray(shovels)
+  )
+}
+
+function isItem({kind, vhost, name, from, to, bindings = [], pending}: JsonObject): boolean {
+  if ((kind !== 'queue' && kind !== 'exchange') || !isName(name) || isRmqctlObject(name)) return false
+  const isOwnBinding = (binding: JsonObject) =>
+    binding.vhost === vhost &&
+    binding.destination === name &&
+    binding.destination_type === 'queue' &&
+    isName(binding.source) &&
+    typeof binding.routing_key === 'string' &&
+    isObject(binding.arguments)
+  const isOwnRequest = ({action, queue}: JsonObject) =>
+    (action === 'create' || action === 'delete') && (queue === name || queue === temporaryObjectName({kind, name}))
+  return (
+    isDefinition(from) &&
+    isDefinition(to) &&
+    isListOf(bindings, isOwnBinding) &&
+    (pending === undefined || (isObject(pending) && isOwnRequest(pending)))
+  )
+}
+
+/** A definition is sent to the broker, where a further field such as `vhost` could select another object. */
+function isDefinition(value: Value): boolean {
+  if (!isObject(value)) return false
+  const {durable, auto_delete, internal = false, type = '', arguments: args, ...otherFields} = value
+  return (
+    isObject(args) &&
+    [durable, auto_delete, internal].every((flag) => typeof flag === 'boolean') &&
+    [type, args['x-queue-type'] ?? ''].every((text) => typeof text === 'string') &&
+    Object.keys(otherFields).length === 0
+  )
+}
+
+/** Whether a value can be a segment of a request's path. */
+const isName = (value: Value): value is string =>
+  typeof value === 'string' && !['', '.', '..'].includes(value) && value.length <= 1024
+
+const isInteger = (value: Value) => typeof value === 'bigint' || Number.isInteger(value)
+
+const isListOf = (value: Value, isValid: (element: JsonObject) => boolean): boolean =>
+  Array.isArray(value) && value.every((element) => isObject(element) && isValid(element))

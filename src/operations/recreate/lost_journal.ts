@@ -1,0 +1,57 @@
+import * as queues from '../../client/api/queues.js'
+import {keyOf} from '../../client/api/snapshot.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {shellJoin} from '../../lib/shell_quote.js'
+import {computeChecksum} from '../checksums.js'
+import type {ResourceRef} from '../messages/move/counts.js'
+import {type ReplacementItem, temporaryObjectName} from './item.js'
+import {journalPrefix, type StoredJournal} from './journal.js'
+import {waitForLeaseRelease} from './lease.js'
+import {definitionFields} from './queues/definition.js'
+
+// Any policymaker can delete a journal. The temporary queues still have the messages and bindings, and their names tell
+// which queues they belong to.
+
+function selectOrphans(allQueues: readonly ResourceRef[], journals: readonly StoredJournal[]): ResourceRef[] {
+  const items = journals.flatMap(({journal}) => journal.items)
+  const journaledKeys = new Set(items.map((item) => keyOf({vhost: item.vhost, name: temporaryObjectName(item)})))
+  return allQueues.filter((queue) => /^rmqctl-queue-[0-9a-f]{16}$/.test(queue.name) && !journaledKeys.has(keyOf(queue)))
+}
+
+/** Returns a note, without a final period, for each temporary queue that no journal accounts for. */
+export const describeOrphans = (allQueues: readonly ResourceRef[], journals: readonly StoredJournal[]): string[] =>
+  selectOrphans(allQueues, journals).map(
+    ({vhost, name}) =>
+      `the temporary queue '${name}' has no journal, and may hold the messages and bindings of a replaced queue: once that queue exists, run ${shellJoin(['apply', '--abort', '-p', vhost])}`,
+  )
+
+/**
+ * Builds a journal for the queues of a virtual host whose temporary queues have none. It is not stored yet.
+ *
+ * @returns `undefined` if there are no such queues
+ * @throws ToolError (75) if a run is active in the virtual host, since they may belong to it
+ */
+export async function reconstructJournal(
+  client: HttpClient,
+  vhost: string,
+  journals: readonly StoredJournal[],
+): Promise<StoredJournal | undefined> {
+  const allQueues = (await queues.list(client, vhost, definitionFields)).map((queue) => ({...queue, vhost}))
+  const orphanNames = new Set(selectOrphans(allQueues, journals).map(({name}) => name))
+  const items = allQueues
+    .filter(({name}) => orphanNames.has(temporaryObjectName({kind: 'queue', name})))
+    .map(
+      ({name, durable, auto_delete, arguments: args}): ReplacementItem => ({
+        kind: 'queue',
+        vhost,
+        name,
+        // The old definition is unknown. With one that has no limits, all limits of the queue are checked.
+        from: {durable, auto_delete, arguments: {'x-queue-type': 'classic'}},
+        to: {durable, auto_delete, arguments: {...args}},
+      }),
+    )
+  if (items.length === 0) return undefined
+  await waitForLeaseRelease(client, {vhost, name: journalPrefix})
+  const journal = {vhost, items, keptOut: []}
+  return {name: `${journalPrefix}${computeChecksum(journal)}`, journal, isReconstructed: true}
+}

@@ -1,0 +1,146 @@
+import * as exchanges from '../../client/api/exchanges.js'
+import * as queues from '../../client/api/queues.js'
+import * as session from '../../client/api/session.js'
+import * as vhosts from '../../client/api/vhosts.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {ToolError} from '../../lib/errors.js'
+import {toCanonicalJson} from '../../lib/json.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
+import {listBlockedUsers} from './block_clients.js'
+import {matchesExchange} from './exchange.js'
+import {type ItemRef, type ReplacementItem, temporaryObjectName} from './item.js'
+import {checksumOf, describeJournal, isVerified, type Journal, quoteName, type StoredJournal} from './journal.js'
+import {definitionFields, matchesDefinition} from './queues/definition.js'
+
+/** The objects that a command line names. */
+export interface Selection {
+  includes(item: ItemRef): boolean
+  /** Decides for a run that has no items left. */
+  includesVhost(name: string): boolean
+}
+
+/** Whether a command line names one of the objects of a run. */
+export const selectsRun = ({includes, includesVhost}: Selection, {vhost, items}: Journal): boolean =>
+  items.length === 0 ? includesVhost(vhost) : items.some(includes)
+
+/** An item of a journal, with its state on the broker. */
+interface InspectedObject {
+  item: ReplacementItem
+  exists: boolean
+  /** Whether it matches the journal's new definition. */
+  isReplaced: boolean
+  hasTemporaryObject: boolean
+}
+
+/** A journal that has been checked against the broker and the command line. */
+export interface UnfinishedRun extends StoredJournal {
+  checksum: string
+  /** Why a recovery requires `--trust-journal`, as a clause. `undefined` if it can run unattended. */
+  distrustReason: string | undefined
+  /** Empty if the virtual host has been deleted. */
+  objects: InspectedObject[]
+  /** The journal's virtual host, or another one if it has been deleted. */
+  leaseVhost: string
+  /** The journal's users whose connection limit is 0. */
+  blockedUsers: Journal['keptOut']
+}
+
+/**
+ * Checks a journal against the broker, and changes nothing.
+ *
+ * @throws ToolError (77) if the user is not an administrator, and its virtual host may merely be hidden
+ */
+export async function inspectRun(
+  client: HttpClient,
+  stored: StoredJournal,
+  selection: Selection,
+): Promise<UnfinishedRun> {
+  const {journal} = stored
+  const vhostNames = (await vhosts.list(client, ['name'])).map(({name}) => name)
+  const hasVhost = vhostNames.includes(journal.vhost)
+  const caller = await session.whoami(client)
+  const isAdministrator = session.isAdministrator(caller)
+  if (!hasVhost && !isAdministrator)
+    throw new ToolError(
+      `${describeJournal(journal)} needs vhost ${quoteName(journal.vhost)}, to which user '${caller.name}' has no access: ask an administrator.`,
+      'noPermission',
+    )
+  return {
+    ...stored,
+    checksum: checksumOf(stored),
+    distrustReason: await findDistrustReason(client, stored, selection),
+    objects: hasVhost ? await inspectObjects(client, journal) : [],
+    leaseVhost: hasVhost ? journal.vhost : (vhostNames[0] ?? journal.vhost),
+    blockedUsers: isAdministrator ? await listBlockedUsers(client, journal.keptOut) : [],
+  }
+}
+
+async function findDistrustReason(client: HttpClient, stored: StoredJournal, {includes}: Selection) {
+  if (stored.isReconstructed) return 'its journal is missing, so check list_user_limits for users that it has blocked'
+  if (!(await isVerified(client, stored)))
+    return `its journal cannot be verified: an earlier version of rmqctl or any policymaker may have written it (if it is forged, run clear_global_parameter ${stored.name})`
+  const unselected = stored.journal.items.find((item) => !includes(item))
+  return unselected && `this command does not select the ${unselected.kind} ${quoteName(unselected.name)}`
+}
+
+/** Reads the state of the items of a journal, with one listing for each kind. */
+export async function inspectObjects(client: HttpClient, {vhost, items}: Journal): Promise<InspectedObject[]> {
+  const has = (kind: string) => items.some((item) => item.kind === kind)
+  const byName = <T extends {name: string}>(objects: T[]) => new Map(objects.map((object) => [object.name, object]))
+  const live = {
+    queue: byName(has('queue') ? await queues.list(client, vhost, definitionFields) : []),
+    exchange: byName(has('exchange') ? await exchanges.list(client, vhost, [...definitionFields, 'internal']) : []),
+  }
+  return items.map((item) => {
+    const [queue, exchange] = [live.queue.get(item.name), live.exchange.get(item.name)]
+    return {
+      item,
+      exists: live[item.kind].has(item.name),
+      isReplaced:
+        item.kind === 'queue'
+          ? queue !== undefined && matchesDefinition(queue, item.to)
+          : matchesExchange(exchange, item.to),
+      hasTemporaryObject: live[item.kind].has(temporaryObjectName(item)),
+    }
+  })
+}
+
+/**
+ * Lists what a recovery writes on the word of a journal, as clauses without control characters.
+ *
+ * @param isPlanned whether a change of the plan declares an object instead
+ */
+export function listRecoverySteps(run: UnfinishedRun, isPlanned: (item: ItemRef) => boolean = () => false): string[] {
+  const steps: string[] = []
+  for (const {item, exists, hasTemporaryObject} of run.objects) {
+    const subject = `${item.kind} '${item.name}'`
+    const contents = item.kind === 'queue' ? 'messages and bindings' : 'bindings and topic permissions'
+    if (!exists)
+      steps.push(`declares ${subject} as ${toCanonicalJson(item.from)}${isPlanned(item) ? ' if its change fails' : ''}`)
+    if (hasTemporaryObject) steps.push(`moves the ${contents} of '${temporaryObjectName(item)}' to ${subject}`)
+    if (item.pending) steps.push(`deletes queue '${item.pending.queue}' if it is half declared or half deleted`)
+    for (const {source, routing_key: key, arguments: args} of item.bindings ?? [])
+      steps.push(`binds ${subject} to exchange '${source}' with the key '${key}' and ${toCanonicalJson(args)}`)
+  }
+  for (const {user, limit} of run.blockedUsers)
+    steps.push(`unblocks user '${user}' (max-connections: 0 → ${limit ?? 'none'})`)
+  steps.push(
+    run.journal.shovels?.length
+      ? 'deletes its temporary objects, and keeps the shovels in the journal without creating them'
+      : 'deletes the journal and its temporary objects',
+  )
+  return steps.map(escapeLineForTerminal)
+}
+
+/**
+ * Returns why a run may not be recovered, as a sentence that starts in lower case, or `undefined` if it may.
+ *
+ * @param trustedChecksums the values of `--trust-journal`; `undefined` for a command without that option
+ */
+export function findTrustProblem(run: UnfinishedRun, trustedChecksums: readonly string[] | undefined) {
+  if (run.distrustReason === undefined || trustedChecksums?.includes(run.checksum)) return undefined
+  const advice = trustedChecksums
+    ? `To confirm the steps above, add --trust-journal ${run.checksum}`
+    : 'First resume it, or roll it back with apply --abort'
+  return `${describeJournal(run.journal)} is unfinished, and ${run.distrustReason}. ${advice}`
+}

@@ -1,0 +1,185 @@
+import {ignoreNotFound} from '../../client/api/broker_errors.js'
+import * as parameters from '../../client/api/parameters.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
+import {ToolError} from '../../lib/errors.js'
+import type {Json} from '../../lib/json.js'
+import {ChecksumWriter, computeChecksum, createPolicyStore, createUserStore} from '../checksums.js'
+import {generateTemporaryName} from '../messages/move/temporary.js'
+import type {ReplacementItem} from './item.js'
+import {
+  checksumOf,
+  checksumStoreOf,
+  describeJournal,
+  isEmpty,
+  isVerified,
+  type Journal,
+  journalPurpose,
+  listJournals,
+  type StoredJournal,
+} from './journal.js'
+import {Lease, waitForLeaseRelease} from './lease.js'
+import type {UnfinishedRun} from './recovery.js'
+import {LeaseLostError} from './rollback.js'
+
+/** A journaled run that replaces queues and exchanges. Another run can finish it once its lease has expired. */
+export class ReplacementRun {
+  /** The client for all requests of the run. Its writes fail with LeaseLostError once another run has taken over. */
+  readonly client: HttpClient
+  /** Whether another process began the run, so that no plan has accounted for the messages in its temporary queues. */
+  readonly isRecovered: boolean
+  /** Set if something is left for a later run, although this one succeeds. */
+  keepsJournal = false
+  readonly #checksums: ChecksumWriter
+  #lastWrite: Promise<unknown> = Promise.resolve()
+  #isWriteQueued = false
+
+  private constructor(
+    client: HttpClient,
+    readonly name: string,
+    private readonly lease: Lease,
+    readonly journal: Journal,
+    recoveredChecksum?: string,
+  ) {
+    this.client = client.withGuard(lease.assertHeld)
+    this.isRecovered = recoveredChecksum !== undefined
+    this.#checksums = new ChecksumWriter(recoveredChecksum)
+  }
+
+  /**
+   * Starts a run as soon as no other run concerns its objects or users.
+   *
+   * @throws ToolError (75) if such a run is still active after a timeout, (2) if it was interrupted
+   */
+  static async start(client: HttpClient, journal: Journal): Promise<ReplacementRun> {
+    const name = generateTemporaryName(journalPurpose)
+    for (const other of await listConflicts(client, {name, journal})) {
+      await waitForLeaseRelease(client, {vhost: other.journal.vhost, name: other.name})
+      if (await findJournal(client, other.name))
+        throw new ToolError(`${describeJournal(other.journal)} is unfinished: resume or abort it first.`, 'differs')
+    }
+    const lease = await acquireLease(client, journal.vhost, name)
+    if (!lease) throw new LeaseLostError()
+    const run = new ReplacementRun(client, name, lease, journal)
+    if (await run.#isOnlyRun()) return run
+    await run.execute(async () => {})
+    await clock.sleep(1000 * Math.random())
+    return ReplacementRun.start(client, journal)
+  }
+
+  /** If two conflicting runs start at the same time, at least one of them sees the other and must retry. */
+  async #isOnlyRun(): Promise<boolean> {
+    try {
+      await this.#writeEmptyJournal()
+      await this.saveJournal()
+      return (await listConflicts(this.client, this)).length === 0
+    } catch (error) {
+      await this.execute(async () => {}).catch(() => {})
+      throw error
+    }
+  }
+
+  /**
+   * Takes over a run once its lease has expired, and executes `work`. The journal's own permissions to lose messages are
+   * dropped.
+   *
+   * @returns `undefined` if another process has finished the run in the meantime
+   * @throws ToolError (75) if the run is still active after a timeout, or if its journal is not the one that was checked
+   */
+  static async recover<T>(
+    client: HttpClient,
+    {name, journal, checksum, leaseVhost, objects, isReconstructed}: UnfinishedRun,
+    work: (run: ReplacementRun) => Promise<T>,
+  ): Promise<T | undefined> {
+    let lease: Lease | undefined
+    while (!lease) {
+      await waitForLeaseRelease(client, {vhost: leaseVhost, name})
+      lease = await acquireLease(client, leaseVhost, name)
+    }
+    try {
+      const latest = (await findJournal(client, name)) ?? (isReconstructed && journal)
+      if (!latest) return undefined
+      if (computeChecksum(latest) !== computeChecksum(journal))
+        throw new ToolError(`the journal '${name}' has changed since it was read: run the command again.`, 'temporary')
+      const items = objects.map(({item}) => ({...item, allowsLoss: false, discardsIfUnavailable: false}))
+      const run = new ReplacementRun(client, name, lease, {...latest, items}, checksum)
+      return await run.execute(() => work(run))
+    } finally {
+      await lease.release()
+    }
+  }
+
+  /** Writes the journal. Writes are serialized, and all calls made during one request share the next request. */
+  saveJournal = async (): Promise<void> => {
+    const write = () => {
+      this.#isWriteQueued = false
+      // Other steps may change their items between the two requests.
+      const journal = {...this.journal, items: this.journal.items.map((item) => ({...item}))}
+      return this.#checksums.write(checksumStoreOf(this.client, this), checksumOf(this), () => this.#write(journal))
+    }
+    if (!this.#isWriteQueued) this.#lastWrite = this.#lastWrite.then(write, write)
+    this.#isWriteQueued = true
+    await this.#lastWrite
+  }
+
+  #write = (journal: Journal) =>
+    parameters.setGlobal(this.client, {
+      name: this.name,
+      value: {...journal, owner: this.lease.owner} as unknown as Json,
+    })
+
+  /** An empty journal needs no checksum, and lets the next run find the checksum store if this one is killed. */
+  #writeEmptyJournal = () =>
+    this.#write({vhost: this.journal.vhost, items: [], keptOut: [], shovels: this.journal.shovels})
+
+  /**
+   * Runs `work` and deletes the journal if it succeeds; otherwise the journal remains for the next run. Always releases
+   * the lease.
+   */
+  async execute<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      const result = await work()
+      if (!this.keepsJournal) await this.#deleteJournal()
+      return result
+    } finally {
+      await this.lease.release()
+    }
+  }
+
+  async #deleteJournal(): Promise<void> {
+    const {client, name, journal} = this
+    await this.#writeEmptyJournal()
+    for (const store of [createUserStore(client, name), createPolicyStore(client, journal.vhost, name)])
+      if ((await store.read()).length > 0) await store.remove()
+    if (!journal.shovels?.length) await ignoreNotFound(parameters.clearGlobal(client, name))
+  }
+}
+
+const acquireLease = (client: HttpClient, vhost: string, name: string): Promise<Lease | undefined> =>
+  Lease.acquire(client, {vhost, name}, async () => (await findJournal(client, name))?.owner)
+
+const findJournal = async (client: HttpClient, name: string) =>
+  (await listJournals(client)).find((storedJournal) => storedJournal.name === name)?.journal
+
+/** Whether two runs would get in each other's way: they share an object or a blocked user. */
+export function areConflicting(a: Journal, b: Journal): boolean {
+  // The bindings of a replaced exchange are moved away from all queues of the virtual host.
+  const sharesObject = (item: ReplacementItem) =>
+    b.items.some((other) => item.kind === 'exchange' || other.kind === 'exchange' || item.name === other.name)
+  // A shovel that one run restores may use a queue of the other, and would declare it while it is missing.
+  const mayShareShovel = [a, b].some((each) => each.hasStoppedShovels) && ![a, b].some(isEmpty)
+  return (
+    (a.vhost === b.vhost && (a.items.some(sharesObject) || mayShareShovel)) ||
+    a.keptOut.some(({user}) => b.keptOut.some((other) => other.user === user))
+  )
+}
+
+/** Only a verified journal can hold up a run in another virtual host. */
+async function listConflicts(client: HttpClient, {name, journal}: StoredJournal): Promise<StoredJournal[]> {
+  const conflicts: StoredJournal[] = []
+  for (const other of await listJournals(client)) {
+    if (other.name === name || !areConflicting(journal, other.journal)) continue
+    if (other.journal.vhost === journal.vhost || (await isVerified(client, other))) conflicts.push(other)
+  }
+  return conflicts
+}

@@ -1,0 +1,131 @@
+import * as bulk from '../../client/api/bulk.js'
+import * as parameters from '../../client/api/parameters.js'
+import * as shovels from '../../client/api/shovels.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {ToolError, UnknownOutcome} from '../../lib/errors.js'
+import {isObject, type JsonObject} from '../../lib/json.js'
+import {awaitAll} from '../../lib/parallel.js'
+import {poll} from '../../lib/poll.js'
+import {shellJoin} from '../../lib/shell_quote.js'
+import {fetchDepth, type ResourceRef} from '../messages/move/counts.js'
+import {removeShovel, waitForShovel} from '../messages/move/shovel.js'
+import {generateTemporaryName, isTemporary} from '../messages/move/temporary.js'
+import {type ItemRef, temporaryObjectName} from './item.js'
+import {quoteName} from './journal.js'
+
+/** The runtime parameter of a dynamic shovel. Its value may contain passwords. */
+export type Shovel = parameters.Parameter
+
+/** Lists the dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters`. */
+export const listShovels = async (client: HttpClient): Promise<Shovel[]> =>
+  (await parameters.list(client)).filter(({component}) => component === 'shovel')
+
+export const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost && a.name === b.name
+
+/**
+ * Whether the source or the destination of a shovel has the names of a replaced queue or its temporary queue.
+ *
+ * @param location `local` for an end whose URI has no host, and so is in this cluster; `remote` for the others
+ */
+export function usesItem({value}: Pick<Shovel, 'value'>, item: ItemRef, location: 'local' | 'remote'): boolean {
+  if (item.kind !== 'queue' || !isObject(value)) return false
+  const names: unknown[] = [item.name, temporaryObjectName(item)]
+  const sides = ['src', 'dest'].filter((side) => names.includes(value[`${side}-queue`]))
+  return sides
+    .flatMap((side) => value[`${side}-uri`])
+    .flatMap((uri) => (typeof uri === 'string' && shovels.parseUri(uri)) || [])
+    .some(({address, vhost}) => (vhost || '/') === item.vhost && (address === '') === (location === 'local'))
+}
+
+/** Whether a shovel is one with which rmqctl moves messages in an item's virtual host. */
+const isTemporaryShovel = (shovel: Shovel, {vhost}: ItemRef) => shovel.vhost === vhost && isTemporary(shovel.name)
+
+/** Whether a shovel would declare a replaced queue with its own settings while that is missing. */
+export const mustStop = (shovel: Shovel, item: ItemRef): boolean =>
+  !isTemporaryShovel(shovel, item) && usesItem(shovel, item, 'local')
+
+/** Explains why a queue cannot be replaced, and what to do, without a final period. */
+export function describeUnmanagedShovel({vhost, name}: ResourceRef, item: ItemRef): string {
+  const format = (command: string, ...args: string[]) => shellJoin([command, '-p', vhost, ...args])
+  return `the shovel ${quoteName(name)} uses the queue ${quoteName(item.name)}, and no definitions file of this command could restore it: save its value from ${format('list_parameters')}, delete it with ${format('clear_parameter', 'shovel', name)}, and restore it afterwards with ${format('set_parameter', 'shovel', name, 'VALUE')}`
+}
+
+/**
+ * Lists the shovels that must be deleted while the items are replaced.
+ *
+ * @param planned those that the plan has announced
+ * @throws ToolError (2) if there is another one
+ */
+export async function listShovelsToStop(
+  client: HttpClient,
+  items: readonly ItemRef[],
+  planned: readonly ResourceRef[],
+): Promise<Shovel[]> {
+  if (!items.some(({kind}) => kind === 'queue')) return []
+  const result: Shovel[] = []
+  for (const shovel of await listShovels(client)) {
+    const item = items.find((each) => mustStop(shovel, each))
+    if (!item) continue
+    if (!planned.some(isSameShovel(shovel))) throw new ToolError(`${describeUnmanagedShovel(shovel, item)}.`, 'differs')
+    result.push(shovel)
+  }
+  return result
+}
+
+/** Creates the shovels that this process has deleted, unless someone has done so. Requires the administrator tag. */
+export async function restoreShovels(client: HttpClient, stoppedShovels: readonly Shovel[]): Promise<void> {
+  const liveShovels = stoppedShovels.length > 0 ? await listShovels(client) : []
+  const missingShovels = stoppedShovels.filter((shovel) => !liveShovels.some(isSameShovel(shovel)))
+  // An administrator can import a shovel without permissions in its virtual host.
+  if (missingShovels.length > 0) await bulk.create(client, 'parameters', missingShovels as unknown as JsonObject[])
+}
+
+const probeTimeoutMs = 30_000
+
+/**
+ * Proves that the broker can run a shovel: the plugin may be enabled although its supervisor is dead (seen on 4.2.5). The
+ * shovel is to move no messages, so it deletes itself as soon as it has connected.
+ *
+ * @throws ToolError (69) if it does not
+ */
+export async function assertShovelsWork(client: HttpClient, vhost: string): Promise<void> {
+  const name = generateTemporaryName('move')
+  const uri = shovels.toLocalUri(vhost)
+  const definition = {
+    'src-uri': uri,
+    'src-exchange': 'amq.direct',
+    'src-exchange-key': name,
+    'src-delete-after': 0,
+    'dest-uri': uri,
+    // 3.8.19 crashes on a count of 0 if the shovel may reconnect.
+    'reconnect-delay': 0,
+  }
+  await shovels.start(client, vhost, name, definition, {hasPermissions: true}).catch((error) => {
+    if (!UnknownOutcome.findInCauses(error)) throw error
+  })
+  const hasEnded = async () => !(await shovels.isDefined(client, vhost, name))
+  const wait = () => poll(hasEnded, {until: Boolean, intervalMs: 100, timeoutMs: probeTimeoutMs})
+  if (await client.waitFor('a test shovel to start', wait)) return
+  await removeShovel(client, {vhost, name})
+  throw new ToolError(
+    `the broker did not start a test shovel in vhost '${vhost}': check the limits of the virtual host and the broker's log.`,
+    'unavailable',
+  )
+}
+
+/**
+ * Waits for the temporary shovels that an earlier step or command left running on the items' queues, and deletes them.
+ */
+export async function finishPendingMoves(client: HttpClient, items: readonly ItemRef[]): Promise<void> {
+  if (!items.some(({kind}) => kind === 'queue')) return
+  const isPending = (shovel: Shovel) =>
+    items.some((item) => isTemporaryShovel(shovel, item) && usesItem(shovel, item, 'local'))
+  await awaitAll((await listShovels(client)).filter(isPending).map((shovel) => finishMove(client, shovel)))
+}
+
+async function finishMove(client: HttpClient, {vhost, name, value}: Shovel): Promise<void> {
+  const source = {vhost, name: String((value as JsonObject)['src-queue'])}
+  const initialDepth = await fetchDepth(client, source).catch(() => undefined)
+  if (initialDepth) await waitForShovel(client, {vhost, name}, {source, initialDepth}).catch(() => {})
+  await removeShovel(client, {vhost, name})
+}
