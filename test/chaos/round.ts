@@ -5,6 +5,7 @@ import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import type {Broker} from '../helpers/broker/index.js'
 import {program} from '../helpers/paths.js'
+import {restartShovelPlugins} from '../safety/nodes.js'
 import {Application} from './application.js'
 import {diffDefinitions, type Outcome, readClaim} from './check.js'
 import {awaitDuration, faults, outlastsNetTick, type Target} from './faults.js'
@@ -40,7 +41,7 @@ export interface FaultReport {
   request?: string | undefined
   /** Whether Mnesia reported a partition, so that the node had to be restarted. */
   wasSplit: boolean
-  /** Of the first run and the second. */
+  /** Of the first run and the reruns. */
   exitCodes: Outcome['exitCode'][]
 }
 
@@ -120,7 +121,10 @@ export class Round {
 
   /** Runs a command on a healthy cluster, where it must succeed. */
   async run(step: Step, label = 'a run without a fault'): Promise<Outcome> {
-    const outcome = await this.#spawn(step.args).exited
+    return this.#assertDone(step, await this.#spawn(step.args).exited, label)
+  }
+
+  async #assertDone(step: Step, outcome: Outcome, label: string): Promise<Outcome> {
     if (outcome.exitCode === 0) await this.#check(`after ${label}`, step.checkDone)
     else this.problems.push(`${label} exited with ${outcome.exitCode}: ${outcome.output.trim().slice(-500)}`)
     return outcome
@@ -138,7 +142,7 @@ export class Round {
     if (claim === 'unchanged')
       for (const check of [checkSnapshot, step.checkUnchanged]) if (check) await this.#check(`${label} changed`, check)
     if (claim === 'done' && step.startsOver) return outcome
-    const second = await this.run(step, 'the second run')
+    const second = await this.#assertDone(step, await this.#rerun(step), 'the second run')
     this.report.exitCodes.push(second.exitCode)
     return second
   }
@@ -180,6 +184,26 @@ export class Round {
     await this.testbed.awaitRecovery(node)
     this.log('healed')
     return exited
+  }
+
+  /**
+   * On 4.2.5, a long outage of one node can crash the shovel supervisors of the others. rmqctl must then leave the
+   * application in service and name the cure, after which the command must succeed.
+   */
+  async #rerun({args}: Step): Promise<Outcome> {
+    const outcome = await this.#spawn(args).exited
+    if (outcome.exitCode === 0 || !outcome.output.includes('disable and enable the shovel plugins')) return outcome
+    const crashedNodes = await this.testbed.listNodesWithoutShovels()
+    if (crashedNodes.length === 0) return outcome
+    this.report.exitCodes.push(outcome.exitCode)
+    const {users, bindings} = await this.#fetchDefinitions()
+    if (users.some(({limits}) => limits['max-connections'] === 0))
+      this.problems.push('without a shovel supervisor, the application stays blocked')
+    if (bindings.some(({source, destination}) => !source.startsWith('rmqctl-') && destination.startsWith('rmqctl-')))
+      this.problems.push('without a shovel supervisor, a temporary queue keeps a binding')
+    this.log(`restarting the shovel plugins on ${crashedNodes.map(({node}) => node)}`)
+    for (const node of crashedNodes) await restartShovelPlugins(node)
+    return this.#spawn(args).exited
   }
 
   async #runForbidden({forbiddenArgs}: Step): Promise<void> {
