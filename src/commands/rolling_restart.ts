@@ -1,5 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
+import {trustJournalFlag} from '../cli/flags/trust_journal.js'
 import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {parseExecFlag, resolveNodeCommands} from '../cli/via/node_commands.js'
 import {AlreadyReported, NothingChanged, TimedOut, ToolError, UsageError} from '../lib/errors.js'
@@ -60,6 +61,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       helpValue: '<seconds>',
       summary: `Time for each node to become safe to stop, and again to return (default: ${defaultTimeoutSeconds})`,
     }),
+    ...trustJournalFlag,
     'dry-run': Flags.boolean({summary: 'Print the plan and restart nothing'}),
     yes: Flags.boolean({summary: 'Do not ask for confirmation'}),
   }
@@ -95,6 +97,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       targetVersion,
       allowsLoss: this.flags['allow-data-loss'],
       enablesFeatureFlags: this.flags['enable-feature-flags'],
+      trustedChecksums: this.flags['trust-journal'] ?? [],
       timeoutMs: timeout * 1000,
     }
   }

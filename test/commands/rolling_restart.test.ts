@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {computeChecksum} from '../../src/operations/checksums.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {bootMs, FakeCluster, type FakeNode} from '../helpers/fake_cluster.js'
 import {run, runAs} from '../helpers/run.js'
@@ -29,6 +30,13 @@ function afterRestartOf(host: string, action: (node: FakeNode) => unknown) {
     cluster.onRestart = (other) => cluster.restart(other)
     action(node)
   }
+}
+
+const definition = {durable: true, auto_delete: false, arguments: {}}
+const conversionJournal = {
+  vhost: '/',
+  items: [{kind: 'queue', vhost: '/', name: 'orders', from: definition, to: definition}],
+  keptOut: [],
 }
 
 describe('rolling_restart', () => {
@@ -146,7 +154,7 @@ Notes:
       ['network partition between rabbit@mq1 and rabbit@mq3', () => cluster.node('mq1').partitions.push('rabbit@mq3')],
       [
         "the replacement of 'orders' in vhost '/' is unfinished",
-        () => cluster.globalParameters.set('rmqctl-replacing-1', {vhost: '/', items: [{name: 'orders'}]}),
+        () => cluster.globalParameters.set('rmqctl-replacing-1', conversionJournal),
       ],
       ['it has 1 member, on rabbit@mq1', () => cluster.addQueue('q', 'quorum', {members: ['rabbit@mq1']})],
       ['grow it to three with streams add_replica', () => cluster.addQueue('s', 'stream', {members: mirrorNodes})],
@@ -370,7 +378,7 @@ Notes:
     it.each<[string, () => unknown]>([
       ['node rabbit@mq3 is down', () => cluster.stop(cluster.node('mq3'))],
       ['has a memory alarm', () => cluster.alarms.push({node: 'rabbit@mq1', resource: 'memory'})],
-      ['is unfinished', () => cluster.globalParameters.set('rmqctl-replacing-1', {vhost: '/', items: []})],
+      ['is unfinished', () => cluster.globalParameters.set('rmqctl-replacing-1', conversionJournal)],
     ])('checks again before each node, and finds: %s', async (message, arrange) => {
       afterRestartOf('mq1', arrange)
       expect(await restartAll('--timeout', '20')).toMatchObject({exitCode: 3, stderr: expect.stringContaining(message)})
@@ -517,9 +525,10 @@ Notes:
 
   describe('another run', () => {
     const rival = 'rmqctl-restarting-0-00000000'
-    const rivalJournal = () => ({fingerprint: '', done: [], current: null, heartbeat: Date.now()})
+    const rivalJournal = () => ({fingerprint: '', startedAt: 0, done: [], current: null, heartbeat: Date.now()})
     beforeEach(() => {
       cluster = new FakeCluster()
+      cluster.users.set(rival, {name: rival, tags: ['checksum']})
     })
 
     it('blocks while it renews its lease', async () => {
@@ -549,11 +558,33 @@ Notes:
       expect([...cluster.globalParameters.keys()]).toEqual([rival])
     })
 
+    it('that a policymaker has made up does not stop this one', async () => {
+      cluster.users.clear()
+      cluster.globalParameters.set('rmqctl-restarting-x', {a: 1})
+      afterRestartOf('mq1', () => cluster.globalParameters.set(rival, rivalJournal()))
+      expect(await restartAll()).toMatchObject({exitCode: 0})
+      expect([cluster.events, cluster.users.size]).toEqual([allRestarts, 0])
+    })
+
+    it('whose journal a policymaker has changed skips no node without a confirmation', async () => {
+      const repair = cluster.failAt('restart mq2')
+      await restartAll()
+      repair()
+      for (const journal of cluster.globalParameters.values()) journal.done = ['rabbit@mq1', 'rabbit@mq3']
+      const {exitCode, stderr} = await restartAll()
+      expect([exitCode, cluster.events]).toEqual([2, ['restart mq1']])
+      const confirmation = /--trust-journal \w+/.exec(stderr)?.[0].split(' ') ?? []
+      expect(await restartAll(...confirmation)).toMatchObject({exitCode: 0})
+      expect([cluster.events, cluster.users.size]).toEqual([['restart mq1', 'restart mq2', 'rebalance'], 0])
+    })
+
     it('that was killed while a node booted is continued without a second restart', async () => {
       afterRestartOf('mq2', cluster.stop)
       await restartAll('--timeout', '20')
-      for (const journal of cluster.globalParameters.values())
+      for (const [name, journal] of cluster.globalParameters) {
         Object.assign(journal, {heartbeat: 7, current: {...(journal.current as object), isExecuted: true}})
+        cluster.users.set(name, {name, tags: [computeChecksum({...journal, name, heartbeat: undefined})]})
+      }
       cluster.node('mq2').startedAt = Date.now() + 40_000
       expect(await restartAll()).toMatchObject({exitCode: 0})
       expect(cluster.events).toEqual(allRestarts)

@@ -3,6 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import nock from 'nock'
 import {onTestFinished} from 'vitest'
+import {notFound} from './management.js'
 
 type Fields = Record<string, unknown>
 type Reply = [status: number, body?: object]
@@ -32,6 +33,7 @@ export class FakeCluster {
   policies: Fields[] = []
   featureFlags: Fields[] = []
   readonly globalParameters = new Map<string, Fields>()
+  readonly users = new Map<string, Fields>()
   /** What has happened, such as `restart mq1`, `drain mq1`, `sync orders` or `rebalance`. */
   readonly #events: string[] = []
   /** Replaces what a restart does to a node. */
@@ -121,8 +123,11 @@ export class FakeCluster {
     if (method === 'GET') return this.#read(node, path, url.searchParams)
     const [, kind, name = ''] = path.split('/')
     if (kind === 'global-parameters') {
-      if (method === 'DELETE') return [this.globalParameters.delete(name) ? 204 : 404]
+      if (method === 'DELETE') return this.globalParameters.delete(name) ? [204] : [404, notFound]
       this.globalParameters.set(name, body.value as Fields)
+    } else if (kind === 'users') {
+      if (method === 'DELETE') return this.users.delete(name) ? [204] : [404, notFound]
+      this.users.set(name, {name, ...body})
     } else if (kind === 'queues') this.#events.push(`sync ${name}`)
     else if (kind === 'feature-flags') {
       this.#events.push(`enable ${name}`)
@@ -137,6 +142,8 @@ export class FakeCluster {
     if (path === '/health/checks/alarms' && this.alarms.length > 0)
       return [503, {status: 'failed', reason: 'alarms', alarms: this.alarms}]
     if (path.startsWith('/health/')) return [200, {status: 'ok'}]
+    const user = this.users.get(path.replace('/users/', ''))
+    if (user) return [200, user]
     const running = this.nodes.filter(isRunning)
     switch (path) {
       case '/whoami%2F':
@@ -162,6 +169,8 @@ export class FakeCluster {
         return [200, this.queues.map((queue) => ({...queue, ...(queue[toListingName(query)] as Fields)}))]
       case '/global-parameters':
         return [200, [...this.globalParameters].map(([name, value]) => ({name, value}))]
+      case '/users':
+        return [200, [...this.users.values()]]
       case '/policies':
         return [200, this.policies]
       case '/feature-flags':

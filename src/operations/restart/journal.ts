@@ -1,9 +1,12 @@
 import {ParameterNotFound} from '../../client/api/broker_errors.js'
 import * as parameters from '../../client/api/parameters.js'
+import * as users from '../../client/api/users.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
+import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 import {poll} from '../../lib/poll.js'
+import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
 import {generateTemporaryName} from '../messages/move/temporary.js'
 import type {NodeProcess} from './nodes.js'
 
@@ -47,8 +50,53 @@ export class RivalRun extends ToolError {
   }
 }
 
+const prefix = `rmqctl-${purpose}-`
+
+/** Omits the parameters that do not have the shape of a journal, since any policymaker can write one. */
 const listJournals = async (client: HttpClient) =>
-  (await parameters.listGlobal(client)).filter(({name}) => name.startsWith(`rmqctl-${purpose}-`)) as StoredJournal[]
+  (await parameters.listGlobalByPrefix(client, prefix)).filter(
+    ({name, value}) => /^[\w-]{1,64}$/.test(name) && isProgress(value),
+  ) as StoredJournal[]
+
+function isProgress(value: Json): boolean {
+  const hasTypes = (object: Json | undefined, types: Record<string, string>): object is JsonObject =>
+    isObject(object) && Object.entries(types).every(([field, type]) => typeof object[field] === type)
+  if (!hasTypes(value, {fingerprint: 'string', startedAt: 'number'})) return false
+  const {done, current, heartbeat} = value
+  const isCurrentNode =
+    hasTypes(current, {name: 'string', isDrained: 'boolean', isExecuted: 'boolean'}) &&
+    hasTypes(current.before, {version: 'string', pid: 'string', uptimeMs: 'number'})
+  return (
+    Array.isArray(done) &&
+    done.every((node) => typeof node === 'string') &&
+    (current === null || isCurrentNode) &&
+    (heartbeat === null || typeof heartbeat === 'number')
+  )
+}
+
+const checksumOf = (name: string, progress: Progress) => computeChecksum({...progress, name, heartbeat: undefined})
+
+/**
+ * Returns a refusal for each journal that no administrator has written or confirmed. Such a journal could skip nodes, or
+ * excuse one that is out of service.
+ *
+ * @param trustedChecksums the values of `--trust-journal`
+ */
+export async function listUnverified(
+  client: HttpClient,
+  journals: readonly StoredJournal[],
+  trustedChecksums: readonly string[],
+): Promise<string[]> {
+  const refusals: string[] = []
+  for (const {name, value} of journals) {
+    const checksum = checksumOf(name, value)
+    if (![...trustedChecksums, ...(await createUserStore(client, name).read())].includes(checksum))
+      refusals.push(
+        `the journal of an interrupted restart cannot be verified, because an earlier version of rmqctl or any policymaker may have written it: add --trust-journal ${checksum} to resume as shown, or run clear_global_parameter ${name} to start again`,
+      )
+  }
+  return refusals
+}
 
 const isUnchanged = ({name, value}: StoredJournal, earlier: readonly StoredJournal[]) =>
   value.heartbeat === null ||
@@ -80,6 +128,7 @@ export async function listInterrupted(client: HttpClient): Promise<StoredJournal
  */
 export class RestartJournal {
   readonly name = generateTemporaryName(purpose)
+  readonly #checksums = new ChecksumWriter()
   #heartbeat = 0
   #writtenAt = Date.now()
   #isLost = false
@@ -124,14 +173,21 @@ export class RestartJournal {
   async close({keepsProgress}: {keepsProgress: boolean}): Promise<void> {
     clearInterval(this.#timer)
     await this.#pendingWrite?.catch(() => {})
-    await (keepsProgress && !this.#isLost ? this.#write(null) : this.#delete(this.name))
+    if (keepsProgress && !this.#isLost) return this.#write(null)
+    // A run that was killed between two requests may have left a checksum store without a journal.
+    const storeNames =
+      this.#isLost || !this.#timer ? [] : (await users.list(this.client, ['name'])).map(({name}) => name)
+    for (const name of new Set([...storeNames, this.name])) if (name.startsWith(prefix)) await this.#delete(name)
   }
 
   async #write(heartbeat: number | null): Promise<void> {
     const client = this.client.withTimeout(leaseTtlMs / 1000)
     await this.#assertOnlyRun(client)
     const sentAt = Date.now()
-    await parameters.setGlobal(client, {name: this.name, value: {...this.progress, heartbeat}})
+    const value = {...structuredClone(this.progress), heartbeat}
+    await this.#checksums.write(createUserStore(client, this.name), checksumOf(this.name, value), () =>
+      parameters.setGlobal(client, {name: this.name, value}),
+    )
     this.#writtenAt = sentAt
     await this.#assertOnlyRun(client)
   }
@@ -144,10 +200,16 @@ export class RestartJournal {
       others.length === journals.length && this.#timer !== undefined && Date.now() - this.#writtenAt > leaseTtlMs
     const isKnown = ({name, value}: StoredJournal) =>
       this.predecessors.some((journal) => journal.name === name && journal.value.heartbeat === value.heartbeat)
-    this.#isLost ||= isReplaced || !others.every(isKnown)
+    // A forged journal must not stop a run that has a node out of service.
+    for (const {name} of others.filter((other) => !isKnown(other)))
+      if ((await createUserStore(client, name).read()).length > 0) this.#isLost = true
+    this.#isLost ||= isReplaced
     if (this.#isLost) throw new RivalRun()
   }
 
-  #delete = (name: string) =>
-    parameters.clearGlobal(this.client.withTimeout(leaseTtlMs / 1000), name).catch(ignoreError(ParameterNotFound))
+  async #delete(name: string): Promise<void> {
+    const client = this.client.withTimeout(leaseTtlMs / 1000)
+    await parameters.clearGlobal(client, name).catch(ignoreError(ParameterNotFound))
+    await createUserStore(client, name).remove()
+  }
 }

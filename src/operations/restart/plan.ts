@@ -17,7 +17,7 @@ import {readinessRules} from '../diagnostics/upgrade/readiness.js'
 import {findSingleStepObstacle, findUpgradePath, matchesTarget} from '../diagnostics/upgrade/versions.js'
 import type {Requirements} from '../preflight.js'
 import {describeJournal, listJournals} from '../recreate/journal.js'
-import {type CurrentNode, listInterrupted, type Progress, type StoredJournal} from './journal.js'
+import {type CurrentNode, listInterrupted, listUnverified, type Progress, type StoredJournal} from './journal.js'
 import {hasOutdatedStatistics, listLosses, type MessageLoss} from './losses.js'
 import type {NodeCommands} from './node_commands.js'
 import {fetchNodeStates, listClusterProblems, listVersions, type NodeState} from './nodes.js'
@@ -41,6 +41,8 @@ export interface RestartOptions {
   targetVersion: string | undefined
   allowsLoss: boolean
   enablesFeatureFlags: boolean
+  /** The values of --trust-journal. */
+  trustedChecksums: readonly string[]
   /** The limit for each node to become safe to stop, and again for it to return. */
   timeoutMs: number
 }
@@ -117,6 +119,7 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
     losses: listLosses(queues, nodeNames, pendingNames),
     withUnknownLag: listUnknownLag(states, queues, usesKhepri),
     refusals: [
+      ...(await listUnverified(client, interrupted, options.trustedChecksums)),
       ...problems,
       ...(await listConversions(client)),
       ...(findSizeProblem(states.length, usesKhepri) ?? listQuorumRisks(queues, isUsable)),
