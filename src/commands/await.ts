@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 
 import {BaseCommand} from '../cli/base/base.js'
+import {Connection} from '../cli/base/connection.js'
 import {isRepeatable, repeatUntilPassed} from '../cli/base/repeat.js'
 import {printHelp} from '../cli/help/index.js'
 import {parseCommandFlags} from '../cli/parser/command_flags.js'
@@ -45,12 +46,13 @@ export default class Await extends BaseCommand<typeof Await> {
       if (!isRepeatable(command.id, Class)) throw new UsageError(`await supports only checks and lists, not ${name}`)
       if (invocation.options.has('watch')) throw new UsageError('--watch cannot be used with await')
       const {flags} = await parseValues(invocation, Class)
-      const {timeout = defaultTimeout} = await resolveSettings(flags, this.context)
+      const parent = this.parent ?? new Connection(await resolveSettings(flags, context))
+      const {timeout = defaultTimeout} = parent.share(invocation.options).settings
       let blocker = ''
       const {stdout, stderr} = await this.io.withProgress(
         {kind: 'wait', describe: () => blocker && `Waiting: ${blocker}`},
         () =>
-          repeatUntilPassed(Class, {invocation, context}, timeout, (reason) => {
+          repeatUntilPassed(Class, {invocation, context, parent}, timeout, (reason) => {
             blocker = reason
           }),
       )

@@ -1,6 +1,7 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {waitFor} from '../cli/base/wait.js'
 import * as startup from '../client/api/startup.js'
+import type {TargetNode} from '../config/resolve.js'
 
 export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override summary = 'Wait until a node has started and accepts clients'
@@ -25,7 +26,9 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   protected override assertTimeLeft() {}
 
   /** The broker may not respond yet, so `perform` checks the node instead. */
-  protected override async assertNode() {}
+  protected override verifyNode({name}: TargetNode) {
+    return this.connection.preferNode(name)
+  }
 
   protected override async perform() {
     const findBlocker = () => startup.findBlocker(this.client, this.flags.node)

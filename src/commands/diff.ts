@@ -64,7 +64,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const {file: files = []} = this.args
     const options = {context: this.context, vhost: explicitVhost, defaultVhost: flags.vhost, overrides: flags.override}
     if (flags.from === undefined) return Comparison.fromFiles(client, files, options, toScopeOptions(flags))
-    const settings = await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context)
+    const settings = await resolveCluster(flags.from, {...flags, vhost: undefined, node: undefined}, this.context)
     const source = connect(this.io, settings, {idleMs: 0})
     try {
       const definitions = toExport('', await fetchUserDefinedItems(source, explicitVhost))

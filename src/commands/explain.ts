@@ -36,7 +36,7 @@ export default class Explain extends BaseCommand<typeof Explain> {
       const invocation = await parseCommandFlags(wrapped, Class, context.env)
       if (isDryRunByVariable(Class, context.env)) this.io.warn(dryRunNote)
       if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
-      const {error, ...recording} = await recordCommand(Class, {invocation, context})
+      const {error, ...recording} = await recordCommand(Class, {invocation, context, parent: this.parent})
       if (recording.recorder.requests.length > 0 || recording.call || !error)
         this.io.log(formatExplanation(name, command.entry, recording))
       if (error) throw error

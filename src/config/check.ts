@@ -168,7 +168,7 @@ async function checkCombination(layer: SettingsLayer, context: Context): Promise
   const [url] = layer.values.url ?? []
   const urlSource = url === undefined ? {...defaultUrlSource, layer} : {address: parseUrl(url, layer), layer}
   await new CredentialResolver(context).select([layer], urlSource)
-  await loadTls(findTlsFiles([layer], [layer]), context)
+  await loadTls(findTlsFiles([layer]), context)
 }
 
 async function checkSecretCommand(layer: SettingsLayer, {env}: Context, key: SecretCommandKey): Promise<void> {

@@ -1,6 +1,8 @@
+import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import type {ConnectionFlags} from './layers.js'
+import {type ConnectionFlags, findSetting} from './layers.js'
 import {resolveSettings, type Settings} from './resolve.js'
+import {readLayers} from './sources.js'
 
 /** The environment variables that specify neither an address nor credentials. */
 const clusterIndependentVariables = new Set([
@@ -27,9 +29,18 @@ export function omitClusterVariables(context: Context): Context {
  * @param name a profile name or a URL
  * @throws ConfigError (78) if the profile does not exist, and any error of `resolveSettings`
  */
-export function resolveCluster(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
-  const {config, timeout, vhost, 'trace-http': trace} = flags
+export async function resolveCluster(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
+  const {config, timeout, vhost, node, 'trace-http': trace} = flags
   const selector = name.includes('://') ? {url: [name]} : {profile: [name]}
-  const clusterFlags = {...selector, config, timeout, vhost, 'trace-http': trace} as ConnectionFlags
-  return resolveSettings(clusterFlags, omitClusterVariables(context))
+  const clusterFlags = {...selector, config, timeout, vhost, node, 'trace-http': trace} as ConnectionFlags
+  const isolated = omitClusterVariables(context)
+  if (selector.profile) await assertOwnUrl(name, config, isolated)
+  return resolveSettings(clusterFlags, isolated)
+}
+
+/** @throws ConfigError (78) if a profile that stands for one of several clusters would inherit the URL of another */
+export async function assertOwnUrl(profile: string, config: string | undefined, context: Context): Promise<void> {
+  const url = findSetting(await readLayers({profile: [profile], config}, context), 'url')
+  if (url && url.layer.profile !== profile)
+    throw new ConfigError(`The profile ${JSON.stringify(profile)} does not name a cluster: add a url to it.`)
 }

@@ -31,16 +31,6 @@ export interface SelectedCredentials {
   secret?: Secret
 }
 
-/**
- * Whether a layer's credentials may be sent to a URL. If the layer sets URLs, its credentials apply only to those.
- * Otherwise, credentials from flags and environment variables apply to every URL, and credentials from a profile only
- * to the default URL. The same rule governs client certificates and `insecure`.
- */
-export function appliesToUrl(layer: SettingsLayer, urlSource: UrlSource): boolean {
-  if (layer.values.url !== undefined) return layer === urlSource.layer
-  return layer.kind !== 'profile' || urlSource.layer === undefined
-}
-
 /** Resolves the credentials for each URL, prompting at most once per password. */
 export class CredentialResolver {
   readonly #secretCache = new Map<string | SettingsLayer, Lazy<string>>()
@@ -58,13 +48,13 @@ export class CredentialResolver {
   /**
    * Resolves the credentials for a URL.
    *
-   * @param applicableLayers the layers whose credentials apply to the URL, in order of precedence
+   * @param layers the result of `readLayers`
    * @returns a function that returns the credentials, running a command or prompting if necessary
    * @throws ConfigError (78) if the user has no password and cannot be prompted, a file is unreadable, or a command
    *   must not be run
    */
-  async resolve(applicableLayers: readonly SettingsLayer[], urlSource: UrlSource): Promise<Lazy<Credentials>> {
-    const {username, secret} = await this.select(applicableLayers, urlSource)
+  async resolve(layers: readonly SettingsLayer[], urlSource: UrlSource): Promise<Lazy<Credentials>> {
+    const {username, secret} = await this.select(layers, urlSource)
     if (secret) {
       const {isToken, source, getValue} = secret
       if (isToken) return async () => ({token: validateToken(await getValue()), source})
@@ -80,11 +70,11 @@ export class CredentialResolver {
    *
    * @throws ConfigError (78) if the username contains a colon, a file is unreadable, or a command must not be run
    */
-  async select(applicableLayers: readonly SettingsLayer[], urlSource: UrlSource): Promise<SelectedCredentials> {
-    const usernames = applicableLayers.map((layer) => findUsername(layer, urlSource))
+  async select(layers: readonly SettingsLayer[], urlSource: UrlSource): Promise<SelectedCredentials> {
+    const usernames = layers.map((layer) => findUsername(layer, urlSource))
     const selectedUsername = usernames.find((name) => name !== undefined)
     const hasHigherUsername = (index: number) => usernames.slice(0, index).some((name) => name !== undefined)
-    for (const [index, layer] of applicableLayers.entries()) {
+    for (const [index, layer] of layers.entries()) {
       if (usernames[index] !== undefined && usernames[index]?.value !== selectedUsername?.value) continue
       const secret = await this.#findSecret(layer, urlSource)
       if (secret && !(secret.isToken && hasHigherUsername(index))) {

@@ -6,6 +6,7 @@ import {findSetting, parseBoolean, type SettingKey, type SettingsLayer, type Sou
 import {locateConfig} from './profiles.js'
 import {findProxy} from './proxies.js'
 import * as sources from './sources.js'
+import {findUrls} from './target.js'
 
 /** The effective value of a setting, and where it comes from. */
 export interface EffectiveSetting {
@@ -17,7 +18,7 @@ export interface EffectiveSetting {
 }
 
 /**
- * Lists the effective settings and their sources without prompting, running a command or connecting. Credentials that
+ * Lists the effective settings and their sources without prompting, running a command or connecting. Settings that
  * apply to other URLs are omitted.
  *
  * @throws the same errors as `resolveSettings`
@@ -27,26 +28,25 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
   const explicitConfig = sources.findExplicitConfig(flags, env)
   const layers = await sources.readLayers(flags, context)
   const profile = await sources.findProfile(flags, context)
-  const urlSources = sources.findUrls(layers)
-  const applicableLayers = sources.findApplicableLayers(layers, urlSources)
-  const {insecure: _, ...tls} = sources.findTlsFiles(layers, applicableLayers)
+  const urlSources = findUrls(layers)
+  const {insecure: _, ...tls} = sources.findTlsFiles(layers)
   const file = locateConfig(explicitConfig, env)
   const rows: Array<EffectiveSetting | undefined> = [
     {setting: 'config', value: file, origin: explicitConfig?.source ?? builtIn},
     profile && {setting: 'profile', value: profile.value, origin: profile.source},
   ]
-  for (const urlSource of urlSources) rows.push(...(await describeUrl(urlSource, applicableLayers, context)))
+  for (const urlSource of urlSources) rows.push(...(await describeUrl(urlSource, layers, context)))
   rows.push(
     describeSetting('endpoint_order', findSetting(layers, 'endpoint_order') ?? {value: 'given'}),
     describeSetting('cacert', tls.cacert),
     describeSetting('cert', tls.cert),
     describeSetting('key', tls.key),
     describeSetting('key_passphrase', tls.passphrase),
-    describeSetting('insecure', findSetting(applicableLayers, 'insecure') ?? {value: false}),
+    describeSetting('insecure', findSetting(layers, 'insecure') ?? {value: false}),
     describeSetting('timeout', findSetting(layers, 'timeout')),
     describeSetting('retries', findSetting(layers, 'retries') ?? {value: 2}),
     describeSetting('vhost', findSetting(layers, 'vhost') ?? {value: '/'}),
-    describeSetting('node', sources.findNode(layers)),
+    describeSetting('node', findSetting(layers, 'node')),
     describeSetting('via', findSetting(layers, 'via')),
     describeSetting('via_always', findSetting(layers, 'via_always')),
     describeSetting('via_secrets_in_argv', findSetting(layers, 'via_secrets_in_argv')),
@@ -70,12 +70,12 @@ function describeSetting(setting: SettingKey, resolved: ResolvedValue | undefine
 }
 
 /** Returns the rows for a URL, its credentials and its proxy. */
-async function describeUrl(urlSource: UrlSource, applicableLayers: readonly SettingsLayer[], context: Context) {
+async function describeUrl(urlSource: UrlSource, layers: readonly SettingsLayer[], context: Context) {
   const {url} = urlSource.address
   const value = `${url.origin}${url.pathname.replace(/\/$/, '')}`
   const origin = urlSource.layer?.values.url ? urlSource.layer.source('url') : urlSource.layer?.source('node')
-  const {username, secret} = await new CredentialResolver(context).select(applicableLayers, urlSource)
-  const proxy = findProxy(url, findSetting(applicableLayers, 'proxy'), context.env)
+  const {username, secret} = await new CredentialResolver(context).select(layers, urlSource)
+  const proxy = findProxy(url, findSetting(layers, 'proxy'), context.env)
   return [
     describeSetting('url', {value, ...(origin !== undefined && {source: origin})}),
     secret?.isToken ? describeSetting('token', omitSecretValue(secret)) : describeSetting('username', username),

@@ -44,6 +44,8 @@ export type SettingValues = {[K in SettingKey]?: KindTypes[(typeof settingKinds)
 export interface SettingsLayer {
   readonly kind: 'flags' | 'environment' | 'profile'
   readonly values: SettingValues
+  /** The settings that were removed from `values`, because they belong to another cluster. */
+  readonly ignoredKeys?: readonly SettingKey[]
   /** The profile name, if the layer is a profile. */
   readonly profile?: string
   /** The config file that contains the profile. */

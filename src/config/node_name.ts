@@ -26,13 +26,15 @@ export function qualifyNodeName(node: string): string {
 /**
  * Resolves a node name that is specified together with a URL.
  *
- * @returns the full name, or `undefined` for a name without a host, which stands for the serving node whatever its name
- *   is
+ * @returns the name, with a host only if it had one, or `undefined` for `rabbit`. That is Ansible's default, and stands
+ *   for the serving node whatever its name is.
  * @throws ToolError (65) if the name is invalid
  */
 export function resolveNodeNameWithUrl(node: string): string | undefined {
   const name = qualifyNodeName(node)
-  return /@./.test(node) ? name : undefined
+  if (/@./.test(node)) return name
+  const [prefix] = name.split('@')
+  return prefix === 'rabbit' ? undefined : prefix
 }
 
 const invalidNodeNameError = (part: keyof typeof errorMessages) =>

@@ -6,7 +6,8 @@ import type {ConnectionFlags} from './layers.js'
 import {findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
 import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
 import {findProxy} from './proxies.js'
-import {findApplicableLayers, findNode, findTlsFiles, findUrls, readLayers} from './sources.js'
+import {findTlsFiles, readLayers} from './sources.js'
+import {findUrls} from './target.js'
 
 /** The effective settings, merged from all layers. */
 export interface Settings extends ClientOptions {
@@ -27,7 +28,7 @@ export interface Settings extends ClientOptions {
 }
 
 export interface TargetNode {
-  /** The full node name, such as `rabbit@mq1`. */
+  /** Such as `rabbit@mq1`. Until it is verified, it may lack the host. */
   name: string
   /** The flag, environment variable or profile key that supplied the name. */
   source: string
@@ -53,7 +54,7 @@ export async function resolveSettings(
   const hasUrl = url !== undefined
   const {profile} = url?.layer ?? {}
   if (!isUnattended) warnIfProfileUrlOverridden(layers, context)
-  const node = resolveNode(findNode(layers), hasUrl)
+  const node = resolveNode(findSetting(layers, 'node'), hasUrl)
   const urlSources = findUrls(layers)
   const timeout = findSetting(layers, 'timeout')?.value
   const resolver = new CredentialResolver(context, timeout, isUnattended)
@@ -101,10 +102,9 @@ async function resolveTargets(
   resolver: CredentialResolver,
   context: Context,
 ): Promise<Target[]> {
-  const applicableLayers = findApplicableLayers(layers, urlSources)
   const isTls = ({address}: UrlSource) => address.url.protocol === 'https:'
   const defaultTls: TlsOptions = {rejectUnauthorized: true}
-  const files = findTlsFiles(layers, applicableLayers)
+  const files = findTlsFiles(layers)
   const loadTls = async (tlsFiles: TlsFiles) => (await import('./tls.js')).loadTls(tlsFiles, context)
   const tls = urlSources.some(isTls) ? await loadTls(files) : defaultTls
   const loadProxyTls = (proxy?: HttpProxy) =>
@@ -112,8 +112,8 @@ async function resolveTargets(
   const targets: Target[] = []
   for (const urlSource of urlSources) {
     const {url} = urlSource.address
-    const proxy = findProxy(url, findSetting(applicableLayers, 'proxy'), context.env)
-    const getCredentials = await resolver.resolve(applicableLayers, urlSource)
+    const proxy = findProxy(url, findSetting(layers, 'proxy'), context.env)
+    const getCredentials = await resolver.resolve(layers, urlSource)
     const {replacesApiPath, skipsHostnameCheck} = urlSource.layer ?? {}
     const targetTls = isTls(urlSource)
       ? {...tls, ...(skipsHostnameCheck && {checkServerIdentity: () => undefined})}

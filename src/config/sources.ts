@@ -1,16 +1,14 @@
 import type {TlsFiles} from '../client/http/options.js'
 import {UsageError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import {appliesToUrl, type UrlSource} from './credentials.js'
 import type {ConnectionFlags} from './layers.js'
-import {createEnvironmentLayer, createFlagLayer, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
-import {qualifyNodeName} from './node_name.js'
+import {createEnvironmentLayer, createFlagLayer, findSetting, type SettingsLayer} from './layers.js'
 import {type ExplicitValue, readProfiles} from './profiles.js'
-import {parseUrl} from './urls.js'
+import {restrictToTarget} from './target.js'
 
 /**
  * Returns the layers in order of precedence: flags, the profile named by --profile, environment variables, the default
- * profile.
+ * profile. They contain only the settings that apply to the target.
  *
  * @throws UsageError (64) if several profiles are named. For commands that support this, `fleet/run.ts` splits them
  *   beforehand.
@@ -26,7 +24,7 @@ export async function readLayers(flags: ConnectionFlags, context: Context): Prom
     createEnvironmentLayer(context.env),
     defaultProfile && (await profiles.find(defaultProfile)),
   ]
-  return layers.filter((layer) => layer !== undefined)
+  return restrictToTarget(layers.filter((layer) => layer !== undefined))
 }
 
 /** Returns the profile named by --profile, or else the default profile, or `undefined` if there is neither. */
@@ -45,50 +43,15 @@ function readFlag(flags: ConnectionFlags, flag: 'config' | 'profile'): ExplicitV
 const readVariable = (env: NodeJS.ProcessEnv, name: string): ExplicitValue | undefined =>
   env[name] ? {value: env[name], source: name} : undefined
 
-/**
- * Returns the URLs of the first layer that has any, or else a URL derived from the host of --node, or else the default
- * URL.
- */
-export function findUrls(layers: readonly SettingsLayer[]): UrlSource[] {
-  const urls = findSetting(layers, 'url')
-  if (urls) return urls.value.map((text) => ({address: parseUrl(text, urls.layer), layer: urls.layer}))
-  const flagLayer = layers.find((layer) => layer.kind === 'flags' && layer.values.node !== undefined)
-  if (!flagLayer?.values.node) return [{address: {url: new URL('http://localhost:15672')}}]
-  const [, host] = qualifyNodeName(flagLayer.values.node).split('@')
-
-  const urlSource = {address: {url: new URL(`http://${host}:15672`)}, layer: flagLayer}
-  const {cacert, cert, key, insecure} = findTlsFiles(layers, findApplicableLayers(layers, [urlSource]))
-  if (cacert || cert || key || insecure) urlSource.address.url = new URL(`https://${host}:15671`)
-  return [urlSource]
-}
-
-/**
- * Returns the configured node name, ignoring layers with lower precedence than the one that supplies the URL. --url
- * therefore overrides RABBITMQ_NODENAME, which is often set on broker hosts.
- */
-export function findNode(layers: readonly SettingsLayer[]): SourcedValue<string> | undefined {
-  const url = findSetting(layers, 'url')
-  return findSetting(url ? layers.slice(0, layers.indexOf(url.layer) + 1) : layers, 'node')
-}
-
-/**
- * Collects the TLS settings. `cacert` applies to every URL. The client certificate and `insecure` come only from
- * `applicableLayers`. A private key is skipped if its layer sets a certificate other than the selected one.
- */
-export function findTlsFiles(layers: readonly SettingsLayer[], applicableLayers: readonly SettingsLayer[]): TlsFiles {
-  const cert = findSetting(applicableLayers, 'cert')
-  const keyLayers = applicableLayers.filter((layer) => layer === cert?.layer || layer.values.cert === undefined)
+/** Collects the TLS settings. A private key is skipped if its layer sets a certificate other than the selected one. */
+export function findTlsFiles(layers: readonly SettingsLayer[]): TlsFiles {
+  const cert = findSetting(layers, 'cert')
+  const keyLayers = layers.filter((layer) => layer === cert?.layer || layer.values.cert === undefined)
   return {
     cacert: findSetting(layers, 'cacert'),
     cert,
     key: findSetting(keyLayers, 'key'),
-    passphrase: findSetting(applicableLayers, 'key_passphrase'),
-    insecure: findSetting(applicableLayers, 'insecure')?.value ?? false,
+    passphrase: findSetting(layers, 'key_passphrase'),
+    insecure: findSetting(layers, 'insecure')?.value ?? false,
   }
 }
-
-/** Returns the layers whose credentials may be sent to all of the given URLs. */
-export const findApplicableLayers = (
-  layers: readonly SettingsLayer[],
-  urlSources: readonly UrlSource[],
-): SettingsLayer[] => layers.filter((layer) => urlSources.every((urlSource) => appliesToUrl(layer, urlSource)))

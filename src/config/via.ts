@@ -4,7 +4,7 @@ import type {Context} from '../output/context.js'
 import type {ConnectionFlags} from './layers.js'
 import {findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
 import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
-import {findNode, readLayers} from './sources.js'
+import {readLayers} from './sources.js'
 import {
   hasNodePlaceholder,
   type NodePlaceholders,
@@ -24,21 +24,26 @@ export interface ViaSettings {
 }
 
 /**
- * Resolves how to run RabbitMQ's CLI tools on the node. Returns `undefined` if --via is not set.
+ * Resolves how to run RabbitMQ's CLI tools on the node. Returns `undefined` if no `via` applies to the target.
  *
  * @throws UsageError (64) or ConfigError (78) if the template or the node name is unusable
  */
 export async function resolveViaSettings(flags: ConnectionFlags, context: Context): Promise<ViaSettings | undefined> {
   const layers = await readLayers(flags, context)
   const via = findSetting(layers, 'via')
-  if (!via) return undefined
+  const url = findSetting(layers, 'url')
+  if (!via) {
+    const ignored = layers.find(({ignoredKeys}) => ignoredKeys?.includes('via'))?.source('via')
+    if (ignored) context.io.warnOnce(`Note: ${ignored} is ignored, because ${url?.source} selects the cluster.`)
+    return undefined
+  }
   const template = parseTemplate(via)
   if (via.layer.file !== undefined) await assertTrusted(via.layer.file, `${via.source} is not run`)
-  const node = findNode(layers)
+  const node = findSetting(layers, 'node')
   if (!node && hasNodePlaceholder(template))
     throw new UsageError(`${via.source} requires a node name: specify it with --node.`, 'usage', 'Error')
-  // Combined with a URL, a name without a host stands for the serving node, whose host is unknown.
-  if (node && hasNodePlaceholder(template) && findSetting(layers, 'url') && !resolveNodeNameWithUrl(node.value))
+  // Combined with a URL, a name without a host does not refer to this machine.
+  if (node && hasNodePlaceholder(template) && url && !resolveNodeNameWithUrl(node.value)?.includes('@'))
     throw createViaError(
       node.layer,
       `${via.source} needs the host of the node, which ${node.source} does not name: use --node name@host.`,

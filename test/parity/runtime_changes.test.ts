@@ -64,10 +64,10 @@ describe('side by side: ping', () => {
       .concat({
         args: ['-n', 'nosuch', 'ping'],
         differs: {
-          reason: 'with a URL, a node name without a host refers to the serving node',
-          exitCode: 0,
-          stdout: /\nPing succeeded\n$/,
-          stderr: /^$/,
+          reason: 'with a URL, the local host name is not appended to a node name',
+          exitCode: 69,
+          stdout: /^Will ping nosuch\. /,
+          stderr: /^Error:\nFailed to connect and authenticate to nosuch in /,
         },
       }),
   )

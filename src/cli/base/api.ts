@@ -3,7 +3,7 @@ import * as nodes from '../../client/api/nodes.js'
 import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {ConnectionLimits} from '../../client/http/options.js'
-import {resolveSettings, type Settings} from '../../config/resolve.js'
+import {resolveSettings, type Settings, type TargetNode} from '../../config/resolve.js'
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
 import type {Requirements} from '../../operations/preflight.js'
@@ -39,9 +39,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   constructor(argv: string[], config: Command['config']) {
     super(argv, config)
-    const {parent, invocation} = config as unknown as NestedConfig
+    const {parent, connection, invocation} = config as unknown as NestedConfig
     const namesBroker = Object.keys(connectionFlags).some((name) => invocation.options.has(name))
-    if (parent && !namesBroker) this.connection = parent.share(invocation.options)
+    if (connection) this.connection = connection
+    else if (parent && !namesBroker) this.connection = parent.share(invocation.options)
   }
 
   protected override get statics() {
@@ -109,12 +110,17 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.assertTimeLeft()
     if (!this.isDryRun) await this.fallback?.assertApiResponds(this.client)
     // A node of another cluster is rejected before anything is read or changed.
-    if (node && !node.isVerified && !this.isDryRun) {
-      await this.connection.preferNode(node.name)
-      await this.assertNode(node.name)
-      this.connection.confirmNode(node.name, node.source)
-    }
+    if (node && !node.isVerified && !this.isDryRun) await this.verifyNode(node)
     if (this.statics.actsOnNode) await this.selectNode()
+  }
+
+  /** Finds the node of -n in the cluster, and prefers its URL. @throws NodeNotRunning */
+  protected async verifyNode(node: TargetNode): Promise<void> {
+    const name = await nodes.qualifyName(this.client, node.name)
+    this.flags.node = name
+    await this.connection.preferNode(name)
+    await this.assertNode(name)
+    this.connection.confirmNode(name, node.source)
   }
 
   /** What an operation of several steps needs from the broker. It is checked before the work, and in a dry run. */

@@ -40,6 +40,8 @@ export interface NestedConfig extends CommandConfig {
   recording?: Recording | undefined
   /** Its settings and sockets are shared. */
   parent?: Connection | undefined
+  /** The command's own connection, if its settings are already resolved. */
+  connection?: Connection
 }
 
 /** A result in every form that a formatter may need. */
@@ -102,6 +104,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   readonly invocation: Invocation
   context: Context
   recording: Recording | undefined
+  /** The connection of the command that runs this one, such as `batch`. It determines the cluster. */
+  protected readonly parent: Connection | undefined
   protected flags!: CommandFlags<T>
   protected args!: InferredArgs<T['args']>
   /** The flags of the command line alone; `flags` may later hold values of the settings or of the broker. */
@@ -109,10 +113,11 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   constructor(argv: string[], config: Command['config']) {
     super(argv, config)
-    const {invocation, context, recording} = config as unknown as NestedConfig
+    const {invocation, context, recording, parent} = config as unknown as NestedConfig
     this.invocation = invocation
     this.context = context
     this.recording = recording
+    this.parent = parent
     this.config = {
       bin: invocation.tool.name,
       get version() {
@@ -344,7 +349,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   /** What a command that this one runs inherits. */
   protected get inheritedConfig(): Pick<NestedConfig, 'recording' | 'parent'> {
-    return {recording: this.recording}
+    return {recording: this.recording, parent: this.parent}
   }
 
   /** Runs another command on the same broker: `this.config.runCommand`. */

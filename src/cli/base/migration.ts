@@ -71,7 +71,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   protected override async prepare() {
     await super.prepare()
-    const flags = {...this.flags, vhost: undefined}
+    const flags = {...this.flags, vhost: undefined, node: undefined}
     this.old = await OldCluster.connect(this.context, String(this.migrationFlags.from), flags, this.recording?.recorder)
   }
 

@@ -5,6 +5,7 @@ import {Capture} from '../../output/capture.js'
 import type {CommandConfig} from '../parser/load.js'
 import {type CommandClass, createCommand} from '../parser/load.js'
 import {CheckCommand} from './check.js'
+import type {Connection} from './connection.js'
 import {ListCommand} from './list.js'
 
 const retryIntervalMs = 500
@@ -20,7 +21,7 @@ export function isRepeatable(id: string, Class: CommandClass): boolean {
 }
 
 /**
- * Repeats a command until it passes.
+ * Repeats a command until it passes. All attempts use the cluster and the credentials of `parent`.
  *
  * @param seconds the timeout
  * @param onRetry receives the reason for each retry
@@ -29,7 +30,7 @@ export function isRepeatable(id: string, Class: CommandClass): boolean {
  */
 export async function repeatUntilPassed(
   Class: CommandClass,
-  {invocation, context}: CommandConfig,
+  {invocation, context, parent}: CommandConfig & {parent: Connection},
   seconds: number,
   onRetry: (reason: string) => void,
 ): Promise<Capture> {
@@ -41,7 +42,8 @@ export async function repeatUntilPassed(
     const remainingSeconds = Math.max(1, Math.ceil((deadline - clock.now()) / 1000))
     const options = new Map([...invocation.options, ['timeout', [`${remainingSeconds}`]]])
     const capture = new Capture(context)
-    const command = createCommand(Class, {invocation: {...invocation, options}, context: capture.context})
+    const config = {invocation: {...invocation, options}, context: capture.context, connection: parent.share(options)}
+    const command = createCommand(Class, config)
     const start = clock.now()
     const error = await command.start().catch((thrown: unknown) => thrown)
     if (error === undefined) {

@@ -1,5 +1,6 @@
 import {listEffectiveSettings} from '../../config/effective.js'
-import {findUrls, readLayers} from '../../config/sources.js'
+import {readLayers} from '../../config/sources.js'
+import {findUrls} from '../../config/target.js'
 import {groupBy} from '../../lib/collections.js'
 import {type ExitName, exitCodes, ToolError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'

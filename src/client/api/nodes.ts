@@ -127,6 +127,22 @@ export async function assertRunning(client: HttpClient, name: string): Promise<v
   throw new NodeNotRunning(name, client.url, node)
 }
 
+/**
+ * Adds the host to a node name that has none: that of the serving node if its name matches, or else that of the only
+ * member that matches. Any other name is returned unchanged. The requests are those of `assertRunning`.
+ *
+ * @throws ToolError (77) if the user can see neither nodes nor virtual hosts
+ */
+export async function qualifyName(client: HttpClient, name: string): Promise<string> {
+  if (name.includes('@')) return name
+  const isMatch = (member = '') => member.startsWith(`${name}@`)
+  const {node} = await overview.get(client)
+  if (isMatch(node)) return node
+  const members = (await listStates(client))?.map((member) => member.name) ?? (await listRunning(client))
+  const [match = name, ...otherMatches] = new Set(members.filter(isMatch))
+  return otherMatches.length === 0 ? match : name
+}
+
 /** Users who may not list nodes can still read the running ones from the `cluster_state` of each virtual host. */
 async function listRunning(client: HttpClient): Promise<string[]> {
   const members = await list(client, ['name', 'running']).catch(ignoreStatus(401, 403))

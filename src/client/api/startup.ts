@@ -15,11 +15,12 @@ const describeBooting = (node = 'The node') => `${node} is still booting`
  * node accepts clients, so this uses `GET /api/health/checks/ready-to-serve-clients` (since 4.1.1), or else the client
  * listeners in `GET /api/overview`, which open last. Other nodes are looked up in `GET /api/nodes`.
  *
- * @param node defaults to the serving node
+ * @param name defaults to the serving node
  * @throws ToolError if waiting cannot help: wrong credentials, a node of another cluster, or the timeout
  */
-export async function findBlocker(client: HttpClient, node: string | undefined): Promise<string | undefined> {
+export async function findBlocker(client: HttpClient, name: string | undefined): Promise<string | undefined> {
   try {
+    const node = name && (await nodes.qualifyName(client, name))
     const columns = 'node,listeners.node,listeners.protocol'
     const overview = await client.get<Overview>('/overview', {columns}, {listeners: 'list?'})
     const isOtherNode = node !== undefined && overview.node !== node

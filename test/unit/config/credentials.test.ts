@@ -220,7 +220,9 @@ describe('TLS settings', () => {
     )
   })
 
-  it('with CA certificates are used for every URL', async () => {
-    expect(await tls({...lab, flags: {url: 'https://prod'}}, {keys: `cacert = "${ca.cert}"`})).toHaveProperty('ca')
+  it('with CA certificates are used only for the URL of their profile', async () => {
+    const more = {keys: `cacert = "${ca.cert}"`}
+    expect(await tls(lab, more)).toHaveProperty('ca')
+    expect(await tls({...lab, flags: {url: 'https://prod'}}, more)).not.toHaveProperty('ca')
   })
 })

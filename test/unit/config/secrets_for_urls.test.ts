@@ -84,7 +84,7 @@ type Said = Record<string, string>
 /** Runs a command with these settings in the layers. */
 async function list(all: Partial<Record<LayerName, Said>>) {
   const args = ['-q', 'list_vhosts']
-  const env: Record<string, string> = {HOME: home, RMQCTL_CONFIG: join(home, 'config.toml'), RMQCTL_CACERT: ca.cert}
+  const env: Record<string, string> = {HOME: home, RMQCTL_CONFIG: join(home, 'config.toml'), SSL_CERT_FILE: ca.cert}
   let toml = ''
   let ini = ''
   for (const [layer, said] of Object.entries(all) as Array<[LayerName, Said]>) {

@@ -88,7 +88,8 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
   const access = isNamed ? getResourceAccess(command.id, vhost, invocation.args) : unrestrictedAccess
   if (invocation.options.get('help') === true)
     return new BatchJob(number, access, false, {invocation, context}, ({context}) => printHelp(context.io, invocation))
-  if (Class.viaReason !== undefined || (batch.connection.settings.isViaAlways && Class.prototype instanceof ApiCommand))
+  const usesBroker = Class.prototype instanceof ApiCommand || Class.wrapsCommand
+  if (Class.viaReason !== undefined || (batch.connection.settings.isViaAlways && usesBroker))
     throw new ToolError("a batch cannot run commands that need the node's CLI tool", 'usage')
   const recording = batch.recording && {recorder: batch.recording.recorder}
   const create = (config: CommandConfig) => createCommand(Class, {...config, recording, parent: batch.connection})

@@ -1,7 +1,7 @@
 import {isUtf8} from 'node:buffer'
 import {Readable} from 'node:stream'
 import {buffer} from 'node:stream/consumers'
-import {omitClusterVariables} from '../../../config/clusters.js'
+import {assertOwnUrl, omitClusterVariables} from '../../../config/clusters.js'
 import {exitCodes, NothingChanged, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
 import {type Json, parse, stringify} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
@@ -25,6 +25,7 @@ const singleClusterFlags = [
   'password-file',
   'token',
   'node',
+  'via',
   'watch',
   'print-curl',
   'undo-file',
@@ -68,7 +69,10 @@ class ClusterRun {
 
   async run(): Promise<void> {
     const {invocation, capture} = this
-    this.exitCode = await runNested({invocation, context: capture.context}, () => this.command.start())
+    this.exitCode = await runNested({invocation, context: capture.context}, async () => {
+      await assertOwnUrl(this.profile, lastValue(invocation.options, 'config'), capture.context)
+      await this.command.start()
+    })
   }
 }
 

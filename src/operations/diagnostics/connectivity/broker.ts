@@ -147,7 +147,7 @@ async function checkStatistics(client: HttpClient): Promise<CheckResult[]> {
 /** Every other command fails if the selected node is not in the cluster. */
 async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<CheckResult> {
   try {
-    await nodes.assertRunning(client, name)
+    await nodes.assertRunning(client, await nodes.qualifyName(client, name))
     return okResult('node', `${name} is running in this cluster`)
   } catch (error) {
     if (!(error instanceof NodeNotRunning)) return errorToResult('node', error)

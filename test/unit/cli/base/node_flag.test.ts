@@ -18,12 +18,13 @@ const instead: Record<string, string[]> = {
   authenticate_user: ['alice', 's3cret'],
   change_password: ['alice', 's3cret'],
   import_definitions: ['package.json'],
+  trace_tail: ['--enable'],
 }
 
 /** Makes a valid command line from the first example in the command's help. */
 function exampleOf(id: string): string[] {
   const [example = ''] = commands[id]?.examples ?? []
-  const words = parse(example.replace(/<%=.*%>/, '').replace(/[<>] .*$/, ''))
+  const words = parse(example.replace(/<%=.*%>/, '').replace(/[<>] .*$/, '').replace('--dry-run', ''))
   return [...id.split(':'), ...(instead[id] ?? words.map((word) => (typeof word === 'string' ? word : '.*')))]
 }
 
@@ -123,6 +124,51 @@ describe('a node of another cluster', () => {
   })
 })
 
+describe('a node name without a host', () => {
+  /** Mocks no other request, so any write fails the test. */
+  function mockCluster(...names: string[]) {
+    const api = management().persist()
+    api.get('/api/overview').query(true).optionally().reply(200, {node: names[0], rabbitmq_version: '4.3.6'})
+    api
+      .get('/api/nodes')
+      .query(true)
+      .optionally()
+      .reply(
+        200,
+        names.map((name) => ({name, running: true})),
+      )
+  }
+  // rolling_restart rejects -n altogether.
+  const otherWrites = Object.values(commands).filter(
+    ({id, isExtension, effect}) => isExtension && effect === 'write' && !/^(config:|rolling_restart)/.test(id),
+  )
+
+  it.each([...served, ...otherWrites].map(({id}) => id))('is refused by %s if no node has it', async (id) => {
+    mockCluster('rabbit@one', 'staging2@two')
+    const args = id.startsWith('migrate:') ? [...exampleOf(id), '--to', origin] : [...exampleOf(id), '--url', origin]
+    expect(await runAs(programOf(id), {}, ...args, '-n', 'staging')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringMatching(/on node 'staging'|authenticate to staging /),
+    })
+  })
+
+  it.each([
+    ['the serving node', ['hare@one', 'hare@two'], 'hare@one'],
+    ['the only member of that name', ['rabbit@one', 'hare@two'], 'hare@two'],
+  ])('selects %s', async (_, names, selected) => {
+    mockCluster(...names)
+    expect(await run('ping', '--url', origin, '-n', 'hare')).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining(`Will ping ${selected}.`),
+    })
+  })
+
+  it('is refused if several other members have it', async () => {
+    mockCluster('rabbit@one', 'hare@two', 'hare@three')
+    expect(await run('delete_queue', 'jobs', '--url', origin, '-n', 'hare')).toMatchObject({exitCode: 69})
+  })
+})
+
 describe('a node of the cluster', () => {
   it('is checked once for a whole batch', async () => {
     mockOverview()
@@ -162,7 +208,7 @@ describe('a node of the cluster', () => {
     })
   })
 
-  it('is the one behind the URL if its name has no host', async () => {
+  it('is the one behind the URL if its name is rabbit', async () => {
     management().delete('/api/users/alice').reply(204)
     const outcome = await run('-q', 'delete_user', 'alice', '--url', origin, '-n', 'rabbit')
     expect(outcome).toEqual({exitCode: 0, stdout: '', stderr: ''})

@@ -36,12 +36,15 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
     ['queues peek -p x q -- 1', ['rabbitmq-queues', 'peek', '--vhost', 'x', 'q', '1']],
     ['shutdown --no-wait --dry-run', ['rabbitmqctl', 'shutdown', '--no-wait', '--dry-run']],
     ['eval -- -x', ['rabbitmqctl', 'eval', '--', '-x']],
-    ['--url http://a:s3cret@mq --username a --password s3cret --retries 3 stop_app', ['rabbitmqctl', 'stop_app']],
+    [
+      '--url http://a:s3cret@mq --via TOOL --username a --password s3cret --retries 3 stop_app',
+      ['rabbitmqctl', 'stop_app'],
+    ],
     ['queues force_checkpoint --queue-pattern=-x', ['rabbitmq-queues', 'force_checkpoint', '--queue-pattern=-x']],
     ['--script-name rabbitmq-upgrade drain', ['rabbitmq-upgrade', 'drain']],
   ] as const) {
     it(`${line}: runs the tool with its own options and the arguments`, async () => {
-      expect((await given(line.split(' '))).words).toEqual(words)
+      expect((await given(line.replace('TOOL', tell).split(' '))).words).toEqual(words)
     })
   }
 

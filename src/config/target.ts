@@ -1,0 +1,77 @@
+import type {UrlSource} from './credentials.js'
+import {findSetting, type SettingKey, type SettingsLayer, settingKeys} from './layers.js'
+import {qualifyNodeName} from './node_name.js'
+import {parseUrl} from './urls.js'
+
+/**
+ * The clusters that a setting applies to. A `general` setting applies to all. Any other belongs to the URLs of its own
+ * layer. The scopes differ for a layer without a URL:
+ *
+ * - `trust` applies to every URL, as the CA of an organisation does.
+ * - `credentials` in flags and environment variables apply to every URL, and in a profile only to the default URL.
+ * - `node` describes a cluster by itself, as on a broker's host, so a URL with higher precedence overrides it.
+ */
+type Scope = 'general' | 'trust' | 'credentials' | 'node'
+
+const scopes: Readonly<Record<Exclude<SettingKey, 'url'>, Scope>> = {
+  endpoint_order: 'general',
+  timeout: 'general',
+  retries: 'general',
+  vhost: 'general',
+  cacert: 'trust',
+  username: 'credentials',
+  password: 'credentials',
+  password_file: 'credentials',
+  password_command: 'credentials',
+  token: 'credentials',
+  token_command: 'credentials',
+  cert: 'credentials',
+  key: 'credentials',
+  key_passphrase: 'credentials',
+  insecure: 'credentials',
+  proxy: 'credentials',
+  node: 'node',
+  via: 'node',
+  via_always: 'node',
+  via_secrets_in_argv: 'node',
+}
+
+/** Removes the settings that belong to another cluster than the target. @param layers in order of precedence */
+export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLayer[] {
+  const urlLayer = findSetting(layers, 'url')?.layer
+  const isDefaultUrl = !urlLayer && !findNodeFlag(layers)
+  const applies = (layer: SettingsLayer, scope: Scope): boolean => {
+    if (scope === 'general') return true
+    if (layer.values.url !== undefined) return layer === urlLayer
+    if (scope === 'trust') return true
+    if (scope === 'credentials') return layer.kind !== 'profile' || isDefaultUrl
+    return !urlLayer || layers.indexOf(layer) < layers.indexOf(urlLayer)
+  }
+  return layers.map((layer) => {
+    const values = {...layer.values}
+    const ignoredKeys = settingKeys.filter(
+      (key) => key !== 'url' && values[key] !== undefined && !applies(layer, scopes[key]),
+    )
+    for (const key of ignoredKeys) delete values[key]
+    return {...layer, values, ignoredKeys}
+  })
+}
+
+/**
+ * Returns the URLs of the first layer that has any, or else a URL derived from the host of --node, or else the default
+ * URL.
+ */
+export function findUrls(layers: readonly SettingsLayer[]): UrlSource[] {
+  const urls = findSetting(layers, 'url')
+  if (urls) return urls.value.map((text) => ({address: parseUrl(text, urls.layer), layer: urls.layer}))
+  const node = findNodeFlag(layers)
+  if (!node) return [{address: {url: new URL('http://localhost:15672')}}]
+  const [, host] = qualifyNodeName(node.value).split('@')
+  const isTls = (['cacert', 'cert', 'key', 'insecure'] as const).some((key) => findSetting(layers, key)?.value)
+  return [{address: {url: new URL(isTls ? `https://${host}:15671` : `http://${host}:15672`)}, layer: node.layer}]
+}
+
+function findNodeFlag(layers: readonly SettingsLayer[]) {
+  const node = findSetting(layers, 'node')
+  return node?.value && node.layer.kind === 'flags' ? node : undefined
+}
