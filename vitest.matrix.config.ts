@@ -60,6 +60,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/access': ['3.10.8'],
   'system/ansible': ['3.10.8'],
   'system/compile_cache': ['3.10.8'],
+  'system/credentials': ['4.2.5'],
   'system/curl': ['3.10.8'],
   'system/curl_interpolation': ['3.10.8'],
   'system/describe_queue': ['3.10.8', '4.2.5'],

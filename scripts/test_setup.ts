@@ -14,9 +14,9 @@ import {captureOutput, detectMachine, runProgram, SourceUnavailable, which} from
 import {type BrokerVersion, debianSuites} from '../test/helpers/broker/versions.js'
 import {installWindowsNodejs} from '../test/helpers/wine.js'
 
-const services = ['nginx', 'apache2', 'haproxy']
+const services = ['nginx', 'apache2', 'haproxy', 'slapd']
 const programs = ['ansible', 'bash', 'curl', 'debootstrap', 'fish', 'hyperfine', 'openssl', 'python3', 'tmux', 'zsh']
-const commonPackages = [...services, ...programs, 'python3-celery', 'python3-kombu', 'python3-pika']
+const commonPackages = [...services, ...programs, 'ldap-utils', 'python3-celery', 'python3-kombu', 'python3-pika']
 /** The preloader reserves the addresses that Wine needs, which Linux may otherwise assign at random. */
 const winePackages = ['binutils', 'wine', 'wine64', 'wine64-preloader']
 

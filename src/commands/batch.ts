@@ -5,7 +5,7 @@ import type {BatchJob} from '../cli/runners/batch/jobs.js'
 import {prepareJobs, readBatch} from '../cli/runners/batch/read.js'
 import {BatchPrinter, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
 import {runAll} from '../cli/runners/batch/schedule.js'
-import {exitCodes} from '../lib/errors.js'
+import {exitCodes, LoginRefused} from '../lib/errors.js'
 
 export default class Batch extends ApiCommand<typeof Batch> {
   static override isExtension = true
@@ -64,7 +64,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
       this.io.warn('Waiting for the running commands. Interrupt again to exit immediately.'),
     )
     let hasFailed = false
-    const mayStart = () => !signal.aborted && (flags['keep-going'] || !hasFailed)
+    const mayStart = () => !signal.aborted && !this.client.login.isRefused && (flags['keep-going'] || !hasFailed)
     await runAll(jobs, {parallel: flags.parallel, mayStart}, async (job) => {
       await job.run()
       hasFailed ||= job.exitCode !== exitCodes.success
@@ -77,6 +77,6 @@ export default class Batch extends ApiCommand<typeof Batch> {
     const failure = summarizeFailures(jobs, signal.aborted ? `stopped by ${signal.reason}` : undefined)
     if (failure && signal.aborted) this.io.error(failure.report)
     shutdown.reraise()
-    if (failure) throw failure
+    if (failure) throw this.client.login.isRefused ? new LoginRefused(failure.message) : failure
   }
 }

@@ -21,6 +21,8 @@ import {
 } from '../operations/messages/trace/trace_event.js'
 
 const pollMs = 250
+/** The time that is reserved for disabling tracing before a token expires. */
+const cleanupMs = 20_000
 
 /** Excludes deliveries to another `trace_tail`. */
 const isApplicationEvent = ({event, queues = []}: TraceEvent) =>
@@ -75,6 +77,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     return `Following messages in vhost '${this.flags.vhost}' ...`
   }
 
+  protected override get requirements() {
+    return this.flags.enable ? {purpose: 'enable tracing'} : undefined
+  }
+
   protected override async work() {
     const {vhost, exchange, enable} = this.flags
     if (exchange === undefined) await assertTraceTargetsExist(this.client, vhost, this.flags)
@@ -91,6 +97,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       closing ??= tap
         .close()
         .then(() => (prefix === autoDisableTapPrefix ? disableTracingIfUnused(client, vhost) : undefined))
+        .catch((error) => {
+          this.warn(`tracing may still be on in vhost '${vhost}': turn it off with trace_off.`)
+          throw error
+        })
       return closing
     }
     const stopWatching = this.context.shutdown.addHook(close)
@@ -114,6 +124,11 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
     const deadline = clock.now() + timeout * 1000
     for (let remaining = count; remaining > 0 && !signal.aborted; ) {
+      if (tap.name.startsWith(autoDisableTapPrefix) && (await this.client.login.getRemainingMs()) < cleanupMs)
+        throw new ToolError(
+          'the token is about to expire: get a new one, or set token_command in a profile.',
+          'noPermission',
+        )
       const messages = await tap.fetchMessages(Math.min(remaining, 100))
       if (this.recording) return
       const events = messages.map(read).filter(isApplicationEvent)

@@ -1,12 +1,9 @@
-import type {Credentials} from '../client/http/options.js'
+import {Login} from '../client/http/login.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
 import {findSetting, type SettingKey, type SettingsLayer} from './layers.js'
 import type {ParsedUrl} from './urls.js'
-
-/** Produces a value on first use and caches it. */
-export type Lazy<T> = () => Promise<T>
 
 /** A URL and the layer that supplied it. */
 export interface UrlSource {
@@ -20,7 +17,8 @@ type Username = {value: string; source?: string}
 interface Secret {
   isToken: boolean
   source: string
-  getValue: Lazy<string>
+  isCommand?: true
+  getValue: () => Promise<string>
 }
 
 /** The selected username and secret, with their sources. */
@@ -33,7 +31,7 @@ export interface SelectedCredentials {
 
 /** Resolves the credentials for each URL, prompting at most once per password. */
 export class CredentialResolver {
-  readonly #secretCache = new Map<string | SettingsLayer, Lazy<string>>()
+  readonly #logins = new Map<string, Login>()
 
   /**
    * @param commandTimeout the timeout of `password_command` and `token_command`, in seconds
@@ -49,18 +47,27 @@ export class CredentialResolver {
    * Resolves the credentials for a URL.
    *
    * @param layers the result of `readLayers`
-   * @returns a function that returns the credentials, running a command or prompting if necessary
+   * @returns a login that runs a command or prompts on first use, if necessary
    * @throws ConfigError (78) if the user has no password and cannot be prompted, a file is unreadable, or a command
    *   must not be run
    */
-  async resolve(layers: readonly SettingsLayer[], urlSource: UrlSource): Promise<Lazy<Credentials>> {
+  async resolve(layers: readonly SettingsLayer[], urlSource: UrlSource): Promise<Login> {
+    const {url, username, password} = urlSource.address
+    // URLs share a login unless their userinfo differs. A username without a password gets a prompt for each URL.
+    const key = JSON.stringify([username, password ?? (username && url.origin)])
+    const login = this.#logins.get(key) ?? (await this.#createLogin(layers, urlSource))
+    this.#logins.set(key, login)
+    return login
+  }
+
+  async #createLogin(layers: readonly SettingsLayer[], urlSource: UrlSource): Promise<Login> {
     const {username, secret} = await this.select(layers, urlSource)
     if (secret) {
-      const {isToken, source, getValue} = secret
-      if (isToken) return async () => ({token: validateToken(await getValue()), source})
-      return async () => ({username: username.value, password: await getValue(), source})
+      const {isToken, isCommand, source, getValue} = secret
+      if (isToken) return new Login(async () => ({token: validateToken(await getValue()), source}), isCommand)
+      return new Login(async () => ({username: username.value, password: await getValue(), source}))
     }
-    if (username.value === 'guest') return async () => ({username: 'guest', password: 'guest'})
+    if (username.value === 'guest') return new Login(async () => ({username: 'guest', password: 'guest'}))
     return this.#preparePrompt(username.value, urlSource)
   }
 
@@ -84,17 +91,15 @@ export class CredentialResolver {
     return {username: validateUsername(selectedUsername)}
   }
 
-  /** One prompt serves all URLs, except that a URL with an embedded username gets a separate prompt. */
-  #preparePrompt(username: string, {address}: UrlSource): Lazy<Credentials> {
+  #preparePrompt(username: string, {address}: UrlSource): Login {
     const {origin} = address.url
     if (this.isUnattended || !this.context.io.canPrompt) throw missingPasswordError(username, origin)
-    const getValue = this.#memoize(address.username === undefined ? username : `${username} at ${origin}`, async () => {
+    return new Login(async () => {
       const {promptForSecret} = await import('../output/prompt.js')
       const password = await promptForSecret(this.context, `Password for ${username} at ${origin}: `)
       if (password === undefined) throw missingPasswordError(username, origin)
-      return password
+      return {username, password}
     })
-    return async () => ({username, password: await getValue()})
   }
 
   async #findSecret(layer: SettingsLayer, {address, ...urlSource}: UrlSource): Promise<Secret | undefined> {
@@ -118,19 +123,12 @@ export class CredentialResolver {
       if (this.isUnattended) throw new ConfigError(`The command of ${source} is not run during shell completion.`)
       const {prepareSecretCommand} = await import('./secret_commands.js')
       const runCommand = await prepareSecretCommand(this.context, layer, key, this.commandTimeout)
-      return {isToken, source, getValue: this.#memoize(layer, runCommand)}
+      return {isToken, source, isCommand: true, getValue: runCommand}
     }
     const file = findSetting([layer], 'password_file')
     const text = file ? readFirstLine(file.value, file.source) : `${layer.values[key]}`
     if (isToken) validateToken(text)
     return {isToken, source, getValue: async () => text}
-  }
-
-  #memoize(key: string | SettingsLayer, getValue: Lazy<string>): Lazy<string> {
-    let promise: Promise<string> | undefined
-    const memoized = this.#secretCache.get(key) ?? (() => (promise ??= getValue()))
-    this.#secretCache.set(key, memoized)
-    return memoized
   }
 }
 

@@ -113,14 +113,14 @@ async function resolveTargets(
   for (const urlSource of urlSources) {
     const {url} = urlSource.address
     const proxy = findProxy(url, findSetting(layers, 'proxy'), context.env)
-    const getCredentials = await resolver.resolve(layers, urlSource)
+    const login = await resolver.resolve(layers, urlSource)
     const {replacesApiPath, skipsHostnameCheck} = urlSource.layer ?? {}
     const targetTls = isTls(urlSource)
       ? {...tls, ...(skipsHostnameCheck && {checkServerIdentity: () => undefined})}
       : await loadProxyTls(proxy)
     targets.push({
       url,
-      getCredentials,
+      login,
       tls: targetTls,
       ...(isTls(urlSource) && {files}),
       ...(replacesApiPath && {replacesApiPath}),

@@ -135,6 +135,18 @@ export class ConnectionRefused extends ToolError {
   }
 }
 
+/**
+ * The broker has refused the credentials, and the client sends no more requests with them (77). It is not an HttpError,
+ * so that code that tolerates a missing permission does not ignore it.
+ */
+export class LoginRefused extends ToolError {
+  override name = 'LoginRefused'
+
+  constructor(message: string) {
+    super(message, 'noPermission')
+  }
+}
+
 /** Ends a command whose error has already been printed, for example by one of RabbitMQ's CLI tools. */
 export class AlreadyReported extends ToolError {
   override name = 'AlreadyReported'

@@ -54,15 +54,16 @@ type Check = (client: HttpClient, requirements: Requirements) => Promise<string 
  * Checks the requirements of an operation, and changes nothing. Call it before the first change, and in a dry run.
  *
  * @param cluster names the cluster in the message, if the operation involves two
- * @throws NothingChanged (77) for a missing tag or permission, (69) for anything else
+ * @throws NothingChanged (77) for a missing tag or permission or a token that is about to expire, (69) for anything else
  */
 export async function preflight(client: HttpClient, requirements: Requirements, cluster?: string): Promise<void> {
-  const unmet = await findUnmet(client, requirements)
+  const unmet = await findUnmet(client, requirements, [[checkToken, 'noPermission'], ...checks])
   if (unmet) throw new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${unmet.reason}.`, unmet.exit)
 }
 
 /**
- * Like `preflight`, for an operation that has begun, and is about to be resumed or rolled back.
+ * Like `preflight`, for an operation that has begun, and is about to be resumed or rolled back. It uses a token
+ * for as long as that is valid.
  *
  * @throws ToolError (77) for a missing tag or permission, (69) for anything else
  */
@@ -71,12 +72,22 @@ export async function assertRequirements(client: HttpClient, requirements: Requi
   if (unmet) throw new ToolError(`${unmet.reason}.`, unmet.exit)
 }
 
-async function findUnmet(client: HttpClient, requirements: Requirements) {
-  for (const [check, exit] of checks) {
+async function findUnmet(client: HttpClient, requirements: Requirements, selectedChecks = checks) {
+  for (const [check, exit] of selectedChecks) {
     const reason = await check(client, requirements)
     if (reason) return {reason, exit}
   }
   return undefined
+}
+
+/** How long a token must remain valid, in seconds. Both are below the five minutes for which many providers issue one. */
+const minTokenValidity = {default: 30, long: 120}
+
+const checkToken: Check = async (client, {purpose, publishes, blockedUsers = []}) => {
+  const required = minTokenValidity[publishes || blockedUsers.length > 0 ? 'long' : 'default']
+  return (await client.login.getRemainingMs()) < required * 1000
+    ? `the token is valid for less than ${required} seconds, which is too short to ${purpose}: get a new one, or set token_command in a profile`
+    : undefined
 }
 
 const checkFeatures: Check = async (client, {purpose, features = [], blockedUsers = []}) => {

@@ -38,6 +38,7 @@ describe('purge_queue', () => {
 
   it('gives no such advice if the password is wrong', async () => {
     purge().reply(401, {error: 'not_authorised', reason: 'Login failed'})
+    management().get('/api/whoami').reply(401, {error: 'not_authorised', reason: 'Login failed'})
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(77)
     expect(stderr).not.toContain('set_permissions')

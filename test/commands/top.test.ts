@@ -69,8 +69,6 @@ describe('top', () => {
 
   it('fails like any command if the broker refuses the first frame', async () => {
     management().get('/api/overview').query(true).reply(401, {error: 'not_authorized', reason: 'Login failed'})
-    management().get('/api/nodes').query(true).reply(401, {error: 'not_authorized', reason: 'Login failed'})
-    management().get('/api/queues').query(true).reply(401, {error: 'not_authorized', reason: 'Login failed'})
     expect(await run('top')).toMatchObject({exitCode: 77, stdout: ''})
   })
 })

@@ -1,11 +1,12 @@
+import {Login} from '../../src/client/http/login.js'
 import type {Target} from '../../src/client/http/options.js'
 import type {Settings} from '../../src/config/resolve.js'
 
 export type SettingsOverrides = Partial<Settings> & {
   username?: string
   password?: string
-  getCredentials?: Target['getCredentials']
-} & Partial<Omit<Target, 'url' | 'getCredentials'>>
+  getCredentials?: Login['getCredentials']
+} & Partial<Omit<Target, 'url' | 'login'>>
 
 /** Creates settings with a password that must not appear in any output. */
 export function createSettings(urls: string | readonly string[], overrides: SettingsOverrides = {}): Settings {
@@ -17,6 +18,7 @@ export function createSettings(urls: string | readonly string[], overrides: Sett
     proxy,
     ...otherSettings
   } = overrides
-  const targets = [urls].flat().map((url) => ({url: new URL(url), getCredentials, tls, ...(proxy && {proxy})}))
+  const login = new Login(getCredentials)
+  const targets = [urls].flat().map((url) => ({url: new URL(url), login, tls, ...(proxy && {proxy})}))
   return {targets, hasUrl: true, retries: 0, vhost: '/', traceHttp: false, ...otherSettings}
 }

@@ -43,8 +43,8 @@ export async function fetchNames(kind: NameKind, {prefix, flags, context}: NameQ
 /** The key includes the user, because different users see different names. */
 async function buildCacheKey({targets, vhost}: Settings, kind: NameKind): Promise<string> {
   const identities = await Promise.all(
-    targets.map(async ({url, getCredentials}) => {
-      const resolved = await getCredentials()
+    targets.map(async ({url, login}) => {
+      const resolved = await login.getCredentials()
       return [url.href, 'token' in resolved ? resolved.token : resolved.username]
     }),
   )

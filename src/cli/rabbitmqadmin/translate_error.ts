@@ -1,5 +1,5 @@
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
-import {HttpError, TimedOut, ToolError, UnknownOutcome} from '../../lib/errors.js'
+import {HttpError, LoginRefused, TimedOut, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {AdminCommandError} from './errors.js'
 
 /**
@@ -13,7 +13,8 @@ export function translateError(error: unknown, requestPath: string, requestTimeo
     const cause = translateError(error.cause, requestPath, requestTimeout) as Error
     return new AdminCommandError(`${cause.message}\n${error.description} ${formatRetryAdvice()}`)
   }
-  if (HttpError.is(error, 401)) return new AdminCommandError(`Access refused: ${requestPath}`)
+  if (error instanceof LoginRefused || HttpError.is(error, 401))
+    return new AdminCommandError(`Access refused: ${requestPath}`)
   if (HttpError.is(error, 404)) return new AdminCommandError(`Not found: ${requestPath}`)
   if (HttpError.is(error, 405)) return new AdminCommandError(`Method not allowed: ${error.reason}`)
   if (HttpError.is(error, 400) && error.reason !== '') return new AdminCommandError(error.reason)

@@ -1,4 +1,5 @@
 import type {ReadStream, WriteStream} from 'node:tty'
+import {LoginRefused} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import {type ScreenListener, ScreenSession} from '../../output/screen/session.js'
 import {getRefreshInterval} from './monitor.js'
@@ -21,6 +22,7 @@ export class TopApp implements ScreenListener {
   /** Whether the view state has changed since the request in flight was sent. */
   #isStale = false
   #quit = () => {}
+  #fail = (_error: Error) => {}
 
   constructor(
     private snapshot: TopSnapshot,
@@ -30,9 +32,10 @@ export class TopApp implements ScreenListener {
     this.#session = new ScreenSession(options.context, options.input, options.output, this)
   }
 
-  /** Resolves when the user quits. */
+  /** Resolves when the user quits. @throws LoginRefused (77) */
   async run(): Promise<void> {
-    const finished = new Promise<void>((resolve) => {
+    const finished = new Promise<void>((resolve, reject) => {
+      this.#fail = reject
       this.#quit = resolve
     })
     this.#session.open()
@@ -93,6 +96,7 @@ export class TopApp implements ScreenListener {
       if (outage) this.#refreshStatus = {lastOutage: {from: outage.since, to: new Date()}}
       this.#followSelection()
     } catch (error) {
+      if (error instanceof LoginRefused) return this.#fail(error)
       const since = this.#refreshStatus.outage?.since ?? new Date()
       this.#refreshStatus = {outage: {reason: (error as Error).message, since}}
     }

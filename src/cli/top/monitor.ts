@@ -9,8 +9,9 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   const {vhost, filter, sort, view} = viewState
   const startMs = performance.now()
   const selection = {vhost, filter, sort, isDescending: isDescending(viewState), count: Math.max(1, rows)}
-  const [totals, nodes, {items, total}, connections, vhostList] = await Promise.all([
-    monitor.getTotals(client),
+  // One request goes first, so that a password that has changed costs one failed login instead of three.
+  const totals = await monitor.getTotals(client)
+  const [nodes, {items, total}, connections, vhostList] = await Promise.all([
     monitor.listNodes(client),
     monitor.listQueues(client, selection),
     view === 'connections' ? monitor.listConnections(client, rows) : [],

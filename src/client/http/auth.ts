@@ -1,5 +1,10 @@
 import {ConfigError} from '../../lib/errors.js'
-import type {Credentials} from './options.js'
+
+/**
+ * A username and password, or an OAuth 2 token. `source` is the flag, environment variable or profile key that supplied
+ * the secret, for error messages. It is absent for a password entered at a prompt and for the default password.
+ */
+export type Credentials = {username: string; password: string; source?: string} | {token: string; source: string}
 
 const headerCache = new WeakMap<Credentials, string>()
 

@@ -2,10 +2,12 @@ import {HttpError, InvalidName, isTransient, UnexpectedResponse, UnknownOutcome}
 import {parse, smallJsonLength, stringify} from '../../lib/json.js'
 import {findUnsupportedError, listFeaturesOfPath, supports} from '../capabilities.js'
 import {normalizeResponse} from '../old_responses.js'
+import type {Credentials} from './auth.js'
 import type {ChangeTracker} from './changes.js'
 import type {HttpRequest} from './endpoint.js'
 import {type ClientOptions, Failover, type SharedClientOptions} from './failover.js'
-import type {ConnectionLimits, Credentials} from './options.js'
+import type {Login} from './login.js'
+import type {ConnectionLimits} from './options.js'
 import {
   type HttpResponse,
   hasBrokerHeaders,
@@ -79,9 +81,9 @@ interface ClientOverrides {
 /**
  * A client for the management API of one cluster, authenticated as one user. Paths are relative to `/api`.
  *
- * Every request method throws HttpError for an error status, TimedOut (75) on a timeout, and another ToolError if the
- * connection fails or the server is not a management API. Mutating methods throw UnknownOutcome if the response is lost
- * and the change may have taken effect.
+ * Every request method throws HttpError for an error status, LoginRefused (77) for wrong credentials, TimedOut (75) on
+ * a timeout, and another ToolError if the connection fails or the server is not a management API. Mutating methods throw
+ * UnknownOutcome if the response is lost and the change may have taken effect.
  */
 export class HttpClient {
   readonly #failover: Failover
@@ -118,6 +120,11 @@ export class HttpClient {
   /** The URL of the current endpoint, without userinfo, for messages. */
   get url(): string {
     return this.#failover.current.url
+  }
+
+  /** The configured credentials of the current endpoint. */
+  get login(): Login {
+    return this.#failover.current.target.login
   }
 
   /** Whether there is more than one URL to fail over between. */

@@ -3,11 +3,11 @@ import {hostname} from 'node:os'
 import type {Dispatcher} from 'undici'
 import {clock} from '../../lib/clock.js'
 import {TimedOut} from '../../lib/errors.js'
-import {authorizationHeader, describeCredentials} from './auth.js'
+import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
 import {findErrorCode, proxyAuthError, tooLargeCodes, translateConnectionError} from './connection_errors.js'
 import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
-import {type ClientHooks, type ConnectionLimits, type Credentials, isLoopback, type Target} from './options.js'
-import {type HttpResponse, isFromStoppingNode, toResponseError} from './response.js'
+import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
+import {type HttpResponse, isFromStoppingNode, type RequestAttempt, toResponseError} from './response.js'
 import {type RequestCallbacks, roundTrip} from './round_trip.js'
 import {createPool} from './transport.js'
 
@@ -30,20 +30,6 @@ export interface HttpRequest {
   body?: string | undefined
 }
 
-/** The result of sending a request to one endpoint: a response with any status, or an error. */
-export type RequestAttempt = {response: HttpResponse; error?: undefined} | FailedAttempt
-
-/** An attempt that produced no usable response. */
-interface FailedAttempt {
-  response?: undefined
-  /** A ToolError, unless the cause is a bug in rmqctl. */
-  error: unknown
-  /** Whether the response exceeded the size limit, in which case failing over would not help. */
-  isTooLarge: boolean
-  /** Whether the endpoint may have received part of the request. */
-  wasSent: boolean
-}
-
 /** One management API URL and its connection pool. */
 export class Endpoint {
   /** The base URL, without userinfo. */
@@ -59,7 +45,6 @@ export class Endpoint {
   readonly #unalteredPaths = new Set<string>()
   #dispatcher: Promise<Dispatcher> | undefined
   #passphrase: string | undefined
-  #credentials: Credentials | undefined
 
   constructor(target: Target, limits: ConnectionLimits, hooks: ClientHooks) {
     const {url, proxy} = target
@@ -94,9 +79,7 @@ export class Endpoint {
   async resolveCredentials(credentials?: Credentials): Promise<Credentials> {
     const {tls} = this.target
     this.#passphrase ??= await tls.getPassphrase?.()
-    if (credentials) return credentials
-    this.#credentials ??= await this.target.getCredentials()
-    return this.#credentials
+    return credentials ?? this.target.login.getCredentials()
   }
 
   /** Whether requests travel to another host without TLS. */

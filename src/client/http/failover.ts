@@ -1,11 +1,19 @@
 import {clock} from '../../lib/clock.js'
 import {ConfigError, isTimeoutOrRateLimit, TimedOut, ToolError} from '../../lib/errors.js'
+import type {Credentials} from './auth.js'
 import {ChangeTracker} from './changes.js'
 import type {TimeBudget} from './deadline.js'
-import {defaultLimits, Endpoint, type HttpRequest, type RequestAttempt} from './endpoint.js'
-import type {ClientHooks, ConnectionLimits, Credentials, Target} from './options.js'
+import {defaultLimits, Endpoint, type HttpRequest} from './endpoint.js'
+import type {Send} from './login.js'
+import type {ClientHooks, ConnectionLimits, Target} from './options.js'
 import type {Recorder} from './recorder.js'
-import {type HttpResponse, isFromStoppingNode, isGatewayError, toResponseError} from './response.js'
+import {
+  type HttpResponse,
+  isFromStoppingNode,
+  isGatewayError,
+  type RequestAttempt,
+  toResponseError,
+} from './response.js'
 
 /** The options of an HttpClient. */
 export interface ClientOptions {
@@ -32,8 +40,9 @@ interface ClusterState {
   hasWarned: boolean
 }
 
-/** How long `pin` waits for each endpoint. */
+/** How long `pin` waits for each endpoint, and `Login` for the confirmation of a refusal. */
 const probeTimeoutMs = 5000
+const probeBudget: TimeBudget = {endpointMs: probeTimeoutMs, remainingMs: probeTimeoutMs, totalMs: probeTimeoutMs}
 
 /** The last failed attempt of a request on each endpoint. */
 type Failures = Map<Endpoint, RequestAttempt>
@@ -189,7 +198,9 @@ export class Failover {
     for (const endpoint of candidates) {
       const endpointCredentials = await endpoint.resolveCredentials(credentials)
       this.#warnIfUnencrypted(endpoint, endpointCredentials)
-      const attempt = await endpoint.send(request, this.#allocateBudget(endpoint, endpointsLeft), endpointCredentials)
+      const send: Send = (sender) => endpoint.send(request, this.#allocateBudget(endpoint, endpointsLeft), sender)
+      const probe: Send = (sender) => endpoint.send({method: 'GET', path: '/api/whoami'}, probeBudget, sender)
+      const attempt = await (credentials ? send(credentials) : endpoint.target.login.send(send, probe))
       const isLast = --endpointsLeft === 0
       const shouldFailOver = canFailOver(request, attempt)
       if (shouldFailOver) failures.set(endpoint, attempt)

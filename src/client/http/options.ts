@@ -1,8 +1,4 @@
-/**
- * A username and password, or an OAuth 2 token. `source` is the flag, environment variable or profile key that supplied
- * the secret, for error messages. It is absent for a password entered at a prompt and for the default password.
- */
-export type Credentials = {username: string; password: string; source?: string} | {token: string; source: string}
+import type {Login} from './login.js'
 
 /** Options for `tls.connect`. */
 export interface TlsOptions {
@@ -51,8 +47,7 @@ export interface HttpProxy {
 export interface Target {
   /** The base URL, without userinfo. Its path is the prefix before `/api`, without a trailing slash. */
   url: URL
-  /** Called before the first request. May run a command or prompt for a password. */
-  getCredentials: () => Promise<Credentials>
+  login: Login
   /** Whether the path of `url` replaces `/api` instead of preceding it. */
   replacesApiPath?: boolean
   tls: TlsOptions

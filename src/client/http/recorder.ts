@@ -1,6 +1,5 @@
-import {describeCredentials} from './auth.js'
+import {type Credentials, describeCredentials} from './auth.js'
 import type {Endpoint, HttpRequest} from './endpoint.js'
-import type {Credentials} from './options.js'
 import type {HttpResponse} from './response.js'
 
 /** A request with the endpoint and credentials needed to send it. */

@@ -19,6 +19,20 @@ export interface HttpResponse {
   isDirect: boolean
 }
 
+/** The result of sending a request to one endpoint: a response with any status, or an error. */
+export type RequestAttempt = {response: HttpResponse; error?: undefined} | FailedAttempt
+
+/** An attempt that produced no usable response. */
+interface FailedAttempt {
+  response?: undefined
+  /** A ToolError, unless the cause is a bug in rmqctl. */
+  error: unknown
+  /** Whether the response exceeded the size limit, in which case failing over would not help. */
+  isTooLarge: boolean
+  /** Whether the endpoint may have received part of the request. */
+  wasSent: boolean
+}
+
 /** Identifies a request in messages, as in `GET /api/overview`. */
 export interface RequestLine {
   method: string
@@ -77,6 +91,24 @@ export const hasBrokerHeaders = ({header}: HttpResponse): boolean =>
 export const isFromStoppingNode = (response: HttpResponse): boolean =>
   response.status === 404 && /json/i.test(response.contentType) && !hasBrokerHeaders(response)
 
+const failedLoginPattern = /^(Login failed|Not_Authorized)$/i
+
+/**
+ * Whether the credentials were refused, by RabbitMQ or by a reverse proxy that asks for others. RabbitMQ also responds
+ * with 401 if a tag or permission is missing, but gives another reason (rabbit_web_dispatch_access_control.erl).
+ */
+export function isFailedLogin(response: HttpResponse): boolean {
+  if (response.status !== 401) return false
+  const reason = readErrorBody(response)?.reason
+  return reason === undefined
+    ? response.header('www-authenticate') !== ''
+    : failedLoginPattern.test(formatReason(reason))
+}
+
+/** Returns a sentence that names the URL, the user and the setting to check. */
+export const describeFailedLogin = ({label, identity}: Pick<HttpResponse, 'label' | 'identity'>): string =>
+  `${label} refused ${identity.rejection}.`
+
 /** Creates the error (69) for a path that a reverse proxy blocks although it forwards others. */
 export const proxyBlockedError = ({method, path}: RequestLine, {label, status}: HttpResponse): ToolError =>
   new ToolError(
@@ -127,8 +159,8 @@ function parseObject({text}: HttpResponse): object | undefined {
 
 function describeError({method, path}: RequestLine, {label, identity, status}: HttpResponse, reason: string): string {
   const reasonLine = toOneLine(reason)
-  if (status === 401 && (reasonLine === '' || /^(Login failed|Not_Authorized)$/i.test(reasonLine))) {
-    return `${label} refused ${identity.rejection}.`
+  if (status === 401 && (reasonLine === '' || failedLoginPattern.test(reasonLine))) {
+    return describeFailedLogin({label, identity})
   }
   if (status === 401 && /^Not management user$/i.test(reasonLine)) {
     return `${label} refused ${identity.name}, which has no tag (401): add the tag management, monitoring or administrator with set_user_tags.`

@@ -1,6 +1,6 @@
 import pRetry from 'p-retry'
 import {clock} from '../../lib/clock.js'
-import type {RequestAttempt} from './endpoint.js'
+import type {RequestAttempt} from './response.js'
 
 interface RetryOptions {
   retries: number

@@ -8,8 +8,8 @@ import * as parameters from '../../client/api/parameters.js'
 import * as users from '../../client/api/users.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {supports} from '../../client/capabilities.js'
+import type {Credentials} from '../../client/http/auth.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {Credentials} from '../../client/http/options.js'
 import type {Recorder} from '../../client/http/recorder.js'
 import {resolveCluster} from '../../config/clusters.js'
 import {connect} from '../../config/connect.js'
@@ -73,7 +73,7 @@ export class OldCluster {
 
   /** Returns the credentials of this command, for the shovels. @throws ToolError (78) if they are a token */
   async getCredentials(): Promise<PasswordCredentials> {
-    const credentials = (await this.settings.targets[0]?.getCredentials()) as Credentials
+    const credentials = (await this.settings.targets[0]?.login.getCredentials()) as Credentials
     if (!('token' in credentials)) return credentials
     throw new ToolError(
       `shovels need a user with a password on ${this.name}, but you authenticated with a token: add --create-user.`,

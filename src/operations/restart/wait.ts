@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {InvalidName, isAccessDenied, ToolError} from '../../lib/errors.js'
+import {InvalidName, isAccessDenied, LoginRefused, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
 import {poll} from '../../lib/poll.js'
 import type {Io} from '../../output/io.js'
@@ -22,7 +22,7 @@ const pollIntervalMs = 1000
 /** The last observation before a timeout still gets this long. */
 const minCheckTimeoutMs = 15_000
 
-/** Credentials that are refused for this long have expired, for example an OAuth 2 token. */
+/** Access that is denied for this long has been revoked. */
 const maxDeniedMs = 30_000
 
 /** Returns the first of several clauses, and how many follow. */
@@ -105,7 +105,7 @@ export class Waiter {
 
 /** A node that starts or stops also responds with 401, 404 and 500, so every error of a request may pass. */
 function toBlocker(error: unknown): string[] {
-  const isFinal = [StepFailed, RivalRun, InvalidName].some((errorClass) => error instanceof errorClass)
+  const isFinal = [StepFailed, RivalRun, InvalidName, LoginRefused].some((errorClass) => error instanceof errorClass)
   if (isFinal || !(error instanceof ToolError)) throw error
   return [`the management API failed (${error.message.split(/: |\.$/, 1)[0]})`]
 }

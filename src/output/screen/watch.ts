@@ -1,5 +1,5 @@
 import {clock} from '../../lib/clock.js'
-import {ToolError} from '../../lib/errors.js'
+import {LoginRefused, ToolError} from '../../lib/errors.js'
 import {formatTime} from '../../lib/numbers.js'
 import {Capture} from '../capture.js'
 import type {Context} from '../context.js'
@@ -13,7 +13,7 @@ import {renderLine, type ScreenLine, type TextSpan} from './lines.js'
  *
  * @param interval the pause between runs, in seconds
  * @param isJson whether to print each result on one line
- * @throws any error of the first run
+ * @throws any error of the first run, and LoginRefused (77) of any run
  */
 export async function watch(
   context: Context,
@@ -30,7 +30,7 @@ export async function watch(
     try {
       await task(capture.context)
     } catch (error) {
-      if (isFirst || !(error instanceof ToolError)) throw error
+      if (isFirst || error instanceof LoginRefused || !(error instanceof ToolError)) throw error
       errorMessage = error.message
     }
     if (isTerminal) region.update(errorMessage === '' ? capture.stdout : undefined, errorMessage)

@@ -40,8 +40,8 @@ async function resolve(
 
 const showLogins = async (...args: Parameters<typeof resolve>) => {
   const [target] = (await resolve(...args)).targets
-  const {getCredentials, url} = target as Target
-  const sent = await getCredentials()
+  const {login, url} = target as Target
+  const sent = await login.getCredentials()
   return 'token' in sent ? `token ${sent.token} ${url.host}` : `${sent.username}:${sent.password}@${url.host}`
 }
 

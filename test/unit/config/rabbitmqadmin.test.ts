@@ -33,7 +33,7 @@ async function resolved(text: string, flags: ConnectionFlags = {profile: ['x']},
   writeFileSync(join(home, 'config.toml'), toml)
   const settings = await resolveSettings(flags, context)
   const [target] = settings.targets
-  return {...settings, target, url: target?.url.href, login: await target?.getCredentials()}
+  return {...settings, target, url: target?.url.href, login: await target?.login.getCredentials()}
 }
 const url = async (text: string) => (await resolved(text)).url
 

@@ -31,7 +31,7 @@ function resolve(keys: string, env: NodeJS.ProcessEnv = {}, mode = 0o600) {
 const runs = () => (existsSync(trail) ? readFileSync(trail, 'utf8').split('\n').length - 1 : 0)
 
 /** Reads the credentials for the first URL. */
-const login = async (...args: Parameters<typeof resolve>) => (await resolve(...args)).targets[0]?.getCredentials()
+const login = async (...args: Parameters<typeof resolve>) => (await resolve(...args)).targets[0]?.login.getCredentials()
 
 const shows = script('shows', `printf 's3cret\\r\\nnot this\\n'`)
 
@@ -48,7 +48,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
     const {targets} = await resolve(`url = ["http://a", "http://b"]\nusername = "alice"\npassword_command = "${shows}"`)
     expect(runs()).toBe(0)
     for (const target of [...targets, ...targets])
-      expect(await target.getCredentials()).toHaveProperty('password', 's3cret')
+      expect(await target.login.getCredentials()).toHaveProperty('password', 's3cret')
     expect(runs()).toBe(1)
   })
 

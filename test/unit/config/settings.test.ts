@@ -3,6 +3,7 @@ import {devNull, hostname, tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
+import {Login} from '../../../src/client/http/login.js'
 import type {ConnectionFlags} from '../../../src/config/layers.js'
 import {resolveSettings, type Settings} from '../../../src/config/resolve.js'
 import {ToolError} from '../../../src/lib/errors.js'
@@ -38,7 +39,7 @@ describe('settings', () => {
       targets: [
         {
           url: new URL('http://localhost:15672'),
-          getCredentials: expect.any(Function),
+          login: expect.any(Login),
           tls: {rejectUnauthorized: true},
         },
       ],
@@ -82,13 +83,14 @@ describe('a node', () => {
     expect(await named({}, {RABBITMQ_NODENAME: 'foo'})).toBe(`foo@${short}`)
   })
 
-  it('without a host is the one behind the URL, if there is one', async () => {
+  it('without a host is left to the cluster of the URL, and rabbit is its serving node', async () => {
     const url = ['http://mq']
-    for (const node of ['rabbit', 'foo', 'foo@']) {
+    for (const node of ['rabbit', 'rabbit@']) {
       expect(await named({node, url})).toBeUndefined()
       expect(await named({node}, {RMQCTL_URL: 'http://mq'})).toBeUndefined()
       expect(await named({node}, {}, '[default]\nurl = "http://mq"')).toBeUndefined()
     }
+    for (const node of ['foo', 'foo@']) expect(await named({node, url})).toBe('foo')
     expect(await named({node: 'foo@bar', url})).toBe('foo@bar')
     expect(await named({node: '@bar', url})).toBe('rabbit@bar')
   })
@@ -162,7 +164,7 @@ describe('a config file', () => {
   it('names files relative to its folder', async () => {
     write('password', 's3cret\nnot this\n')
     const {targets} = await resolve({}, {}, '[default]\nusername = "alice"\npassword_file = "password"')
-    expect(await targets[0]?.getCredentials()).toMatchObject({username: 'alice', password: 's3cret'})
+    expect(await targets[0]?.login.getCredentials()).toMatchObject({username: 'alice', password: 's3cret'})
   })
 
   const cases: Array<[string, ConnectionFlags, NodeJS.ProcessEnv, string, RegExp]> = [
@@ -254,7 +256,7 @@ describe('several URLs', () => {
   it('keep their own users', async () => {
     const env = {RMQCTL_URL: 'http://alice:a,1@a,http://b', RMQCTL_USERNAME: 'bob', RMQCTL_PASSWORD: 'b1'}
     const logins = async (...args: Parameters<typeof resolve>) =>
-      Promise.all((await targets(...args)).map(({getCredentials}) => getCredentials()))
+      Promise.all((await targets(...args)).map(({login}) => login.getCredentials()))
     expect(await logins({}, env)).toEqual([
       {username: 'alice', password: 'a,1', source: 'RMQCTL_URL'},
       {username: 'bob', password: 'b1', source: 'RMQCTL_PASSWORD'},

@@ -1,5 +1,5 @@
 import {randomUUID} from 'node:crypto'
-import type {Credentials} from '../../../client/http/options.js'
+import type {Credentials} from '../../../client/http/auth.js'
 import type {RecordedRequest, Recorder} from '../../../client/http/recorder.js'
 import {ToolError} from '../../../lib/errors.js'
 import {redactSecrets} from '../../../lib/redact.js'

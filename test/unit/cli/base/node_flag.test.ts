@@ -24,7 +24,12 @@ const instead: Record<string, string[]> = {
 /** Makes a valid command line from the first example in the command's help. */
 function exampleOf(id: string): string[] {
   const [example = ''] = commands[id]?.examples ?? []
-  const words = parse(example.replace(/<%=.*%>/, '').replace(/[<>] .*$/, '').replace('--dry-run', ''))
+  const words = parse(
+    example
+      .replace(/<%=.*%>/, '')
+      .replace(/[<>] .*$/, '')
+      .replace('--dry-run', ''),
+  )
   return [...id.split(':'), ...(instead[id] ?? words.map((word) => (typeof word === 'string' ? word : '.*')))]
 }
 

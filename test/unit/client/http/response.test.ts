@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import type {HttpClient} from '../../../../src/client/http/client.js'
-import {HttpError} from '../../../../src/lib/errors.js'
+import {HttpError, LoginRefused} from '../../../../src/lib/errors.js'
 import {expectToolError, type StubResponse, useConnections} from '../../../helpers/connections.js'
 
 const {seen, client} = useConnections()
@@ -37,20 +37,6 @@ describe('an error of the broker', () => {
       /returned 404 for GET \/api\/x: Not Found\.$/,
     ],
     [409, {error: 'conflict'}, 'dataError', 'conflict', /409/],
-    [
-      401,
-      {error: 'not_authorized', reason: 'Login failed'},
-      'noPermission',
-      'Login failed',
-      /refused the user "guest" or its password \(401\): set another user with --username/,
-    ],
-    [
-      401,
-      {error: 'not_authorized', reason: 'Not_Authorized'},
-      'noPermission',
-      'Not_Authorized',
-      /refused the user "guest" or its password/,
-    ],
     [
       401,
       {error: 'not_authorised', reason: 'Not management user'},
@@ -93,6 +79,16 @@ describe('an error of the broker', () => {
       expect(error.message).toMatch(/^http:\/\/127\.0\.0\.1:\d+ /)
     })
   }
+
+  it.each(['Login failed', 'Not_Authorized'])('is a refused login for 401 %s', async (reason) => {
+    const body = JSON.stringify({error: 'not_authorized', reason})
+    const error = await expectToolError((await client({status: 401, body})).get('/x'))
+    expect(error).toBeInstanceOf(LoginRefused)
+    expect(error.exit).toBe('noPermission')
+    expect(error.message).toMatch(
+      /^http:\/\/127\.0\.0\.1:\d+ refused the user "guest" or its password \(401\): set another user with --username/,
+    )
+  })
 
   it('keeps the other members of its body', async () => {
     const body = JSON.stringify({status: 'failed', reason: [[65]], ports: [5672, 15672]})
