@@ -1,3 +1,4 @@
+import {compileBytePatterns} from '../client/api/byte_pattern.js'
 import * as health from '../client/api/health.js'
 import * as limits from '../client/api/limits.js'
 import * as nodes from '../client/api/nodes.js'
@@ -117,21 +118,20 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
   const liveGrants = session.isAdministrator(caller) ? await permissions.findOwn(client) : undefined
   if (!liveGrants) return undefined
   const grants = [...plannedGrants, ...liveGrants]
-  const denied = required.find(
-    ({vhost, access, name}) => !matchesPermission(grants.find((grant) => grant.vhost === vhost)?.[access] ?? '', name),
-  )
+  const matchers = new Map<string, ReturnType<typeof compileBytePatterns>>()
+  const isPermitted = ({vhost, access, name}: (typeof required)[number]) => {
+    const pattern = grants.find((grant) => grant.vhost === vhost)?.[access] ?? ''
+    const match = matchers.get(pattern) ?? compileBytePatterns([pattern])
+    matchers.set(pattern, match)
+    // An empty pattern denies everything.
+    return pattern !== '' && match(name)(0)
+  }
+  const denied = required.find((permission) => !isPermitted(permission))
   if (!denied) return undefined
+  if (isPermitted(denied) === undefined)
+    return `the ${denied.access} pattern of user '${caller.name}' in vhost '${denied.vhost}' cannot be evaluated: simplify it to ${purpose}`
   const command = `set_permissions -p ${[denied.vhost, caller.name, '.*', '.*', '.*'].map(shellQuote).join(' ')}`
   return `to ${purpose}, even an administrator needs permissions in the virtual host: run ${command}`
-}
-
-/** An empty pattern denies everything. A pattern that only Erlang can compile is left for the broker to check. */
-function matchesPermission(pattern: string, name: string): boolean {
-  try {
-    return pattern !== '' && new RegExp(pattern, 'u').test(name)
-  } catch {
-    return true
-  }
 }
 
 const checkPlugins: Check = async (client, {purpose, plugins: names = []}) => {

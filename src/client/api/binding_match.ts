@@ -1,6 +1,6 @@
 import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import type {Binding} from './bindings.js'
-import {includesPattern, matchesKey, overlapsPattern, toWords} from './topics.js'
+import {includesPattern, matchesKey, overlapsPattern, toWords, type Words} from './topics.js'
 
 /** Whether something happens to all of the messages in question, to some of them at most, or to none. */
 export type Certainty = 'certainly' | 'possibly' | 'never'
@@ -31,8 +31,22 @@ export function toBoundMessages(type: string | undefined, key: string): Messages
   return hasWildcard ? {keyPattern: key} : {routingKey: key}
 }
 
+/** How many more pairs of words may be compared for unusually long keys. It is shared by a virtual host. */
+export const createTopicBudget = () => ({pairs: 2_000_000})
+
+type TopicBudget = ReturnType<typeof createTopicBudget>
+
+/** Charges for the comparison of two keys, and returns whether the budget allows it. Ordinary keys are free. */
+function tryCharge(budget: TopicBudget, left: Words, right: Words): boolean {
+  const pairs = (left.length + 1) * (right.length + 1)
+  if (pairs <= 200) return true
+  budget.pairs -= pairs
+  return budget.pairs >= 0
+}
+
 /**
- * Returns whether a binding of an exchange of this type matches messages. For an unknown type it possibly does.
+ * Returns whether a binding of an exchange of this type matches messages. It possibly does if the type is unknown, or
+ * if the budget is exhausted.
  *
  * @see https://www.rabbitmq.com/docs/exchanges
  */
@@ -40,25 +54,28 @@ export function matchBinding(
   type: string,
   {routing_key: bindingKey, arguments: args}: Pick<Binding, 'routing_key' | 'arguments'>,
   messages: Messages,
+  budget = createTopicBudget(),
 ): Certainty {
-  if (type === 'direct') return matchDirect(bindingKey, messages)
-  if (type === 'topic') return matchTopic(bindingKey, messages)
+  if (type === 'direct') return matchDirect(bindingKey, messages, budget)
+  if (type === 'topic') return matchTopic(bindingKey, messages, budget)
   if (type === 'headers') return matchHeaders(args, messages)
   return broadcastTypes.includes(type) ? 'certainly' : 'possibly'
 }
 
 const toCertainty = (isMatch: boolean): Certainty => (isMatch ? 'certainly' : 'never')
 
-function matchDirect(bindingKey: string, {routingKey, keyPattern = '#'}: Messages): Certainty {
+function matchDirect(bindingKey: string, {routingKey, keyPattern = '#'}: Messages, budget: TopicBudget): Certainty {
   if (routingKey !== undefined) return toCertainty(routingKey === bindingKey)
-  return matchesKey(toWords(keyPattern), toWords(bindingKey)) ? 'possibly' : 'never'
+  const [pattern, key] = [toWords(keyPattern), toWords(bindingKey)]
+  return !tryCharge(budget, pattern, key) || matchesKey(pattern, key) ? 'possibly' : 'never'
 }
 
-function matchTopic(bindingKey: string, {routingKey, keyPattern = '#'}: Messages): Certainty {
-  const pattern = toWords(bindingKey)
-  if (routingKey !== undefined) return toCertainty(matchesKey(pattern, toWords(routingKey)))
-  if (includesPattern(pattern, toWords(keyPattern))) return 'certainly'
-  return overlapsPattern(pattern, toWords(keyPattern)) ? 'possibly' : 'never'
+function matchTopic(bindingKey: string, {routingKey, keyPattern = '#'}: Messages, budget: TopicBudget): Certainty {
+  const [pattern, words] = [toWords(bindingKey), toWords(routingKey ?? keyPattern)]
+  if (!tryCharge(budget, pattern, words)) return 'possibly'
+  if (routingKey !== undefined) return toCertainty(matchesKey(pattern, words))
+  if (includesPattern(pattern, words)) return 'certainly'
+  return overlapsPattern(pattern, words) ? 'possibly' : 'never'
 }
 
 function matchHeaders({'x-match': mode = 'all', ...args}: JsonObject, {headers}: Messages): Certainty {

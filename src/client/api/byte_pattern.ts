@@ -1,20 +1,34 @@
 import {compilePcre, UnsupportedPattern} from '../../lib/erlang/pcre.js'
 import {ToolError} from '../../lib/errors.js'
+import {createMatcher, type MatchBudget, PatternSet} from '../../lib/patterns.js'
 
 /**
  * Compiles a PCRE pattern with the broker's semantics: it is unanchored and matches the UTF-8 bytes of a name. Patterns
  * that have no JavaScript equivalent are rejected rather than misinterpreted.
  *
- * @throws ToolError (65) if the pattern is invalid or unsupported
+ * @throws ToolError (65) if the pattern is invalid or unsupported. The predicate throws it if matching takes too long.
  */
-export function compileBytePattern(pattern: string): (name: string) => boolean {
+export function compileBytePattern(pattern: string, budget?: MatchBudget): (name: string) => boolean {
+  const subject = `the pattern ${JSON.stringify(pattern)}`
   try {
-    const regexp = compilePcre(toByteString(pattern))
-    return (name) => regexp.test(toByteString(name))
+    const isMatch = createMatcher(compilePcre(toByteString(pattern)), subject, budget)
+    return (name) => isMatch(toByteString(name))
   } catch (cause) {
-    throw new ToolError(`the pattern ${JSON.stringify(pattern)} cannot be used: ${getReason(cause)}.`, 'dataError', {
-      cause,
-    })
+    throw new ToolError(`${subject} cannot be used: ${getReason(cause)}.`, 'dataError', {cause})
+  }
+}
+
+/** Like `compileBytePattern`, for patterns with one time limit. Where that would throw, the result is unknown. */
+export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
+  const compiled = new PatternSet(patterns.map(tryCompile))
+  return (name) => compiled.match(toByteString(name))
+}
+
+function tryCompile(pattern: string): RegExp | undefined {
+  try {
+    return compilePcre(toByteString(pattern))
+  } catch {
+    return undefined
   }
 }
 

@@ -2,7 +2,7 @@ import {compareBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
 import {type Capability, supports} from '../capabilities.js'
-import {compileBytePattern} from './byte_pattern.js'
+import {compileBytePatterns} from './byte_pattern.js'
 import type {NamedPolicy, Policy} from './policies.js'
 
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
@@ -26,79 +26,110 @@ export interface EffectivePolicy {
  * Determines the policy and operator policy that the broker applies to a queue or an exchange, and their merged
  * definition. If the result is ambiguous, returns the first of `resolvePossiblePolicies`.
  *
+ * @throws ToolError (65) if the result depends on a pattern that cannot be evaluated
  * @see https://www.rabbitmq.com/docs/policies
  */
-export const resolveEffectivePolicy = (target: PolicyTarget, rules: PolicyRules): EffectivePolicy =>
-  resolvePossiblePolicies(target, rules)[0] as EffectivePolicy
+export function resolveEffectivePolicy(target: PolicyTarget, rules: PolicyRules): EffectivePolicy {
+  const [policy, operatorPolicy] = [rules.policies, rules.operatorPolicies].map((policies) => {
+    const {candidates, unknown} = findCandidates(policies, target, rules.version, 0)
+    if (unknown[0]) throw unknownPatternError(unknown[0])
+    return candidates[0]
+  })
+  return combinePolicies(policy, operatorPolicy)
+}
+
+/** Returns the policy for which `resolveEffectivePolicy` would throw, if there is one. */
+export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): NamedPolicy | undefined =>
+  findCandidates(rules.policies, target, rules.version, 0).unknown[0] ??
+  findCandidates(rules.operatorPolicies, target, rules.version, 0).unknown[0]
+
+/** Callers compare every pair of possible policies for every queue. */
+const maxUnknownPolicies = 5
 
 /**
  * Like `resolveEffectivePolicy`, but returns every possible result. There are several if policies of equal priority
- * match, in which case the broker's choice is undefined, or if a pattern cannot be compiled.
+ * match, in which case the broker's choice is undefined, or if a pattern cannot be evaluated.
+ *
+ * @throws ToolError (65) if more than five patterns cannot be evaluated
  */
 export function resolvePossiblePolicies(target: PolicyTarget, rules: PolicyRules): EffectivePolicy[] {
-  const operatorCandidates = listCandidates(rules.operatorPolicies, target, rules.version)
-  return listCandidates(rules.policies, target, rules.version).flatMap((policy) =>
-    operatorCandidates.map((operatorPolicy) => ({
-      policy,
-      operatorPolicy,
-      definition: mergeDefinitions(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),
-    })),
+  const listCandidates = (policies: readonly NamedPolicy[]) => {
+    const {candidates, unknown} = findCandidates(policies, target, rules.version, maxUnknownPolicies)
+    if (unknown.length > maxUnknownPolicies) throw unknownPatternError(unknown[0] as NamedPolicy)
+    return candidates.length > unknown.length ? candidates : [...candidates, undefined]
+  }
+  const operatorCandidates = listCandidates(rules.operatorPolicies)
+  return listCandidates(rules.policies).flatMap((policy) =>
+    operatorCandidates.map((operatorPolicy) => combinePolicies(policy, operatorPolicy)),
   )
 }
+
+const combinePolicies = (policy?: NamedPolicy, operatorPolicy?: NamedPolicy): EffectivePolicy => ({
+  policy,
+  operatorPolicy,
+  definition: mergeDefinitions(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),
+})
+
+const unknownPatternError = ({name, vhost}: NamedPolicy) =>
+  new ToolError(
+    `the pattern of policy ${JSON.stringify(name)} in vhost ${JSON.stringify(vhost)} cannot be evaluated, so its effect is unknown: simplify the pattern, or clear the policy.`,
+    'dataError',
+  )
 
 /**
  * Lists the matching policies by descending priority, then by name. Only the first one is in effect.
  *
- * @throws ToolError (65) if a pattern cannot be compiled
+ * @throws ToolError (65) if a pattern cannot be evaluated
  */
-export const listMatching = (policies: readonly NamedPolicy[], target: PolicyTarget, version: string): NamedPolicy[] =>
-  policies
-    .filter((policy) => isApplicable(target, policy, version) && compileBytePattern(policy.pattern)(nameOf(target)))
-    .sort(byPriority)
+export function listMatching(policies: readonly NamedPolicy[], target: PolicyTarget, version: string): NamedPolicy[] {
+  const {sorted, match} = compilePolicies(policies)
+  const isMatch = match(nameOf(target))
+  return sorted.filter((policy, index) => {
+    if (!isApplicable(target, policy, version)) return false
+    if (isMatch(index) === undefined) throw unknownPatternError(policy)
+    return isMatch(index)
+  })
+}
 
-/** Lists the policies that may be in effect. `undefined` stands for no policy. */
-function listCandidates(
-  policies: readonly NamedPolicy[],
-  target: PolicyTarget,
-  version: string,
-): (NamedPolicy | undefined)[] {
+/**
+ * Finds the policies that may be in effect, and those among them whose pattern cannot be evaluated. Stops when there are
+ * more than `maxUnknown` of the latter.
+ */
+function findCandidates(policies: readonly NamedPolicy[], target: PolicyTarget, version: string, maxUnknown: number) {
+  const {sorted, match} = compilePolicies(policies)
+  const isMatch = match(nameOf(target))
   const candidates: NamedPolicy[] = []
-  let definiteMatch: NamedPolicy | undefined
-  for (const {policy, isMatch} of compilePolicies(policies)) {
-    if (definiteMatch && Number(policy.priority) < Number(definiteMatch.priority)) break
-    if (isMatch?.(nameOf(target)) === false || !isApplicable(target, policy, version)) continue
+  const unknown: NamedPolicy[] = []
+  let minPriority = Number.NEGATIVE_INFINITY
+  for (const [index, policy] of sorted.entries()) {
+    if (Number(policy.priority) < minPriority || unknown.length > maxUnknown) break
+    if (isMatch(index) === false || !isApplicable(target, policy, version)) continue
     candidates.push(policy)
-    if (isMatch) definiteMatch ??= policy
+    if (isMatch(index)) minPriority = Number(policy.priority)
+    else unknown.push(policy)
   }
-  return definiteMatch ? candidates : [...candidates, undefined]
+  return {candidates, unknown}
 }
 
 const nameOf = (target: PolicyTarget) => ('queue' in target ? target.queue : target.exchange)
 
-interface CompiledPolicy {
-  policy: NamedPolicy
-  /** `undefined` if the pattern cannot be compiled. */
-  isMatch: ((name: string) => boolean) | undefined
+interface CompiledPolicies {
+  sorted: NamedPolicy[]
+  indexes: Map<NamedPolicy, number>
+  match: ReturnType<typeof compileBytePatterns>
 }
 
-const compiledPolicyCache = new WeakMap<readonly NamedPolicy[], CompiledPolicy[]>()
+const compiledPolicyCache = new WeakMap<readonly NamedPolicy[], CompiledPolicies>()
 
-/** Sorts and compiles policies. The result is cached, because the same list is matched against many queues. */
-function compilePolicies(policies: readonly NamedPolicy[]): CompiledPolicy[] {
+/** Sorts and compiles policies. The result is cached, so that a virtual host has one time limit for all its queues. */
+function compilePolicies(policies: readonly NamedPolicy[]): CompiledPolicies {
   const cached = compiledPolicyCache.get(policies)
   if (cached) return cached
-  const sorted = policies.toSorted(byPriority).map((policy) => ({policy, isMatch: tryCompilePattern(policy.pattern)}))
-  compiledPolicyCache.set(policies, sorted)
-  return sorted
-}
-
-function tryCompilePattern(pattern: string): CompiledPolicy['isMatch'] {
-  try {
-    return compileBytePattern(pattern)
-  } catch (error) {
-    if (error instanceof ToolError) return undefined
-    throw error
-  }
+  const sorted = policies.toSorted(byPriority)
+  const indexes = new Map(sorted.map((policy, index) => [policy, index]))
+  const compiled = {sorted, indexes, match: compileBytePatterns(sorted.map(({pattern}) => pattern))}
+  compiledPolicyCache.set(policies, compiled)
+  return compiled
 }
 
 const byPriority = (a: NamedPolicy, b: NamedPolicy) =>
@@ -131,7 +162,8 @@ export type PolicyBlocker = {setting: string} | {policy: NamedPolicy}
 /**
  * Determines why a policy has no effect on a queue that it matches.
  *
- * @returns `undefined` if the policy does not match the queue, or is in effect
+ * @param policy one of `rules.policies`
+ * @returns `undefined` if the policy does not match the queue or is in effect, or if either is unknown
  */
 export function findPolicyBlocker(
   policy: NamedPolicy,
@@ -139,10 +171,12 @@ export function findPolicyBlocker(
   rules: PolicyRules,
 ): PolicyBlocker | undefined {
   const target = {queue: queue.name, type: queue.type}
-  if (!matchesApplyTo(target, policy) || !tryCompilePattern(policy.pattern)?.(queue.name)) return undefined
+  const {indexes, match} = compilePolicies(rules.policies)
+  if (!matchesApplyTo(target, policy) || !match(queue.name)(indexes.get(policy) ?? -1)) return undefined
   const [setting] = findUnsupportedSettings(policy, queue.type, rules.version)
   if (setting !== undefined) return {setting}
-  const effective = resolveEffectivePolicy(target, rules).policy
+  const {candidates, unknown} = findCandidates(rules.policies, target, rules.version, 0)
+  const effective = unknown.length === 0 && candidates[0]
   return effective && effective !== policy ? {policy: effective} : undefined
 }
 

@@ -14,7 +14,7 @@ type NamedPolicy = policies.NamedPolicy
  * `GET /api/queues/{vhost}/{name}` and `GET /api/policies/{vhost}`.
  *
  * @throws QueueNotFound (64)
- * @throws ToolError (65) if a pattern cannot be compiled, (69) before 3.10, which had other matching rules
+ * @throws ToolError (65) if a pattern cannot be evaluated, (69) before 3.10, which had other matching rules
  */
 export async function listForQueue(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
   const {rabbitmq_version: version} = await overview.get(client)

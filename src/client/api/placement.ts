@@ -1,6 +1,6 @@
 import {countBy} from '../../lib/collections.js'
 import type {HttpClient} from '../http/client.js'
-import {type PolicyRules, resolveEffectivePolicy} from './effective_policy.js'
+import {findUnknownPolicy, type PolicyRules, resolveEffectivePolicy} from './effective_policy.js'
 import * as nodes from './nodes.js'
 import {fetchPolicyRules} from './policy_rules.js'
 import type {Queue} from './queue.js'
@@ -50,8 +50,9 @@ export class Placement {
    * @returns `undefined` if the broker is to choose, as for a queue whose arguments or policy have a locator
    */
   choose(queue: Pick<Queue, 'name' | 'type' | 'arguments'>, previousNode?: string): string | undefined {
-    if (!this.rules) return undefined
-    const {definition} = resolveEffectivePolicy({queue: queue.name, type: queue.type}, this.rules)
+    const target = {queue: queue.name, type: queue.type}
+    if (!this.rules || findUnknownPolicy(target, this.rules)) return undefined
+    const {definition} = resolveEffectivePolicy(target, this.rules)
     if (locatorSettings.some((setting) => setting in definition || `x-${setting}` in queue.arguments)) return undefined
     if (queue.type === 'classic') return this.nodeNames.find((name) => name === previousNode)
     const allCounts = [this.vhostCounts, this.clusterCounts]

@@ -1,7 +1,14 @@
 import {compareBytes} from '../../lib/byte_order.js'
 import {groupBy} from '../../lib/collections.js'
 import type {HttpClient} from '../http/client.js'
-import {type Certainty, type Messages, matchBinding, singleTargetTypes, toBoundMessages} from './binding_match.js'
+import {
+  type Certainty,
+  createTopicBudget,
+  type Messages,
+  matchBinding,
+  singleTargetTypes,
+  toBoundMessages,
+} from './binding_match.js'
 import * as bindings from './bindings.js'
 import * as exchanges from './exchanges.js'
 import {listInVhost, type NamedPolicy} from './policies.js'
@@ -87,6 +94,7 @@ export class Routing {
   /** A direct exchange may have a binding for each of thousands of queues. */
   readonly #bySourceAndKey: ReadonlyMap<string, Binding[]>
   readonly #byQueue: ReadonlyMap<string, Binding[]>
+  readonly #topicBudget = createTopicBudget()
 
   constructor(topology: Topology) {
     this.queuesWithUnknownBindings = topology.queuesWithUnknownBindings ?? []
@@ -229,7 +237,7 @@ export class Routing {
         ? this.#bySourceAndKey.get(JSON.stringify([name, messages.routingKey]))
         : this.#bySource.get(name)
     const matches = (candidates ?? []).flatMap((binding) => {
-      const match = matchBinding(type, binding, messages)
+      const match = matchBinding(type, binding, messages, this.#topicBudget)
       const target = {name: binding.destination, isQueue: binding.destination_type === 'queue', binding}
       return match === 'never' ? [] : [{...target, isCertain: match === 'certainly'}]
     })

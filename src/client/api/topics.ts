@@ -34,13 +34,14 @@ const skipBoth: Step = [1, 1]
 
 /** Whether the allowed steps lead to the end of both lists. Each position is tried once, so many `#` stay cheap. */
 function walk(left: Words, right: Words, listSteps: (left?: string, right?: string) => Step[]): boolean {
-  const visited = new Set<number>()
-  const reachesEnd = (i: number, j: number): boolean => {
-    const position = i * (right.length + 1) + j
-    if (i > left.length || j > right.length || visited.has(position)) return false
+  const width = right.length + 1
+  const reached = new Set([0])
+  // Iterating over a Set also visits the elements added during the iteration.
+  for (const position of reached) {
+    const [i, j] = [Math.floor(position / width), position % width]
     if (i === left.length && j === right.length) return true
-    visited.add(position)
-    return listSteps(left[i], right[j]).some(([di, dj]) => reachesEnd(i + di, j + dj))
+    for (const [di, dj] of listSteps(left[i], right[j]))
+      if (i + di <= left.length && j + dj <= right.length) reached.add(position + di * width + dj)
   }
-  return reachesEnd(0, 0)
+  return false
 }

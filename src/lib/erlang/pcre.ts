@@ -24,6 +24,8 @@ const dialectPattern = new RegExp(
     String.raw`\[(?<start>\^?)(?<bracket>\]?)(?<members>(?:\[:\^?\w+:\]|\\.|[^\]\\])*)\]`,
     String.raw`(?<group>\(\?(?:P?<\w+>|'\w+'))`,
     String.raw`(?<comment>\(\?#[^)]*\))`,
+    // Consuming the rest keeps the scan linear.
+    String.raw`(?<unclosed>(?:\[|\(\?#).*)`,
     // Unsupported: verbs, conditionals, recursion, inline options, possessive quantifiers and `{,3}`.
     String.raw`\((?:\*|\?(?!:|<?[=!]))`,
     String.raw`(?:[*+?]|\{\d+(?:,\d*)?\})\+`,
@@ -34,7 +36,7 @@ const dialectPattern = new RegExp(
 
 function translate(match: string, ...replaceArgs: unknown[]): string {
   const groups = replaceArgs.at(-1) as Record<string, string | undefined>
-  const {quoted, escaped, start, bracket, members, group, comment} = groups
+  const {quoted, escaped, start, bracket, members, group, comment, unclosed} = groups
   if (quoted !== undefined) return quoted.replaceAll(/\W/g, String.raw`\$&`)
   if (escaped !== undefined)
     return anchors[escaped] ?? (escaped in characterClasses ? `[${characterClasses[escaped]}]` : validateEscape(match))
@@ -47,6 +49,7 @@ function translate(match: string, ...replaceArgs: unknown[]): string {
   }
   if (group !== undefined) return '(?:'
   if (comment !== undefined) return ''
+  if (unclosed?.startsWith('[')) return unclosed
   throw new UnsupportedPattern(match)
 }
 

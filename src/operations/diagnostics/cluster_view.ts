@@ -1,7 +1,12 @@
 import {type ClientApplication, groupByApplication} from '../../client/api/clients.js'
 import type {Connection} from '../../client/api/connections.js'
 import {type DeadLetterRoute, findDeadLetterRoute} from '../../client/api/dead_letters.js'
-import {type EffectivePolicy, type PolicyRules, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
+import {
+  type EffectivePolicy,
+  findUnknownPolicy,
+  type PolicyRules,
+  resolveEffectivePolicy,
+} from '../../client/api/effective_policy.js'
 import type {QueueSnapshot} from '../../client/api/history.js'
 import {findPollingChannels} from '../../client/api/polling.js'
 import {isAvailable} from '../../client/api/queue_counts.js'
@@ -123,9 +128,19 @@ export class ClusterView {
     return new Retention(queue, definition ? {definition} : this.resolvePolicy(queue), this.snapshot.version)
   }
 
-  /** Resolves the policies that apply to a queue from those in the snapshot. */
-  resolvePolicy({vhost, name, type}: QueueSnapshot): EffectivePolicy {
-    return resolveEffectivePolicy({queue: name, type}, this.policyRules(vhost))
+  /**
+   * Resolves the policies that apply to a queue from those in the snapshot. If a pattern cannot be evaluated, which
+   * `uncheckedPoliciesRule` reports, only the statistics of the queue are used.
+   */
+  resolvePolicy(queue: QueueSnapshot): EffectivePolicy {
+    const target = {queue: queue.name, type: queue.type}
+    const rules = this.policyRules(queue.vhost)
+    if (!findUnknownPolicy(target, rules)) return resolveEffectivePolicy(target, rules)
+    return {
+      policy: rules.policies.find(({name}) => name === queue.policy),
+      operatorPolicy: rules.operatorPolicies.find(({name}) => name === queue.operator_policy),
+      definition: queue.effective_policy_definition ?? {},
+    }
   }
 
   policyRules(vhost: string): PolicyRules {

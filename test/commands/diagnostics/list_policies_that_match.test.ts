@@ -142,7 +142,7 @@ describe('list_policies_that_match', () => {
     policies([policy('p', {pattern: '(q)\\1'})])
     const {exitCode, stdout, stderr} = await run(...words, ...table)
     expect({exitCode, stdout}).toEqual({exitCode: 65, stdout: ''})
-    expect(stderr).toMatch(/^Error: the pattern "\(q\)\\\\1" cannot be used: .*\n$/)
+    expect(stderr).toMatch(/^Error: the pattern of policy "p" in vhost "\/" cannot be evaluated, .*\n$/)
     mockOverview()
     queue()
     policies([policy('p', {pattern: '(q)\\1', 'apply-to': 'exchanges'}), policy('r')])

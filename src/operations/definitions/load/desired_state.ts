@@ -17,13 +17,16 @@ export interface DesiredItem extends DefinitionItem {
   layer: number
 }
 
+/** @throws ToolError (65) if the pattern cannot be evaluated */
+export type NamePredicate = (name: string) => boolean
+
 /** A collection of objects that the files describe completely, such as the queues of one virtual host. */
 interface ManagedScope {
   category: Category
   /** Absent for users, virtual hosts and global parameters. */
   vhost?: string
-  /** The names that the file owns in this scope. Default: all names. */
-  owns?: RegExp
+  /** Whether the file owns a name in this scope. Default: all names. */
+  owns?: NamePredicate
 }
 
 /** The combined contents of all definitions files. */

@@ -1,11 +1,12 @@
 import {groupBy} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
+import {createMatcher, MatchBudget} from '../../../lib/patterns.js'
 import type {Context} from '../../../output/context.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
 import type {DocumentPath} from '../kinds/values.js'
-import type {DesiredItem, DesiredState} from './desired_state.js'
+import type {DesiredItem, DesiredState, NamePredicate} from './desired_state.js'
 import {type DefinitionsDocument, readDocuments} from './documents.js'
 import {interpolate} from './interpolation.js'
 import {describeField, describeItem, formatLocation, quote} from './naming.js'
@@ -69,6 +70,7 @@ class DesiredStateBuilder {
     secrets: new Set(),
   }
   readonly #problems: string[] = []
+  readonly #matchBudget = new MatchBudget()
   /** Deduplicates scopes. */
   readonly #scopeKeys = new Set<string>()
   /** The settings of a document also apply to the following documents of the same file. */
@@ -175,22 +177,23 @@ class DesiredStateBuilder {
         )
   }
 
-  async #readOwns(document: DefinitionsDocument): Promise<RegExp | undefined> {
+  async #readOwns(document: DefinitionsDocument): Promise<NamePredicate | undefined> {
     const pattern = this.#settings.owns?.name
+    if (pattern === undefined) return undefined
     try {
-      return pattern === undefined ? undefined : new RegExp(pattern, 'u')
+      return createMatcher(new RegExp(pattern, 'u'), `${document.file}: rmqctl.owns.name`, this.#matchBudget)
     } catch {
       const path = ['rmqctl', 'owns', 'name']
-      await this.#addProblem(document, path, `${quote(pattern ?? '')} is not a valid regular expression`)
+      await this.#addProblem(document, path, `${quote(pattern)} is not a valid regular expression`)
       return undefined
     }
   }
 
   /** Records that a file lists all objects of a category, per virtual host unless the category is cluster-wide. */
-  #addScope(category: Category, vhost: string | undefined, owns: RegExp | undefined): void {
+  #addScope(category: Category, vhost: string | undefined, owns: NamePredicate | undefined): void {
     const isClusterWide = clusterWideCategories.includes(category)
     if (!isClusterWide && vhost === undefined) return
-    const key = JSON.stringify([category, isClusterWide ? null : vhost, owns?.source ?? null])
+    const key = JSON.stringify([category, isClusterWide ? null : vhost, this.#settings.owns?.name ?? null])
     if (this.#scopeKeys.has(key)) return
     this.#scopeKeys.add(key)
     if (!isClusterWide) this.#desired.vhosts.add(String(vhost))
@@ -203,7 +206,7 @@ class DesiredStateBuilder {
     path: DocumentPath,
     category: Category,
     raw: JsonObject,
-    {owns, ...provenance}: Pick<DesiredItem, 'isExported' | 'isSecret'> & {owns: RegExp | undefined},
+    {owns, ...provenance}: Pick<DesiredItem, 'isExported' | 'isSecret'> & {owns: NamePredicate | undefined},
   ): Promise<void> {
     const desired = this.#desired
     const layer = this.#layer
@@ -228,7 +231,7 @@ class DesiredStateBuilder {
     if (vhostName !== undefined) desired.vhosts.add(String(vhostName))
     // Marking an object as absent does not make the file authoritative for its category.
     if (items === desired.present) this.#addScope(category, isInVhost(kind) ? String(item.vhost) : undefined, owns)
-    if (owns && isTopology(kind) && !owns.test(nameOf(item)))
+    if (owns && isTopology(kind) && !owns(nameOf(item)))
       await addProblem(`${describeItem(desiredItem)} is not one of the names that rmqctl.owns allows`)
     if (kind.isBuiltIn?.(item)) {
       desired.builtIn.push(desiredItem)

@@ -232,7 +232,7 @@ function shouldPrune({kind, item}: DefinitionItem, {scopes}: DesiredState, live:
   const belongsToCurrentUser = username === (kind === user ? item.name : kind === permission ? item.user : undefined)
   const isInScope = scopes.some(
     ({category, vhost: name, owns}) =>
-      category === kind.category && name === item.vhost && (!owns || (isInVhost(kind) && owns.test(nameOf(item)))),
+      category === kind.category && name === item.vhost && (!owns || (isInVhost(kind) && owns(nameOf(item)))),
   )
   return isPruneRequested(kind, options) && isInScope && !belongsToCurrentUser && !isExemptFromPrune(kind, item, live)
 }

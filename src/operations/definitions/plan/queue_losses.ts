@@ -64,7 +64,13 @@ export function findQueueLoss(
   return losses.sort((a, b) => rank(b) - rank(a))[0]
 }
 
-const serializeSettings = ({policies}: QueueWithPolicies) => toCanonicalJson(policies.map(({definition}) => definition))
+/** Among several candidates, another pattern may put another one into effect. */
+const serializeSettings = ({policies}: QueueWithPolicies) =>
+  toCanonicalJson(
+    policies.map(({definition, policy, operatorPolicy}) =>
+      policies.length > 1 ? [definition, policy?.pattern ?? '', operatorPolicy?.pattern ?? ''] : definition,
+    ),
+  )
 
 function compareRetention(
   queue: Queue,

@@ -15,7 +15,7 @@ import {
   noStatisticsRule,
   partitionRule,
 } from './nodes.js'
-import {ineffectivePolicyRule} from './policies.js'
+import {ineffectivePolicyRule, uncheckedPoliciesRule} from './policies.js'
 import {queueDownRule, redeliveryLoopRule, uncheckedQueuesRule, unsynchronisedMirrorRule} from './queues.js'
 import {unroutableRule} from './routing.js'
 
@@ -48,6 +48,7 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   noStatisticsRule,
   uncheckedQueuesRule,
   uncheckedConsumersRule,
+  uncheckedPoliciesRule,
 ]
 
 /** The rules that apply to a single queue. */
@@ -62,4 +63,5 @@ export const queueRules: readonly DiagnosticRule<ClusterView>[] = [
   noConsumerRule,
   noStatisticsRule,
   uncheckedQueuesRule,
+  uncheckedPoliciesRule,
 ]

@@ -1,9 +1,36 @@
-import {findPolicyBlocker, type PolicyBlocker, resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
+import {
+  findPolicyBlocker,
+  findUnknownPolicy,
+  type PolicyBlocker,
+  resolveEffectivePolicy,
+} from '../../../client/api/effective_policy.js'
 import type {QueueSnapshot} from '../../../client/api/history.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import {groupBy} from '../../../lib/collections.js'
 import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, queueCommandArgs, type RuleFinding} from '../finding.js'
+
+/** Reports policies whose pattern is too slow to match, or has no JavaScript equivalent. */
+export const uncheckedPoliciesRule: DiagnosticRule<ClusterView> = {
+  name: 'unchecked-policies',
+  category: 'unknown',
+  find: (cluster) =>
+    listUnknownPolicies(cluster).map((policy) => {
+      const kind = cluster.snapshot.operatorPolicies.includes(policy) ? 'operator policy' : 'policy'
+      return {
+        objects: [{kind, vhost: policy.vhost, name: policy.name}],
+        message: 'has a pattern that cannot be evaluated, so the objects that it may apply to were not fully checked',
+      }
+    }),
+}
+
+function listUnknownPolicies(cluster: ClusterView): NamedPolicy[] {
+  const targets = [
+    ...cluster.queues.map(({vhost, name, type}) => ({vhost, queue: name, type})),
+    ...cluster.snapshot.exchanges.map(({vhost, name}) => ({vhost, exchange: name})),
+  ]
+  return [...new Set(targets.flatMap((target) => findUnknownPolicy(target, cluster.policyRules(target.vhost)) ?? []))]
+}
 
 /** Reports policies that match a queue but apply to none. Only one policy applies to each queue. */
 export const ineffectivePolicyRule: DiagnosticRule<ClusterView> = {
@@ -12,9 +39,10 @@ export const ineffectivePolicyRule: DiagnosticRule<ClusterView> = {
   find(cluster) {
     const {policies} = cluster.snapshot
     if (policies.length === 0) return []
-    const queuesByPolicy = groupQueuesByPolicy(cluster)
+    const uncheckedVhosts = new Set(listUnknownPolicies(cluster).map(({vhost}) => vhost))
+    const queuesByPolicy = groupQueuesByPolicy(cluster, uncheckedVhosts)
     return policies
-      .filter((policy) => !queuesByPolicy.has(policy))
+      .filter((policy) => !uncheckedVhosts.has(policy.vhost) && !queuesByPolicy.has(policy))
       .flatMap((policy) => explainIneffectivePolicy(policy, cluster, queuesByPolicy) ?? [])
   },
 }
@@ -25,10 +53,10 @@ type QueuesByPolicy = Map<NamedPolicy | undefined, QueueSnapshot[]>
  * Maps each effective policy to the queues that it applies to. A policy that applies only to exchanges maps to an empty
  * array.
  */
-function groupQueuesByPolicy(cluster: ClusterView): QueuesByPolicy {
+function groupQueuesByPolicy(cluster: ClusterView, uncheckedVhosts: ReadonlySet<string>): QueuesByPolicy {
   const {queues, exchanges} = cluster.snapshot
   const queuesByPolicy: QueuesByPolicy = new Map()
-  for (const {vhost, name} of exchanges)
+  for (const {vhost, name} of exchanges.filter(({vhost}) => !uncheckedVhosts.has(vhost)))
     queuesByPolicy.set(resolveEffectivePolicy({exchange: name}, cluster.policyRules(vhost)).policy, [])
   for (const [policy, group] of groupBy(queues, (queue) => cluster.resolvePolicy(queue).policy))
     queuesByPolicy.set(policy, group)
@@ -46,20 +74,21 @@ function explainIneffectivePolicy(
 ): RuleFinding | undefined {
   const {vhost, name} = policy
   const rules = cluster.policyRules(vhost)
-  const blockersByQueue = new Map(
-    cluster.snapshot.queues.flatMap((queue) => {
-      const blocker = queue.vhost === vhost && findPolicyBlocker(policy, queue, rules)
-      return blocker ? [[queue, blocker] as const] : []
-    }),
-  )
+  const findBlocker = (queue: QueueSnapshot) => queue.vhost === vhost && findPolicyBlocker(policy, queue, rules)
   // A policy is a fallback for queues that no other policy matches if the winning policy has a higher priority and
   // matches fewer queues.
   const isFallbackFor = (winningPolicy: NamedPolicy) =>
     Number(winningPolicy.priority) > Number(policy.priority) &&
     winningPolicy.pattern !== policy.pattern &&
-    (queuesByPolicy.get(winningPolicy) ?? []).every((queue) => blockersByQueue.has(queue))
-  for (const [queue, blocker] of blockersByQueue) {
-    if ('policy' in blocker && isFallbackFor(blocker.policy)) continue
+    (queuesByPolicy.get(winningPolicy) ?? []).every(findBlocker)
+  const intendedWinners = new Set<NamedPolicy>()
+  for (const queue of cluster.snapshot.queues) {
+    const blocker = findBlocker(queue)
+    if (!blocker) continue
+    if ('policy' in blocker && (intendedWinners.has(blocker.policy) || isFallbackFor(blocker.policy))) {
+      intendedWinners.add(blocker.policy)
+      continue
+    }
     return {
       objects: [{kind: 'policy', vhost, name}],
       message: `has no effect on queue ${JSON.stringify(queue.name)} or any other, because ${formatPolicyBlocker(blocker, queue.type)}`,

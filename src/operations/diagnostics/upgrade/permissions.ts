@@ -4,6 +4,7 @@ import {keyOf, type Snapshot} from '../../../client/api/snapshot.js'
 import {supports} from '../../../client/capabilities.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
+import {MatchBudget} from '../../../lib/patterns.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import {type FindingSubject, type RuleFinding, vhostSubject} from '../finding.js'
 import {formatSubjects} from '../text.js'
@@ -20,10 +21,14 @@ function listSufficientPermissions(version: string): readonly (keyof Permissions
   return supports(version, 'passiveDeclaresWithAnyPermission') ? allPermissions : ['configure']
 }
 
-/** @throws ToolError (65) if a pattern cannot be compiled */
-function createMatcher(grant: Grant, permissions: readonly (keyof Permissions)[]): (name: string) => boolean {
+/** @throws ToolError (65) if a pattern cannot be evaluated */
+function createMatcher(
+  grant: Grant,
+  permissions: readonly (keyof Permissions)[],
+  budget: MatchBudget,
+): (name: string) => boolean {
   if (permissions.length === 0) return () => true
-  const matchers = permissions.map((permission) => compileBytePattern(grant[permission] || '^$'))
+  const matchers = permissions.map((permission) => compileBytePattern(grant[permission] || '^$', budget))
   return (name) => matchers.some((isMatch) => isMatch(name))
 }
 
@@ -53,13 +58,14 @@ function assessGrant(
   {from, to}: UpgradeContext,
   grant: Grant,
   objects: readonly FindingSubject[],
+  budget: MatchBudget,
 ): {example?: FindingSubject; hasNoPermission?: boolean} | undefined {
   try {
-    const wasPermitted = createMatcher(grant, listSufficientPermissions(from))
-    const isPermitted = createMatcher(grant, listSufficientPermissions(toNewestPatch(to)))
+    const wasPermitted = createMatcher(grant, listSufficientPermissions(from), budget)
+    const isPermitted = createMatcher(grant, listSufficientPermissions(toNewestPatch(to)), budget)
     const example = objects.find(({name}) => !isPermitted(name) && wasPermitted(name))
     if (!example) return undefined
-    const hasPermission = createMatcher(grant, allPermissions)
+    const hasPermission = createMatcher(grant, allPermissions, budget)
     // The exclusive queue of a client has a generated name, and may not exist yet.
     return {example, hasNoPermission: !hasPermission('amq.gen-x') && !objects.some(({name}) => hasPermission(name))}
   } catch (error) {
@@ -83,8 +89,10 @@ function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
   const usersWithChannels = new Set(cluster.snapshot.channels.map(toKey))
   const listConnections = (key: string) => connectionsByUser.get(key)?.map(({name}) => name) ?? []
 
+  const budgets = new Map(grants.map(({vhost}) => [vhost, new MatchBudget()]))
   const internalUsers = grants.flatMap((grant): AffectedUser[] => {
-    const assessment = assessGrant(upgrade, grant, objectsByVhost.get(grant.vhost) ?? [])
+    const budget = budgets.get(grant.vhost) as MatchBudget
+    const assessment = assessGrant(upgrade, grant, objectsByVhost.get(grant.vhost) ?? [], budget)
     if (!assessment) return []
     const {example, hasNoPermission = false} = assessment
     const connections = listConnections(toKey(grant))

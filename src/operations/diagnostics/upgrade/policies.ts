@@ -1,4 +1,8 @@
-import {findUnsupportedSettings, resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
+import {
+  findUnknownPolicy,
+  findUnsupportedSettings,
+  resolveEffectivePolicy,
+} from '../../../client/api/effective_policy.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import {listMirroredQueues} from './queues.js'
@@ -30,15 +34,16 @@ export const inapplicablePoliciesRule: UpgradeRule = {
   find({cluster, from, to}) {
     const converted = new Set(crossesVersion({from, to}, '4.0') ? listMirroredQueues(cluster) : [])
     const affected = cluster.snapshot.queues.flatMap((queue) => {
-      const rules = cluster.policyRules(queue.vhost)
-      const {policy} = resolveEffectivePolicy({queue: queue.name, type: queue.type}, rules)
+      const {policy} = cluster.resolvePolicy(queue)
       if (!policy) return []
       const isConverted = converted.has(queue)
       const type = isConverted ? 'quorum' : queue.type
       const unsupportedKeys = findUnsupportedSettings(policy, type, to)
       if (unsupportedKeys.length === 0) return []
       // The next matching policy applies instead.
-      const {definition: nextDefinition} = resolveEffectivePolicy({queue: queue.name, type}, {...rules, version: to})
+      const target = {queue: queue.name, type}
+      const rules = {...cluster.policyRules(queue.vhost), version: to}
+      const nextDefinition = findUnknownPolicy(target, rules) ? {} : resolveEffectivePolicy(target, rules).definition
       const lostKeys = Object.keys(policy.definition).filter(
         (name) => !unsupportedKeys.includes(name) && !(name in nextDefinition),
       )

@@ -1,3 +1,4 @@
+import {uncheckedPoliciesRule} from '../health/policies.js'
 import {clusterFinding, type UpgradeRule} from './rule.js'
 
 export const xDeathRule: UpgradeRule = {
@@ -18,5 +19,8 @@ export const skippedChecksRule: UpgradeRule = {
   name: 'skipped-checks',
   category: 'unknown',
   source: '',
-  find: ({skippedChecks: messages}) => messages.map((message) => ({objects: [], message})),
+  find: ({cluster, skippedChecks: messages}) => [
+    ...messages.map((message) => ({objects: [], message})),
+    ...uncheckedPoliciesRule.find(cluster),
+  ],
 }

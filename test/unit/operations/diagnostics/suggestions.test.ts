@@ -22,6 +22,7 @@ const testFiles: Record<string, string> = {
 
 const exemptions: Record<string, string> = {
   'no-statistics': 'suggests no command',
+  'unchecked-policies': 'suggests no command',
   'unchecked-queues': 'suggests no command',
   'unchecked-consumers': 'suggests no command',
 }

@@ -1,0 +1,164 @@
+/** Matches untrusted regular expressions in bounded time. Every pattern from a broker or a file is matched here. */
+
+import {createContext, Script} from 'node:vm'
+import {ToolError} from './errors.js'
+
+/** The processor time that the patterns of one author may use together: a second, and a millisecond per name. */
+export class MatchBudget {
+  readonly #names = new Set<string>()
+  #remainingMs = 1000
+
+  get isExhausted(): boolean {
+    return this.#remainingMs <= 0
+  }
+
+  /** Runs a task for a name, and returns the processor time that it has used, in milliseconds. */
+  charge(name: string, task: () => void): number {
+    if (!this.#names.has(name)) this.#remainingMs++
+    this.#names.add(name)
+    const start = process.cpuUsage()
+    task()
+    const {user, system} = process.cpuUsage(start)
+    const usedMs = (user + system) / 1000
+    this.#remainingMs -= usedMs
+    return usedMs
+  }
+}
+
+const matchTimeoutMs = 100
+/** A timeout starts a thread, so it is omitted if even the worst case takes only a fraction of a second. */
+const maxStepsWithoutTimeout = 2e8
+/** Below this worst case, measuring a match usually takes longer than the match. */
+const maxStepsWithoutBudget = 1e6
+
+/** Results are stored as indexes into this list. */
+const outcomes = [undefined, false, true] as const
+
+/** Patterns that are matched against the same names, such as the policies of a virtual host. */
+export class PatternSet {
+  readonly #patterns: (RegExp | undefined)[]
+  readonly #results = new Map<string, Uint8Array>()
+  readonly #stepsByLength = new Map<number, number>()
+
+  /** @param patterns `undefined` stands for a pattern that could not be compiled */
+  constructor(
+    patterns: readonly (RegExp | undefined)[],
+    private readonly budget = new MatchBudget(),
+  ) {
+    this.#patterns = patterns.map((pattern) => (pattern && isSafeToCompile(pattern) ? pattern : undefined))
+  }
+
+  /** Returns a function that tells whether the pattern at an index matches a name, or `undefined` if that is unknown. */
+  match(name: string): (index: number) => boolean | undefined {
+    const results = this.#results.get(name) ?? this.#evaluate(name)
+    this.#results.set(name, results)
+    return (index) => outcomes[results[index] ?? 0]
+  }
+
+  #evaluate(name: string): Uint8Array {
+    const patterns = this.#patterns
+    const results = new Uint8Array(patterns.length)
+    let index = 0
+    const resume = () => {
+      for (; index < patterns.length; index++) results[index] = outcomes.indexOf(tryTest(patterns[index], name))
+    }
+    while (index < patterns.length && !this.budget.isExhausted) {
+      const start = index
+      const usedMs = this.budget.charge(name, () => (this.#needsTimeout(name) ? runWithTimeout(resume) : resume()))
+      // On a busy machine, the timeout can expire although the pattern has hardly run.
+      if (index > start || usedMs < matchTimeoutMs / 5) continue
+      patterns[index] = undefined
+      this.#stepsByLength.clear()
+    }
+    return results
+  }
+
+  #needsTimeout(name: string): boolean {
+    const length = Math.ceil(name.length / 16) * 16
+    const steps =
+      this.#stepsByLength.get(length) ??
+      this.#patterns.reduce((sum, pattern) => sum + (pattern ? countSteps(pattern, length) : 0), 0)
+    this.#stepsByLength.set(length, steps)
+    return steps > maxStepsWithoutTimeout
+  }
+}
+
+/**
+ * Returns a predicate for one pattern. It throws ToolError (65) if the result is unknown.
+ *
+ * @param subject names the pattern in that error
+ */
+export function createMatcher(pattern: RegExp, subject: string, budget?: MatchBudget): (name: string) => boolean {
+  const patterns = new PatternSet([pattern], budget)
+  const typicalLength = 64
+  const isTrivial = countSteps(pattern, typicalLength) <= maxStepsWithoutBudget
+  return (name) => {
+    const isMatch = isTrivial && name.length <= typicalLength ? tryTest(pattern, name) : patterns.match(name)(0)
+    if (isMatch === undefined) throw new ToolError(`${subject} is too complex to evaluate.`, 'dataError')
+    return isMatch
+  }
+}
+
+/** V8 compiles a pattern on first use, and throws if it is too large. */
+function tryTest(pattern: RegExp | undefined, name: string): boolean | undefined {
+  try {
+    return pattern?.test(name)
+  } catch {
+    return undefined
+  }
+}
+
+/** Filled on first use, because few commands need it. */
+const sandboxCache: {script?: Script; context?: {task?: () => void}} = {}
+
+function runWithTimeout(task: () => void): void {
+  sandboxCache.script ??= new Script('task()')
+  sandboxCache.context ??= createContext()
+  sandboxCache.context.task = task
+  try {
+    sandboxCache.script.runInContext(sandboxCache.context, {timeout: matchTimeoutMs})
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error
+  }
+}
+
+/** No timeout interrupts V8's compiler, which may follow every path of a pattern such as `(|)(|)(|)…`. */
+function isSafeToCompile({source}: RegExp): boolean {
+  const paths = countPaths(source, 1)
+  return paths <= 1e5 && paths * source.length <= 1e8
+}
+
+/** Estimates the worst case for a name of some length. A counted group can repeat without consuming the name. */
+const countSteps = ({source}: RegExp, length: number): number =>
+  source.includes('){') ? Number.POSITIVE_INFINITY : (length + 1) * countPaths(source, length + 1) * source.length
+
+const tokenPattern = /\\.|\[(?:\\.|[^\]\\])*\]|\(\??|(?:([*+?])|\{(\d+)(,\d*)?\})\??|./gs
+
+/** Returns an upper bound for the ways through a valid pattern, if each loop has up to `maxRepeats` optional rounds. */
+function countPaths(source: string, maxRepeats: number): number {
+  const openGroup = () => ({alternatives: 0, sequence: 1, lastAtom: 1})
+  let group = openGroup()
+  const parents: (typeof group)[] = []
+  const countGroup = () => group.alternatives + group.sequence * group.lastAtom
+  for (const [token, symbol, min, range] of source.matchAll(tokenPattern)) {
+    if (symbol) {
+      const optional = symbol === '?' ? 1 : maxRepeats
+      group.lastAtom = group.lastAtom ** (optional + Number(symbol === '+')) * (optional + 1)
+    } else if (min) {
+      // V8 unrolls up to three optional rounds.
+      const optional = range ? Math.max(maxRepeats, 3) : 0
+      group.lastAtom = group.lastAtom ** (optional + Math.min(Number(min), 1000)) * (optional + 1)
+    } else if (token === '|') {
+      group = {...openGroup(), alternatives: countGroup()}
+    } else if (token.startsWith('(')) {
+      parents.push(group)
+      group = openGroup()
+    } else {
+      const atom = token === ')' ? countGroup() : 1
+      if (token === ')') group = parents.pop() ?? group
+      group.sequence *= group.lastAtom
+      group.lastAtom = atom
+    }
+  }
+  return countGroup()
+}

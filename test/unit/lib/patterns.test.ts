@@ -1,0 +1,82 @@
+import {describe, expect, it} from 'vitest'
+
+import {matchBinding} from '../../../src/client/api/binding_match.js'
+import {compileBytePattern, compileBytePatterns, isValidBytePattern} from '../../../src/client/api/byte_pattern.js'
+import {resolveEffectivePolicy, resolvePossiblePolicies} from '../../../src/client/api/effective_policy.js'
+import type {NamedPolicy} from '../../../src/client/api/policies.js'
+import type {Queue} from '../../../src/client/api/queue.js'
+import {Routing} from '../../../src/client/api/routing.js'
+import {findQueueLoss} from '../../../src/operations/definitions/plan/queue_losses.js'
+
+const name = `${'a'.repeat(50)}-b`
+const times = <T>(length: number, create: (index: number) => T) => Array.from({length}, (_, index) => create(index))
+
+describe('a pattern', {timeout: 60_000}, () => {
+  it.each([
+    ['nested loops', '^(a+)+$'],
+    ['overlapping alternatives', '^(a|a)*$'],
+    ['a loop behind a comment', '^(a+)(?#x)+$'],
+    ['a loop in a lookahead', '^(?=(a+)+$)'],
+    ['consecutive loops', `${'a*'.repeat(12)}c`],
+    ['empty alternatives, which stall the compiler', `${'(|)'.repeat(40)}bcde`],
+    ['optional characters, which stall the compiler', `${'a?'.repeat(2000)}bcde`],
+  ])('is unknown with %s, unlike its neighbours', (_, pattern) => {
+    expect(() => compileBytePattern(pattern)(name)).toThrow('is too complex to evaluate')
+    expect([0, 1, 2].map(compileBytePatterns(['^a', pattern, '^b'])(name))).toEqual([true, undefined, false])
+  })
+
+  it.each([20, 50])('shares its time limit with 1,000 others, for 10,000 names of %i letters', (length) => {
+    const match = compileBytePatterns(times(1000, (index) => `^(a+)+(${index})?$`))
+    expect(times(10_000, (index) => match(`${'a'.repeat(length)}-${index}`)(999)).at(-1)).toBeUndefined()
+  })
+
+  it('is evaluated for 10,000 names if it is harmless', () => {
+    const patterns = ['^(?!amq\\.).*', '^((?!dlq).)*$', '^\\w+(\\.\\w+)*$', times(500, (i) => `^t${i}\\..*`).join('|')]
+    const match = compileBytePatterns(patterns)
+    expect(times(10_000, (index) => [0, 1, 2, 3].every(match(`t7.orders.${index}`)))).not.toContain(false)
+  })
+
+  it('is invalid with a million open brackets', () => {
+    expect(isValidBytePattern('['.repeat(1_000_000))).toBe(false)
+  })
+})
+
+describe('a policy whose pattern cannot be evaluated', () => {
+  const target = {queue: name, type: 'classic'}
+  const version = '4.2.5'
+  const toRules = (...patterns: string[]) => {
+    const common = {vhost: '/', 'apply-to': 'all', definition: {'max-length': 0}}
+    const policies = patterns.map((pattern, priority) => ({...common, name: `p${priority}`, pattern, priority}))
+    return {policies: policies as NamedPolicy[], operatorPolicies: [], version}
+  }
+
+  it('makes the effective policy unknown, unless another one takes precedence', () => {
+    expect(() => resolveEffectivePolicy(target, toRules('^a', '^b++'))).toThrow('policy "p1" in vhost "/"')
+    expect(resolveEffectivePolicy(target, toRules('^b++', '^a')).policy?.name).toBe('p1')
+  })
+
+  it('may lose messages if only its pattern changes', () => {
+    const queue = {vhost: '/', name, type: 'classic', state: 'running', arguments: {}, messages: 5} as unknown as Queue
+    const withPattern = (pattern: string) => ({queue, policies: resolvePossiblePolicies(target, toRules(pattern))})
+    const options = {version, isSetByPlan: () => true}
+    expect(findQueueLoss(withPattern('^b++'), withPattern('^a++'), options)).toMatchObject({messages: 5})
+  })
+})
+
+describe('topic keys', () => {
+  it('may have more words than the stack has frames', () => {
+    expect(matchBinding('topic', {routing_key: `${'#.'.repeat(20_000)}b`, arguments: {}}, {routingKey: 'a'})).toBe(
+      'never',
+    )
+  })
+
+  it('possibly match once the long ones have exhausted their budget', () => {
+    const binding = {vhost: '/', source: 'x', destination_type: 'queue' as const, arguments: {}}
+    const routing = new Routing({
+      exchanges: [{name: 'x', type: 'topic', arguments: {}}],
+      bindings: times(200, (index) => ({...binding, destination: `q${index}`, routing_key: `${'#.'.repeat(127)}b`})),
+      policies: [],
+    })
+    expect(routing.reachesQueue('x', {routingKey: `${'a.'.repeat(127)}a`})).toBe('possibly')
+  })
+})
