@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {abortAndReport, assertAbortIsAlone} from '../cli/base/abort.js'
 import {ApiCommand} from '../cli/base/api.js'
 import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/base/plan_runner.js'
-import {definitionFileArgs, scopeFlags, toScopeOptions} from '../cli/flags/definitions.js'
+import {accessFlags, definitionFileArgs, scopeFlags, toAccessOptions, toScopeOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {UsageError} from '../lib/errors.js'
 import type {DesiredState} from '../operations/definitions/load/desired_state.js'
@@ -34,6 +34,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
   static override flags = {
     ...vhost,
     ...scopeFlags,
+    ...accessFlags,
     replace: Flags.boolean({
       summary: 'Recreate queues and exchanges that cannot be changed in place, preserving their messages and bindings',
     }),
@@ -64,7 +65,8 @@ export default class Apply extends ApiCommand<typeof Apply> {
 
   private get loadOptions() {
     const {vhost, override: overrides} = this.flags
-    return {context: this.context, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
+    const access = toAccessOptions(this.flags, this.context, this.settings)
+    return {context: this.context, access, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
   }
 
   /** The files are loaded once, because a recovery plans again and they may be standard input. */

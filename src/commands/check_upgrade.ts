@@ -1,11 +1,13 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
+import {accessFlags, toAccessOptions} from '../cli/flags/definitions.js'
 import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as overview from '../client/api/overview.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
+import type {AccessOptions} from '../operations/definitions/load/access.js'
 import {readSnapshot} from '../operations/definitions/load/snapshot.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
 import {type Finding, isError, prependCommandFlags} from '../operations/diagnostics/finding.js'
@@ -55,6 +57,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
       helpValue: '<file>',
       summary: 'Check an export or another definitions file instead of a broker',
     }),
+    ...accessFlags,
     verbose: Flags.boolean({summary: 'Show all findings instead of collapsing similar ones'}),
     ...timeout,
   }
@@ -78,7 +81,10 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   protected override async work() {
     const {file} = this.flags
     const cluster = file ?? (await overview.getClusterName(this.client))
-    const state = file === undefined ? await fetchPreUpgradeState(this.client) : await readFile(this.context, file)
+    const state =
+      file === undefined
+        ? await fetchPreUpgradeState(this.client)
+        : await readFile(this.context, file, toAccessOptions(this.flags, this.context))
     const {from} = state
     const to = this.args.version ?? findNextVersion(from) ?? from
     const upgrade = {...state, to, path: findUpgradePath(from, to)}
@@ -106,8 +112,8 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   }
 }
 
-async function readFile(context: Context, file: string): Promise<PreUpgradeState> {
-  const {version, grants, vhosts, ...snapshot} = await readSnapshot(context, [file], oldestSeries)
+async function readFile(context: Context, file: string, access: AccessOptions): Promise<PreUpgradeState> {
+  const {version, grants, vhosts, ...snapshot} = await readSnapshot(context, [file], oldestSeries, access)
   return {
     cluster: new ClusterView({...snapshot, version}),
     from: version,

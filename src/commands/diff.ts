@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {definitionFileArgs, scopeFlags, toScopeOptions} from '../cli/flags/definitions.js'
+import {accessFlags, definitionFileArgs, scopeFlags, toAccessOptions, toScopeOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {resolveCluster} from '../config/clusters.js'
 import {connect} from '../config/connect.js'
@@ -37,6 +37,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
   static override flags = {
     ...vhost,
     ...scopeFlags,
+    ...accessFlags,
     from: Flags.string({
       helpValue: '<cluster>',
       summary: 'Source cluster to use instead of files: a profile or a URL',
@@ -62,7 +63,13 @@ export default class Diff extends ApiCommand<typeof Diff> {
   private async compare(): Promise<Comparison> {
     const {flags, client, explicitVhost} = this
     const {file: files = []} = this.args
-    const options = {context: this.context, vhost: explicitVhost, defaultVhost: flags.vhost, overrides: flags.override}
+    const options = {
+      context: this.context,
+      vhost: explicitVhost,
+      defaultVhost: flags.vhost,
+      overrides: flags.override,
+      access: toAccessOptions(flags, this.context, this.settings),
+    }
     if (flags.from === undefined) return Comparison.fromFiles(client, files, options, toScopeOptions(flags))
     const settings = await resolveCluster(flags.from, {...flags, vhost: undefined, node: undefined}, this.context)
     const source = connect(this.io, settings, {idleMs: 0})

@@ -51,7 +51,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const vhostName = this.explicitVhost
     if (vhostName !== undefined && !(await vhosts.exists(this.client, vhostName))) throw new VhostNotFound(vhostName)
     const isJson = this.formatterName === 'json' || /\.json$/i.test(file)
-    const {definitions, omitted} = await dump(this.client, vhostName)
+    const {definitions, omitted, variables} = await dump(this.client, vhostName)
     const text = await serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
     else if (!this.recording) await writeDefinitionsText(this.context, file, text)
@@ -61,7 +61,6 @@ export default class Dump extends ApiCommand<typeof Dump> {
       this.io.warn(
         `Note: temporary objects and their bindings were omitted, because clients declare them: ${[...names, ...more].join(', ')}.`,
       )
-    const variables = [...text.matchAll(/(?<!\$)\$\{env:(\w+)\}/g)].map(([, name]) => name)
     if (variables.length > 0)
       this.io.warn(
         `Note: passwords were replaced with environment variables. Set them before you apply the file: ${variables.join(', ')}. To keep a current password, remove that password field from the file.`,

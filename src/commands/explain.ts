@@ -38,7 +38,7 @@ export default class Explain extends BaseCommand<typeof Explain> {
       if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
       const {error, ...recording} = await recordCommand(Class, {invocation, context, parent: this.parent})
       if (recording.recorder.requests.length > 0 || recording.call || !error)
-        this.io.log(formatExplanation(name, command.entry, recording))
+        this.io.log(formatExplanation(name, command.entry, recording, this.io.requestRedactor))
       if (error) throw error
     } catch (error) {
       throw new AlreadyReported(await reportError(context, error, wrapped))

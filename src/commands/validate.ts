@@ -1,5 +1,5 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {definitionFileArgs, overrideFlag} from '../cli/flags/definitions.js'
+import {accessFlags, definitionFileArgs, overrideFlag, toAccessOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {pluralize} from '../lib/text.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
@@ -15,7 +15,7 @@ export default class Validate extends BaseCommand<typeof Validate> {
   static override ignoresDryRun = true
   static override section = 'Definitions'
   static override args = definitionFileArgs
-  static override flags = {...vhost, ...overrideFlag}
+  static override flags = {...vhost, ...overrideFlag, ...accessFlags}
   static override effect = 'read' as const
   static override access = 'no broker'
 
@@ -26,6 +26,7 @@ export default class Validate extends BaseCommand<typeof Validate> {
       defaultVhost: '/',
       overrides: this.flags.override,
       isValidationOnly: true,
+      access: toAccessOptions(this.flags, this.context),
     })
     const {present, absent, notes} = desired
     for (const each of [...notes, ...(await describeMissingDependencies(desired))]) this.io.warn(`Note: ${each}.`)

@@ -63,6 +63,13 @@ export class ToolError extends Error {
   }
 }
 
+/** Problems in the input (65), one per line. */
+export class ProblemList extends ToolError {
+  constructor(readonly lines: readonly string[]) {
+    super(lines.join('\n'), 'dataError', {layout: lines.length > 1 ? 'block' : 'inline'})
+  }
+}
+
 const isOfKind = (error: unknown, ...kinds: ExitName[]): boolean =>
   error instanceof ToolError && kinds.includes(error.exit)
 

@@ -2,7 +2,7 @@ import type {Readable} from 'node:stream'
 
 import type {Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
-import {escapeForTerminal, escapeStyledForTerminal, foldText} from './terminal.js'
+import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, foldText} from './terminal.js'
 
 /** How often a wait is checked for the log, and how soon the same line may be repeated. */
 const waitLogIntervalMs = 5000
@@ -52,6 +52,10 @@ export class Io {
   readonly stderr: Output
   /** The secrets of this command. Each line of a batch and each profile has a separate redactor. */
   readonly redactor: Redactor
+  /** The secrets that can appear only in requests, and in the broker's reasons for rejecting them. */
+  readonly requestRedactor: Redactor
+  /** Whether messages may quote a definitions file. Each is then escaped as one line, also in a log. */
+  hasUntrustedInput = false
   /** The `Io` of the process, for prompts and notices that must not be buffered. */
   readonly root: Io
   readonly #streams: Streams
@@ -71,6 +75,7 @@ export class Io {
     this.stdout = streams.stdout
     this.stderr = streams.stderr
     this.redactor = new Redactor(parent?.redactor)
+    this.requestRedactor = new Redactor(parent?.requestRedactor)
     this.root = parent?.root ?? this
   }
 
@@ -110,7 +115,9 @@ export class Io {
   /** Writes a message to stderr. @param usage text to append, which may have bold headings */
   error(message: string, usage = ''): void {
     const {stderr} = this
-    const text = this.redactor.text(message)
+    const redacted = this.redactor.text(message)
+    const text =
+      this.hasUntrustedInput || /^(?:Note|Warning): /.test(message) ? escapeLineForTerminal(redacted) : redacted
     const folded = stderr.isInteractive ? foldText(text, stderr.columns || undefined) : text
     this.flushDeferredLine()
     this.#write(
@@ -166,7 +173,7 @@ export class Io {
   async #logWait<T>(describe: () => string, task: () => Promise<T>): Promise<T> {
     const startedAt = Date.now()
     const log = () => {
-      const text = describe().replace(/\.$/, '').replaceAll('\n', ' ')
+      const text = escapeLineForTerminal(this.redactor.text(describe()).replace(/\.$/, '').replaceAll('\n', ' '))
       if (text === '' || Date.now() - (this.root.#waitLogTimes.get(text) ?? 0) < waitLogRepeatMs) return
       this.root.#waitLogTimes.set(text, Date.now())
       this.notify(`${text} (${Math.round((Date.now() - startedAt) / 1000)} s)\n`)

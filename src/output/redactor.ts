@@ -1,7 +1,7 @@
 import {type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 
 /** Shorter strings occur inside many others, and are too weak to count as secrets. */
-const minSecretLength = 4
+export const minSecretLength = 4
 
 /**
  * Fields whose values are keywords that scripts depend on. They never contain input, so they are not redacted even if a

@@ -6,10 +6,23 @@ import {wrapText} from './width.js'
  */
 const unsafeCharacters = () => /[\p{Cc}\p{Bidi_Control}]/gu
 
-/** Escapes all control characters, for example as `\u{1b}`, so that the text stays on one line. */
-export const escapeLineForTerminal = (text: string) => text.replace(unsafeCharacters(), escapeCharacter)
+/**
+ * Matches Unicode's line separators, and the last `#` of `##[…]` or `##vso[…]`, which GitHub Actions and Azure Pipelines
+ * run as commands anywhere in a line.
+ */
+const logMarkupPattern = /[\u2028\u2029]|(?<=#)#(?=(?:vso)?\[)/gi
 
-/** Like `escapeLineForTerminal`, but preserves newlines and tabs. */
+/**
+ * Escapes all control characters, for example as `\u{1b}`, so that the text stays on one line. Also escapes the commands
+ * of CI logs, such as a leading `::`.
+ */
+export const escapeLineForTerminal = (text: string) =>
+  text
+    .replace(unsafeCharacters(), escapeCharacter)
+    .replace(logMarkupPattern, escapeCharacter)
+    .replace(/^(\s*):(?=:.*::)/, (_, indent) => indent + escapeCharacter(':'))
+
+/** Escapes control characters other than newlines and tabs. */
 export const escapeForTerminal = (text: string) => replaceExcept('\n\t', text, escapeCharacter)
 
 /** The SGR sequences that rmqctl uses for bold and colours, without the leading ESC. */
@@ -24,7 +37,9 @@ export const escapeStyledForTerminal = (text: string) =>
 
 /** Escapes control characters as `\uXXXX`, which JSON and YAML parsers decode in double-quoted strings. */
 export const escapeControlCharacters = (text: string) =>
-  replaceExcept('\n', text, (character) => `\\u${toHex(character).padStart(4, '0')}`)
+  replaceExcept('\n', text, escapeAsJson).replace(logMarkupPattern, escapeAsJson)
+
+const escapeAsJson = (character: string) => `\\u${toHex(character).padStart(4, '0')}`
 
 const escapeCharacter = (character: string) => `\\u{${toHex(character)}}`
 

@@ -51,7 +51,7 @@ describe('apply', () => {
       queues: [{name: a, vhost: cluster}, {name: b, vhost: vhost cluster}]`
     const {stdout} = await run('apply', '--dry-run', writeDefinitionsFile(definitions))
     expect(stdout).toMatch(/^vhost cluster\n( .*\n)* {2}\+ queue +a\b/m)
-    expect(stdout).toMatch(/^vhost vhost cluster\n( .*\n)* {2}\+ queue +b\b/m)
+    expect(stdout).toMatch(/^vhost "vhost cluster"\n( .*\n)* {2}\+ queue +b\b/m)
     expect(stdout).toMatch(/^cluster\n( .*\n)* .* region\b/m)
   })
 

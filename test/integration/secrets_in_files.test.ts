@@ -24,9 +24,9 @@ afterEach(async () => {
 })
 
 const env = {
-  RMQCTL_TEST_QUOTE: 's3cret"x\'y',
-  RMQCTL_TEST_LONG: 's3cret and more '.repeat(20).trim(),
-  RMQCTL_TEST_KEY: 's3cret-key',
+  TEST_QUOTE: 's3cret"x\'y',
+  TEST_LONG: 's3cret and more '.repeat(20).trim(),
+  TEST_KEY: 's3cret-key',
 }
 
 /** Runs a command with a file. The harness searches all output for `s3cret`. */
@@ -43,8 +43,8 @@ describe('an error of apply never quotes', () => {
   for (const [what, text, reason] of [
     ['a URI without a scheme', upstream('{uri: "u:s3cret@mq.example"}'), 'not a valid URI'],
     ['a passphrase in a URI', upstream('{uri: "amqps://u:pw@mq.example?password=s3cret&port=1"}'), 'not a valid URI'],
-    ['a reference to a text with quotes', upstream('{uri: "amqp://h", expires: "${env:RMQCTL_TEST_QUOTE}"}'), 'number'],
-    ['a reference to a long text', upstream('{uri: "amqp://h", expires: "${env:RMQCTL_TEST_LONG}"}'), 'number'],
+    ['a reference to a text with quotes', upstream('{uri: "amqp://h", expires: "${env:TEST_QUOTE}"}'), 'number'],
+    ['a reference to a long text', upstream('{uri: "amqp://h", expires: "${env:TEST_LONG}"}'), 'number'],
   ] as const) {
     it(what, async () => {
       const {exitCode, stdout} = await run(text, 'apply')
@@ -65,10 +65,10 @@ it.each(['s3cret/x', 's3cret?x', 's3cret#x', '1/x/s3cret'])(
 
 const named = `
 rmqctl: {vhost: secrets}
-exchanges: [{name: 'e-\${env:RMQCTL_TEST_KEY}'}]
-queues: [{name: 'q \${env:RMQCTL_TEST_KEY}', type: classic}]
-bindings: [{source: 'e-\${env:RMQCTL_TEST_KEY}', destination: 'q \${env:RMQCTL_TEST_KEY}', routing_key: '\${env:RMQCTL_TEST_KEY}'}]
-global_parameters: [{name: secret_map, value: {key: '\${env:RMQCTL_TEST_QUOTE}'}}]`
+exchanges: [{name: 'e-\${env:TEST_KEY}'}]
+queues: [{name: 'q \${env:TEST_KEY}', type: classic}]
+bindings: [{source: 'e-\${env:TEST_KEY}', destination: 'q \${env:TEST_KEY}', routing_key: '\${env:TEST_KEY}'}]
+global_parameters: [{name: secret_map, value: {key: '\${env:TEST_QUOTE}'}}]`
 
 describe('a text from a reference is shown as the reference', () => {
   for (const words of [
@@ -77,7 +77,7 @@ describe('a text from a reference is shown as the reference', () => {
   ])
     it(`by ${words.join(' ')}, also in names and routing keys`, async () => {
       const {exitCode, stdout} = await run(named, ...words)
-      expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('q ${env:RMQCTL_TEST_KEY}')})
+      expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('q ${env:TEST_KEY}')})
     })
 })
 
@@ -90,7 +90,8 @@ describe('dump', () => {
     const dumped = await runRmqctl(broker, ['dump', '-p', 'secrets', '--force', file, '--trace-http'], asRmqctl)
     expect(dumped.exitCode).toBe(0)
     const text = readFileSync(file, 'utf8')
-    const more = {UP_URI_PASSWORD: 'private-1', UP_URI_PASSWORD_2: 'private-2'}
+    const [first = '', second = ''] = text.match(/DEFINITIONS_UP_URI_PASSWORD_\w+/g) ?? []
+    const more = {[first]: 'private-1', [second]: 'private-2'}
     const {stdout, stderr} = await runRmqctl(broker, ['diff', file, '--trace-http'], {...asRmqctl, env: more})
     expect(stdout).toMatch(/^There is nothing to change/)
     expect([text, dumped.stdout, dumped.stderr, stdout, stderr].join()).not.toContain('private-')
@@ -109,7 +110,7 @@ describe('a user in an export', () => {
         ),
       })
     }
-    const uri = 'amqp://u:${env:RMQCTL_TEST_KEY}@h'
+    const uri = 'amqp://u:${env:TEST_KEY}@h'
     expect(await run(`rabbit_version: 3.13.7\n${upstream(`{uri: '${uri}'}`)}`, 'apply')).toMatchObject({exitCode: 65})
   })
 

@@ -400,12 +400,12 @@ describe('secrets', () => {
     writeFileSync(join(folder, 'token'), 'geheim-in-file\n')
     const file = fileOf(`
 rmqctl: {vhost: 'shop/ä "1"'}
-users: [{name: clerk ü, password: '\${env:RMQCTL_TEST_PW}'}]
+users: [{name: clerk ü, password: '\${env:TEST_PW}'}]
 parameters:
   - {component: federation-upstream, name: up, value: {uri: 'amqp://u:\${file:token}@127.0.0.1:2'}}
-queues: [{name: plain, type: classic, arguments: {x-max-length: '\${env:RMQCTL_TEST_MAX}'}}]
+queues: [{name: plain, type: classic, arguments: {x-max-length: '\${env:TEST_MAX}'}}]
 `)
-    const env = {RMQCTL_TEST_PW: 'geheim-in-env', RMQCTL_TEST_MAX: '271828'}
+    const env = {TEST_PW: 'geheim-in-env', TEST_MAX: '271828'}
     for (const formatter of ['string', 'json', 'yaml', 'erlang', 'csv', 'table']) {
       const {stdout, stderr, exitCode} = await runRmqctl(broker, ['diff', '--formatter', formatter, file], {
         ...asRmqctl,
@@ -459,7 +459,12 @@ describe('dump', () => {
     expect((await rmqctl('dump', file)).exitCode).toBe(0)
     const text = readFileSync(file, 'utf8')
     expect(text).not.toMatch(/pw-of-upstream|s3cret|amq\.direct|auto_delete/)
-    const env = {CLERK_PASSWORD: 's3cret', GUEST_PASSWORD: broker.password, UP_URI_PASSWORD: 'pw-of-upstream'}
+    const variable = (name: string) => String(text.match(`DEFINITIONS_${name}\\w*`))
+    const env = {
+      [variable('CLERK_PASSWORD')]: 's3cret',
+      DEFINITIONS_GUEST_PASSWORD: broker.password,
+      [variable('UP_URI_PASSWORD')]: 'pw-of-upstream',
+    }
     const same = await runRmqctl(broker, ['diff', '--exit-code', '--prune', file], {...asRmqctl, env})
     expect(same).toMatchObject({stdout: expect.stringMatching(/^There is nothing to change/), exitCode: 0})
     const own = join(folder, 'own.yaml')

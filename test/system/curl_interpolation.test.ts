@@ -16,14 +16,14 @@ afterAll(async () => {
   await callApi(broker, 'DELETE', '/global-parameters/secret_map')
 })
 
-const env = {RMQCTL_TEST_QUOTE: 's3cret"x\'y', RMQCTL_TEST_KEY: 's3cret-key'}
+const env = {TEST_QUOTE: 's3cret"x\'y', TEST_KEY: 's3cret-key'}
 
 const named = `
 rmqctl: {vhost: secrets}
-exchanges: [{name: 'e-\${env:RMQCTL_TEST_KEY}'}]
-queues: [{name: 'q \${env:RMQCTL_TEST_KEY}', type: classic}]
-bindings: [{source: 'e-\${env:RMQCTL_TEST_KEY}', destination: 'q \${env:RMQCTL_TEST_KEY}', routing_key: '\${env:RMQCTL_TEST_KEY}'}]
-global_parameters: [{name: secret_map, value: {key: '\${env:RMQCTL_TEST_QUOTE}'}}]`
+exchanges: [{name: 'e-\${env:TEST_KEY}'}]
+queues: [{name: 'q \${env:TEST_KEY}', type: classic}]
+bindings: [{source: 'e-\${env:TEST_KEY}', destination: 'q \${env:TEST_KEY}', routing_key: '\${env:TEST_KEY}'}]
+global_parameters: [{name: secret_map, value: {key: '\${env:TEST_QUOTE}'}}]`
 
 it('apply --print-curl shows a reference as a variable, and its command lines work', async () => {
   const {exitCode, stdout} = await runRmqctl(broker, ['apply', '--print-curl', writeDefinitionsFile(named)], {
@@ -32,8 +32,8 @@ it('apply --print-curl shows a reference as a variable, and its command lines wo
   })
   expect(exitCode).toBe(0)
   const values = {
-    RMQCTL_TEST_KEY: env.RMQCTL_TEST_KEY,
-    RMQCTL_TEST_QUOTE: JSON.stringify(env.RMQCTL_TEST_QUOTE).slice(1, -1),
+    TEST_KEY: env.TEST_KEY,
+    TEST_QUOTE: JSON.stringify(env.TEST_QUOTE).slice(1, -1),
   }
   const needed = [...stdout.matchAll(/^# (\w+): \$\{env:(\w+)\}/gm)].map(([, variable, name]) => [
     variable,
@@ -42,6 +42,6 @@ it('apply --print-curl shows a reference as a variable, and its command lines wo
   expect(needed).toHaveLength(2)
   execFileSync('sh', ['-ec', stdout], {env: {...process.env, ...Object.fromEntries(needed)}})
   const queues = await send('GET', '/queues/secrets?columns=name')
-  expect(queues).toEqual([{name: `q ${env.RMQCTL_TEST_KEY}`}])
-  expect((await send('GET', '/global-parameters/secret_map')).value).toEqual({key: env.RMQCTL_TEST_QUOTE})
+  expect(queues).toEqual([{name: `q ${env.TEST_KEY}`}])
+  expect((await send('GET', '/global-parameters/secret_map')).value).toEqual({key: env.TEST_QUOTE})
 })

@@ -1,8 +1,6 @@
 import {format} from 'node:util'
-
 import {Command} from '@oclif/core/command'
 import type {FlagInput, InferredArgs, InferredFlags, Input, ParserOutput} from '@oclif/core/interfaces'
-
 import type {Recorder} from '../../client/http/recorder.js'
 import {type Row, type Term, termMap} from '../../lib/erlang/term.js'
 import {AlreadyReported, type ExitName, exitCodes, ToolError, toExitName} from '../../lib/errors.js'
@@ -10,6 +8,7 @@ import {type Context, createContext} from '../../output/context.js'
 import type {AlignedListOptions, FormatOptions} from '../../output/formatters/formatter.js'
 import {type FormatterName, loadFormatter, machineReadableFormatters} from '../../output/formatters/index.js'
 import type {Io} from '../../output/io.js'
+import {Redactor} from '../../output/redactor.js'
 import {foldText} from '../../output/terminal.js'
 import {builtRegistry} from '../parser/built_registry.js'
 import {globalFlags, ignoredFlags, tableFlags} from '../parser/flags.js'
@@ -51,6 +50,8 @@ interface Result {
   markdown?: string
   object: Term
   rows: Row[]
+  /** Whether the values were redacted before rendering, so that nothing must be replaced in the output. */
+  isRedacted?: boolean
 }
 
 /** Makes the compiler reject the members of an oclif type that rmqctl does not implement. */
@@ -302,7 +303,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return {
       headers: this.flags['table-headers'] && !this.flags.silent,
       padToHeader: this.flags['pad-to-header'],
-      terminal: this.io.stdout.isTTY,
+      terminal: this.io.stdout.isTTY || this.io.hasUntrustedInput,
       color: this.io.stdout.hasColor,
       list: this.formatterName === 'aligned' ? this.listOptions : undefined,
     }
@@ -316,8 +317,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   /** A value in the chosen format, redacted, with its newline. */
-  protected async formatValue(term: Term): Promise<string> {
-    return (await loadFormatter(this.formatterName)).formatValue(this.io.redactor.term(term), this.formatOptions)
+  protected async formatValue(term: Term, redactor = this.io.redactor): Promise<string> {
+    return (await loadFormatter(this.formatterName)).formatValue(redactor.term(term), this.formatOptions)
   }
 
   async printValue(term: Term): Promise<void> {
@@ -333,12 +334,13 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   /** Prints a result in the form that suits the format: human-readable text, one object, or rows. */
-  async printResultAs({text, markdown, object, rows}: Result): Promise<void> {
-    const name = this.formatterName
-    if (name === 'string' || name === 'aligned') this.io.print(text)
-    else if (name === 'markdown' && markdown !== undefined) this.io.print(markdown)
-    else if (this.isObjectFormat || name === 'erlang') await this.printValue(object)
-    else await this.printRows(rows)
+  async printResultAs({text, markdown, object, rows, isRedacted}: Result): Promise<void> {
+    const {io, formatterName: name} = this
+    const redactor = isRedacted ? new Redactor() : io.redactor
+    if (name === 'string' || name === 'aligned') io.printRedacted(redactor.text(text))
+    else if (name === 'markdown' && markdown !== undefined) io.printRedacted(redactor.text(markdown))
+    else if (this.isObjectFormat || name === 'erlang') io.printRedacted(await this.formatValue(object, redactor))
+    else await this.printRedactedRows(redactor.rows(rows))
   }
 
   /** Reports that --if-exists or --if-not-exists has skipped the change. @param reason a clause */

@@ -139,7 +139,7 @@ export class PlanRunner {
     })
     if (needsRecovery) addRecoveredChanges(comparison.plan, initial.plan)
     if (!recording) await verifyChanges(client, comparison, user.name)
-    redactErrors(io.redactor, changes, comparison.secrets)
+    redactErrors(io.requestRedactor, changes, comparison.secrets)
     await this.print(comparison)
     stopDeferring()
     context.shutdown.reraise()

@@ -3,6 +3,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
+import type {ConnectionFlags} from '../../config/layers.js'
+import {listOwnCredentials} from '../../config/own_credentials.js'
+import type {Settings} from '../../config/resolve.js'
+import type {AccessOptions} from '../../operations/definitions/load/access.js'
+import type {Context} from '../../output/context.js'
 import {repeatable} from '../parser/flags.js'
 
 export const definitionFileArgs = {
@@ -19,6 +24,28 @@ export const overrideFlag = {
     summary: 'File whose fields override those in the other files, for example for one environment',
   }),
 }
+
+export const accessFlags = {
+  'allow-env': repeatable({
+    helpValue: '<names>',
+    summary: "The only variables that the files may reference, such as 'REGION,APP_*'",
+  }),
+  'allow-dir': repeatable({
+    helpValue: '<directory>',
+    summary: 'Another directory that file references and symbolic links may point into',
+  }),
+}
+
+/** @param settings absent for a command that uses no broker */
+export const toAccessOptions = (
+  flags: Pick<InferredFlags<typeof accessFlags>, keyof typeof accessFlags> & ConnectionFlags,
+  context: Context,
+  settings?: Settings,
+): AccessOptions => ({
+  variables: flags['allow-env']?.flatMap((names) => names.split(',')),
+  directories: flags['allow-dir'],
+  getOwnCredentials: () => listOwnCredentials(flags, context, settings),
+})
 
 export const scopeFlags = {
   ...overrideFlag,

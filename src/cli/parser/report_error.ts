@@ -1,4 +1,4 @@
-import {AlreadyReported, exitCodes, ToolError, UnexpectedResponse, UsageError} from '../../lib/errors.js'
+import {AlreadyReported, exitCodes, ProblemList, ToolError, UnexpectedResponse, UsageError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
@@ -40,7 +40,7 @@ export async function reportError(
   }
   if (error instanceof ToolError) {
     // The broker echoes values that it rejects, such as a URI with its password.
-    if (error.report !== '') io.error(redactSecrets(error.report))
+    if (error.report !== '') for (const part of splitReport(io, error)) io.error(redactSecrets(part))
     if (!tool.isCompatibilityMode && isStandalone) {
       const options = 'options' in invocation ? invocation.options : undefined
       const advice = (await import('./usage_errors.js')).findConnectionAdvice(error, env, options)
@@ -55,6 +55,12 @@ export async function reportError(
   if (rawArgv.includes('--print-stacktrace')) printStack(io, error)
   else io.error('Add --print-stacktrace to see where it happened.')
   return exitCodes.software
+}
+
+/** Separates the lines of an error if `io` would escape the newlines between them. */
+function splitReport(io: Io, error: ToolError): string[] {
+  if (!io.hasUntrustedInput || error.layout !== 'block') return [error.report]
+  return ['Error:', ...(error instanceof ProblemList ? error.lines : [error.message])]
 }
 
 /** Runs a nested command, and reports its error in its own context. @returns the exit code */

@@ -18,6 +18,10 @@ export interface RabbitmqadminConfig {
   convertProfile(name: string): ConvertedProfile
 }
 
+/** Returns the path of the config file, which rabbitmqadmin v1 and v2 share. It need not exist. */
+export const locateRabbitmqadminConfig = (env: NodeJS.ProcessEnv): string =>
+  join(env.HOME || homedir(), '.rabbitmqadmin.conf')
+
 /**
  * Reads rabbitmqadmin's config file, which is INI for v1 and TOML for v2. Returns `undefined` if it does not exist.
  *
@@ -25,8 +29,7 @@ export interface RabbitmqadminConfig {
  *   content.
  */
 export async function readRabbitmqadminConfig(env: NodeJS.ProcessEnv): Promise<RabbitmqadminConfig | undefined> {
-  // rabbitmqadmin v1 and v2 use the same path.
-  const file = join(env.HOME || homedir(), '.rabbitmqadmin.conf')
+  const file = locateRabbitmqadminConfig(env)
   let text: string
   try {
     text = await readTextFile(file)

@@ -11,7 +11,7 @@ import {interpolate} from '../definitions/load/interpolation.js'
  * @throws ToolError (65) for an unresolved reference or a malformed URI, which is not quoted
  */
 export function resolveUris(env: NodeJS.ProcessEnv, flag: string, values: readonly string[]): string | string[] {
-  const {value, unresolved} = interpolate(env, values, '.', () => true)
+  const {value, unresolved} = interpolate(env, values, '.', () => true, undefined)
   if (unresolved[0]) throw new ToolError(`--${flag}: ${unresolved[0].message}.`, 'dataError')
   const uris = (value as string[]).flatMap((text) => text.trim().split(/\s*\n\s*/))
   if (uris.some((uri) => !parseUri(uri) || /%(?![\da-f]{2})/i.test(uri)))

@@ -111,6 +111,7 @@ const sources: Record<string, Source> = {
     args: (file) => [
       'apply',
       writeTemporaryFile('users.yaml', `users: [{name: app, password: '\${file:${file}}', tags: []}]`),
+      `--allow-dir=${file}`,
     ],
     refused: 65,
   },

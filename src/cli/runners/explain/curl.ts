@@ -20,7 +20,7 @@ const maxArgumentLength = 30_000
 export async function printCurl(Class: CommandClass, config: CommandConfig): Promise<void> {
   const {io} = config.context
   const {recorder, route, error} = await recordCommand(Class, config)
-  io.print(formatScript(recorder, new SecretVariables(io.redactor)).join(''))
+  io.print(formatScript(recorder, new SecretVariables(io.requestRedactor)).join(''))
   if (error) throw error
   if (route !== 'http') throw new ToolError(`${config.invocation.name} has no curl equivalent.`, 'usage')
 }

@@ -1,10 +1,12 @@
+import {createHash, randomUUID} from 'node:crypto'
 import {assertAllBindingsListed} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import {groupByCategory} from '../apply/undo.js'
 import {binding, byKindAndName, exchange, kinds, queue, user, vhost} from '../kinds/index.js'
-import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, toDefinition} from '../kinds/kind.js'
+import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {mapScalars} from '../kinds/values.js'
 import {mayContainSecrets} from '../load/secrets.js'
 import {fetchLiveState, type LiveState, listVhostNames} from '../plan/live_state.js'
 import {escapeReferences, InterpolatedString} from './serialize.js'
@@ -13,6 +15,8 @@ export interface DumpResult {
   definitions: JsonObject
   /** Queues and exchanges that were omitted because they are auto-delete or expire. */
   omitted: DefinitionItem[]
+  /** The variables that stand for secrets. */
+  variables: string[]
 }
 
 /**
@@ -40,6 +44,7 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
     })
   return {
     definitions: {...(onlyVhost !== undefined && {rmqctl: {vhost: onlyVhost}}), ...groupByCategory(items)},
+    variables: references.variables,
     omitted: liveItems.filter(
       ({kind, item}) => (kind === queue || kind === exchange) && isSelfDeleting(item) && !kind.isBuiltIn?.(item),
     ),
@@ -55,7 +60,7 @@ const isSelfDeleting = ({auto_delete, exclusive, arguments: args}: JsonObject) =
 
 /** Whether an object was defined by a user, as opposed to RabbitMQ, a plugin or a client that redeclares it. */
 function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
-  if (kind.isBuiltIn?.(item)) return false
+  if (kind.isBuiltIn?.(item) || kind.isLeftover?.(item)) return false
   if (kind === queue) return !queue.isExemptFromPrune?.(item)
   if (kind === exchange) return item.auto_delete !== true && !('x-internal-purpose' in (item.arguments as JsonObject))
   if (kind !== binding) return true
@@ -77,7 +82,7 @@ function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
 function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFactory, liveVhost?: JsonObject) {
   if (kind === user) {
     const {password_hash: hash, hashing_algorithm: _, ...fields} = item
-    return hash === '' ? fields : {...fields, password: references.create(`${item.name}_password`) as unknown as Json}
+    return hash === '' ? fields : {...fields, password: references.createPassword(String(item.name)) as unknown as Json}
   }
   if (kind === queue) {
     // RabbitMQ's import reads the type only from the arguments.
@@ -88,7 +93,7 @@ function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFacto
   }
   const definition = toDefinition(kind, item)
   return mayContainSecrets(kind.category)
-    ? (references.replaceSecrets(definition, String(item.name)) as JsonObject)
+    ? (references.replaceSecrets(definition, keyOf(kind, item)) as JsonObject)
     : definition
 }
 
@@ -101,39 +106,52 @@ function withoutDefaults(kind: Kind, item: JsonObject): JsonObject {
   )
 }
 
-/** Creates references to descriptively named environment variables, one per secret. */
+/**
+ * Creates references to environment variables, one per secret. Tenants choose the names of objects, so a variable has a
+ * fixed prefix, and depends only on the position of its secret: no other object can get it, not even in a later dump.
+ */
 class ReferenceFactory {
-  readonly #usedNames = new Set<string>()
+  readonly variables: string[] = []
 
-  create(purpose: string): InterpolatedString {
-    const name = purpose.toUpperCase().replace(/[^A-Z0-9]+/g, '_')
-    let variableName = name
-    for (let suffix = 2; this.#usedNames.has(variableName); suffix++) variableName = `${name}_${suffix}`
-    this.#usedNames.add(variableName)
-    return new InterpolatedString(`\${env:${variableName}}`)
+  createPassword(username: string): InterpolatedString {
+    const isUnambiguous = /^[a-z\d]+(?:_[a-z\d]+)*$/.test(username)
+    return new InterpolatedString(this.#create(`${username}_password`, isUnambiguous ? undefined : username))
   }
 
-  /** Replaces the secrets in a value, such as passwords in URIs, with references. */
-  replaceSecrets(value: Json, purpose: string, name = ''): Json {
-    if (typeof value === 'string') {
-      const text = redactSecrets(escapeReferences(value), name, (secretName, secret) => {
-        if (secretName !== userinfoSecretName)
-          return this.create(purpose.endsWith(secretName) ? purpose : `${purpose}_${secretName}`).text
+  /** Replaces the secrets in a definition, such as passwords in URIs, with references. @param key from `keyOf` */
+  replaceSecrets(definition: JsonObject, key: string): Json {
+    const delimiter = randomUUID()
+    return mapScalars(definition, (value, path) => {
+      if (typeof value !== 'string') return value
+      // The name of a parameter says what its `value` is.
+      const fields = path.filter((segment) => typeof segment === 'string' && segment !== 'value')
+      const purpose = [definition.name, ...fields].join('_')
+      const references: string[] = []
+      const addReference = (name: string) => {
+        const position = JSON.stringify([key, path, references.length])
+        const count = references.push(this.#create(purpose.endsWith(name) ? purpose : `${purpose}_${name}`, position))
+        return `${delimiter}${count - 1}${delimiter}`
+      }
+      const field = path.findLast((segment) => typeof segment === 'string')
+      const text = redactSecrets(value, field === 'value' ? purpose : field, (secretName, secret) => {
+        if (secretName !== userinfoSecretName) return addReference(secretName)
         const [user = '', ...password] = secret.split(':')
-        return password.length === 0 ? user : `${user}:${this.create(`${purpose}_password`).text}`
+        return password.length === 0 ? user : `${user}:${addReference('password')}`
       })
-      return text === escapeReferences(value) ? value : (new InterpolatedString(text) as unknown as Json)
-    }
-    if (Array.isArray(value)) return value.map((item) => this.replaceSecrets(item, purpose, name))
-    if (!isObject(value)) return value
-    return Object.fromEntries(
-      Object.entries(value).map(([field, item]) => [
-        field,
-        // The name of a parameter says what its `value` is.
-        field === 'value'
-          ? this.replaceSecrets(item, purpose, purpose)
-          : this.replaceSecrets(item, `${purpose}_${field}`, field),
-      ]),
-    )
+      if (text === value) return value
+      // Escaping comes last, because redaction decodes nested JSON, in which `\u0024{` becomes `${`.
+      const parts = text
+        .split(delimiter)
+        .map((part, index) => (index % 2 ? references[Number(part)] : escapeReferences(part)))
+      return new InterpolatedString(parts.join('')) as unknown as Json
+    })
+  }
+
+  /** @param position is appended as a hash of 64 bits, unless the purpose alone identifies the secret */
+  #create(purpose: string, position: string | undefined): string {
+    const suffix = position === undefined ? '' : `_${createHash('sha256').update(position).digest('hex').slice(0, 16)}`
+    const name = `DEFINITIONS_${purpose}${suffix}`.toUpperCase().replace(/[^A-Z0-9]+/g, '_')
+    this.variables.push(name)
+    return `\${env:${name}}`
   }
 }

@@ -35,7 +35,8 @@ function toPlainJson(value: Json | InterpolatedString, escapeText: (text: string
 }
 
 function toYamlNode(value: Json): Node {
-  if (typeof value === 'string' && escapeControlCharacters(value) !== value)
+  // Without quotes, the key `<<` would merge its value into the map.
+  if (typeof value === 'string' && (value === '<<' || escapeControlCharacters(value) !== value))
     return Object.assign(new Scalar(value), {type: Scalar.QUOTE_DOUBLE})
   if (value instanceof Float) return Object.assign(new Scalar(value.value), {minFractionDigits: 1})
   if (Array.isArray(value)) {
@@ -49,6 +50,6 @@ function toYamlNode(value: Json): Node {
   }
   if (!isObject(value)) return new Scalar(value)
   const map = new YAMLMap()
-  map.items = Object.entries(value).map(([name, item]) => new Pair(new Scalar(name), toYamlNode(item)))
+  map.items = Object.entries(value).map(([name, item]) => new Pair(toYamlNode(name), toYamlNode(item)))
   return map
 }

@@ -90,6 +90,8 @@ export interface Kind {
 export interface DefinitionItem {
   kind: Kind
   item: JsonObject
+  /** The item for display, with references in place of their values. Absent if the item is not from a file. */
+  redactedItem?: JsonObject | undefined
 }
 
 /** Returns the JSON Schema of an item that has no fields other than `properties`. */

@@ -13,6 +13,8 @@ export interface DesiredItem extends DefinitionItem {
   file: string
   /** The item before normalization. Override files are merged into it. */
   raw: JsonObject
+  /** Like `raw`, with references in place of their values. */
+  redactedRaw?: JsonObject
   /** The position of the item's file among the `--override` files, starting at 1; 0 for all base files. */
   layer: number
 }

@@ -1,5 +1,6 @@
-import {readdir, stat} from 'node:fs/promises'
-import {basename, dirname, join, sep} from 'node:path'
+import {readdir, realpath, stat} from 'node:fs/promises'
+import {basename, dirname, join} from 'node:path'
+import type * as Yaml from 'yaml'
 import {ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import * as json from '../../../lib/json.js'
@@ -8,6 +9,7 @@ import {NotText, readTextFile} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
 import type {Io} from '../../../output/io.js'
 import {type DocumentPath, mapScalars} from '../kinds/values.js'
+import type {Access} from './access.js'
 
 /** One document of a file. A YAML file may contain several. */
 export interface DefinitionsDocument {
@@ -29,13 +31,14 @@ const fileError = (file: string, message: string, position?: string) =>
 /**
  * Reads and parses JSON and YAML files, directories of such files (recursively) and standard input (`-`).
  *
- * @throws ToolError (65) if a file is unreadable, empty or malformed. The message does not quote the file, which may
- *   contain secrets.
+ * @throws ToolError (65) if a file is unreadable, empty, malformed or forbidden. The message does not quote the file,
+ *   which may contain secrets.
  */
-export async function readDocuments(io: Io, paths: readonly string[]): Promise<DefinitionsDocument[]> {
+export async function readDocuments(io: Io, paths: readonly string[], access: Access): Promise<DefinitionsDocument[]> {
+  io.hasUntrustedInput = true
   const documents: DefinitionsDocument[] = []
   for (const path of (await Promise.all(paths.map(expandWildcards))).flat())
-    for (const file of await listFiles(path)) documents.push(...(await readFileDocuments(io, file)))
+    for (const file of await listFiles(path, access)) documents.push(...(await readFileDocuments(io, file)))
   return documents
 }
 
@@ -49,15 +52,28 @@ async function expandWildcards(path: string): Promise<string[]> {
   return matches.map((name) => join(dirname(path), name))
 }
 
-async function listFiles(path: string): Promise<string[]> {
-  if (path === '-' || !(await stat(path).catch(() => undefined))?.isDirectory()) return [path]
-  const entries = await readdir(path, {recursive: true}).catch(({code}: NodeJS.ErrnoException) => {
-    throw fileError(path, `the directory cannot be read (${code}).`)
-  })
-  const isHidden = (name: string) => name.split(sep).some((part) => part.startsWith('.'))
-  const names = entries.filter((name) => /\.(json|ya?ml)$/i.test(name) && !isHidden(name)).sort()
-  if (names.length === 0) throw fileError(path, 'the directory has no file that ends in .json, .yaml or .yml.')
-  return names.map((name) => join(path, name))
+const isDirectory = async (path: string) => (await stat(path).catch(() => undefined))?.isDirectory() === true
+
+async function listFiles(path: string, access: Access): Promise<string[]> {
+  if (path === '-' || !(await isDirectory(path))) return [path]
+  const files: string[] = []
+  // Indexed by real path, because symbolic links can form cycles.
+  const directories = new Map([[await realpath(path), path]])
+  for (const directory of directories.values()) {
+    const names = await readdir(directory).catch(({code}: NodeJS.ErrnoException) => {
+      throw fileError(directory, `the directory cannot be read (${code}).`)
+    })
+    for (const entry of names.filter((name) => !name.startsWith('.')).map((name) => join(directory, name))) {
+      const isFile = !(await isDirectory(entry))
+      if (isFile && !/\.(json|ya?ml)$/i.test(entry)) continue
+      const reason = access.checkPath(entry)
+      if (reason) throw fileError(entry, `its target ${reason}.`)
+      if (isFile) files.push(entry)
+      else directories.set(await realpath(entry), entry)
+    }
+  }
+  if (files.length === 0) throw fileError(path, 'the directory has no file that ends in .json, .yaml or .yml.')
+  return files.sort()
 }
 
 async function readFileDocuments(io: Io, path: string): Promise<DefinitionsDocument[]> {
@@ -108,7 +124,8 @@ async function findLineInJson(text: string, path: DocumentPath): Promise<number 
 }
 
 async function readYaml(file: string, text: string): Promise<DefinitionsDocument[]> {
-  const {isMap, isNode, LineCounter, parseAllDocuments} = await import('yaml')
+  const yaml = await import('yaml')
+  const {isMap, isNode, LineCounter, parseAllDocuments} = yaml
   const lineCounter = new LineCounter()
   const yamlDocuments = parseAllDocuments(text, {
     version: '1.2',
@@ -121,12 +138,15 @@ async function readYaml(file: string, text: string): Promise<DefinitionsDocument
   if (!Array.isArray(yamlDocuments)) return []
   const lineAt = (offset: number) => lineCounter.linePos(offset).line
   const formatPosition = (offset: number) => `${lineAt(offset)}:${lineCounter.linePos(offset).col}`
+  let remainingSize = 2 * text.length + maxAliasExpansion
   return yamlDocuments
     .filter(({contents, errors}) => contents !== null || errors.length > 0)
     .map((document) => {
       const [error] = document.errors
       if (error) throw fileError(file, describeYamlError(error.code), formatPosition(error.pos[0]))
-      const value = mapScalars(toPlainValue(file, document), narrowBigInt)
+      remainingSize -= measureExpanded(yaml, document.contents)
+      if (remainingSize < 0) throw fileError(file, aliasProblem)
+      const value = toPlainValue(file, document)
       const findOffset = (path: DocumentPath) => {
         const parent = document.getIn(path.slice(0, -1), true)
         // Report the line of the key, because the value may start on a later line.
@@ -145,12 +165,28 @@ async function readYaml(file: string, text: string): Promise<DefinitionsDocument
     })
 }
 
+/** In nodes and characters, per file. */
+const maxAliasExpansion = 2_000_000
+const aliasProblem = 'an alias (*name) or a merge (<<) in the YAML is unresolved or expands too far.'
+
+/** Counts nodes and characters as if aliases were expanded. The parser's own limit misses aliases of empty collections. */
+function measureExpanded(yaml: typeof Yaml, node: unknown, anchors = new Map<string, {size: number}>()): number {
+  if (yaml.isAlias(node)) return anchors.get(node.source)?.size ?? 0
+  // An alias inside its own anchor expands for ever.
+  const measured = {size: Number.POSITIVE_INFINITY}
+  if (yaml.isNode(node) && node.anchor) anchors.set(node.anchor, measured)
+  const children: unknown[] = yaml.isPair(node) ? [node.key, node.value] : yaml.isCollection(node) ? node.items : []
+  const ownSize = 1 + (yaml.isScalar(node) ? String(node.value).length : 0)
+  measured.size = children.reduce<number>((sum, child) => sum + measureExpanded(yaml, child, anchors), ownSize)
+  return measured.size
+}
+
 /** @throws ToolError (65) for an alias that has no anchor or expands excessively */
 function toPlainValue(file: string, document: {toJS: (options: {maxAliasCount: number}) => Json}): Json {
   try {
-    return document.toJS({maxAliasCount: 1000})
+    return mapScalars(document.toJS({maxAliasCount: 1000}), narrowBigInt)
   } catch {
-    throw fileError(file, 'an alias (*name) or a merge (<<) in the YAML is unresolved or expands too far.')
+    throw fileError(file, aliasProblem)
   }
 }
 

@@ -7,8 +7,8 @@ interface UnresolvedReference {
   path: DocumentPath
   /** Such as `the variable MAX is not set`. */
   message: string
-  /** Whether the reference is malformed, regardless of the environment. */
-  isSyntaxError: boolean
+  /** Whether the reference is malformed or forbidden, as opposed to a missing variable or file. */
+  isInvalid: boolean
 }
 
 export interface ResolvedReference {
@@ -25,6 +25,15 @@ export interface InterpolationResult {
   unresolved: UnresolvedReference[]
 }
 
+/** Each check returns why a reference is forbidden, as a predicate such as `is not a regular file`, or `undefined`. */
+export interface ReferenceGuard {
+  checkVariable(name: string): string | undefined
+  checkFile(file: string): string | undefined
+  checkValue(value: string, path: DocumentPath, variable?: string): string | undefined
+}
+
+class InvalidReference extends Error {}
+
 const singleReferencePattern = /^\$\{[^{}]*\}$/
 const referencePattern = /\$\$\{|\$\{([^{}]*)(\}?)/g
 
@@ -36,12 +45,14 @@ const referencePattern = /\$\$\{|\$\{([^{}]*)(\}?)/g
  *
  * @param file the definitions file; relative paths are resolved against its directory
  * @param expectsString whether the value at a path must remain a string even if it looks like a number
+ * @param guard `undefined` only for trusted input, such as the command line
  */
 export function interpolate(
   env: NodeJS.ProcessEnv,
   value: Json,
   file: string,
   expectsString: (path: DocumentPath) => boolean,
+  guard: ReferenceGuard | undefined,
 ): InterpolationResult {
   const replaced: ResolvedReference[] = []
   const unresolved: UnresolvedReference[] = []
@@ -53,30 +64,43 @@ export function interpolate(
     const text = scalar.replace(referencePattern, (match, name: string | undefined, closingBrace: string) => {
       if (name === undefined) return '${'
       try {
-        const value = resolveReference(env, closingBrace && name, file)
+        const value = resolveReference(closingBrace && name, path)
         replaced.push({path, text: value, reference: match})
         return isUri ? encodeURIComponent(value) : value
       } catch (error) {
-        unresolved.push({path, message: (error as Error).message, isSyntaxError: error instanceof SyntaxError})
+        unresolved.push({path, message: (error as Error).message, isInvalid: error instanceof InvalidReference})
         return match
       }
     })
     return singleReferencePattern.test(scalar) && !expectsString(path) ? parseScalar(text) : text
   }
+
+  /** @throws InvalidReference, or Error if the reference cannot be resolved */
+  function resolveReference(name: string, path: DocumentPath): string {
+    const [, source, target = ''] = /^(env|file):(.{1,4096})$/s.exec(name) ?? []
+    if (!source) throw new InvalidReference('write ${env:NAME} or ${file:PATH} for a reference, and $${ for a plain ${')
+    const variable = source === 'env' ? target : undefined
+    const refuse = (reason: string | undefined) => {
+      if (reason) throw new InvalidReference(`the ${variable ? 'variable' : 'file'} ${target} ${reason}`)
+    }
+    const targetFile = resolve(dirname(file), target)
+    refuse(variable ? guard?.checkVariable(variable) : guard?.checkFile(targetFile))
+    const text = variable ? readVariable(env, variable) : readReferencedFile(targetFile, target)
+    refuse(guard?.checkValue(text, path, variable))
+    return text
+  }
 }
 
-/** @throws SyntaxError if the reference is malformed; Error if it cannot be resolved */
-function resolveReference(env: NodeJS.ProcessEnv, name: string, file: string): string {
-  const [, source, target = ''] = /^(env|file):(.+)$/s.exec(name) ?? []
-  if (!source) throw new SyntaxError('write ${env:NAME} or ${file:PATH} for a reference, and $${ for a plain ${')
-  if (source === 'env') {
-    const value = env[target]
-    // CI systems expose a missing secret as an empty variable.
-    if (!value) throw new Error(`the variable ${target} is ${value === undefined ? 'not set' : 'empty'}`)
-    return value
-  }
+function readVariable(env: NodeJS.ProcessEnv, name: string): string {
+  const value = env[name]
+  // CI systems expose a missing secret as an empty variable.
+  if (typeof value === 'string' && value !== '') return value
+  throw new Error(`the variable ${name} is ${value === '' ? 'empty' : 'not set'}`)
+}
+
+function readReferencedFile(path: string, target: string): string {
   try {
-    return readTextFileSync(resolve(dirname(file), target)).replace(/\r?\n$/, '')
+    return readTextFileSync(path).replace(/\r?\n$/, '')
   } catch (error) {
     throw new Error(`the file ${target} cannot be read (${(error as NodeJS.ErrnoException).code})`)
   }

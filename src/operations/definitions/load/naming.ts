@@ -19,8 +19,8 @@ export async function formatLocation({file, lineOf}: DefinitionsDocument, path: 
 export const quote = (text: string) => JSON.stringify(text)
 
 /** Formats the kind and name of an object, such as `queue "billing.invoices"`. */
-export const describeItem = ({kind, item}: DefinitionItem) =>
-  `${kind.name} ${quote(kind.title?.(item) ?? String(item.name))}`
+export const describeItem = ({kind, item, redactedItem = item}: DefinitionItem) =>
+  `${kind.name} ${quote(kind.title?.(redactedItem) ?? String(redactedItem.name))}`
 
 /** Like `describeItem`, with the virtual host unless it is `/`: `queue "billing.invoices" in vhost "orders"`. */
 export const describeItemWithVhost = ({kind, item}: DefinitionItem) =>

@@ -19,12 +19,13 @@ export interface Override {
  * Applies a JSON Merge Patch (RFC 7396): objects are merged, `null` removes a field, and any other value replaces it.
  */
 export function mergePatch(value: Json | undefined, patch: JsonObject): JsonObject {
-  const result: Record<string, Json> = isObject(value) ? {...value} : {}
+  // Assigning `__proto__` to an object would add fields that the schema has not checked.
+  const result = new Map(isObject(value) ? Object.entries(value) : [])
   for (const [name, patchValue] of Object.entries(patch)) {
-    if (patchValue === null) delete result[name]
-    else result[name] = isObject(patchValue) ? mergePatch(result[name], patchValue) : patchValue
+    if (patchValue === null) result.delete(name)
+    else result.set(name, isObject(patchValue) ? mergePatch(result.get(name), patchValue) : patchValue)
   }
-  return result
+  return Object.fromEntries(result)
 }
 
 /** Lists the paths of the fields that differ between two versions of an object. */

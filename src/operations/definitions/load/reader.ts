@@ -1,11 +1,13 @@
 import {groupBy} from '../../../lib/collections.js'
-import {ToolError} from '../../../lib/errors.js'
+import {ProblemList} from '../../../lib/errors.js'
 import {type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
 import {createMatcher, MatchBudget} from '../../../lib/patterns.js'
 import type {Context} from '../../../output/context.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
 import type {DocumentPath} from '../kinds/values.js'
+import {isInternalItem} from '../plan/live_state.js'
+import {Access, type AccessOptions} from './access.js'
 import type {DesiredItem, DesiredState, NamePredicate} from './desired_state.js'
 import {type DefinitionsDocument, readDocuments} from './documents.js'
 import {interpolate} from './interpolation.js'
@@ -13,7 +15,15 @@ import {describeField, describeItem, formatLocation, quote} from './naming.js'
 import {normalizeExport} from './normalize_export.js'
 import {listChangedFields, mergePatch} from './overrides.js'
 import {expectsString, findSchemaViolations} from './schema.js'
-import {createSecretPredicate, findSecrets, registerSecrets} from './secrets.js'
+import {
+  createSecretPredicate,
+  describeMisplacedReference,
+  findSecrets,
+  registerSecrets,
+  restoreReferences,
+  selectSecretReferences,
+  valueAt,
+} from './secrets.js'
 import {findTypos} from './typos.js'
 
 export interface LoadOptions {
@@ -27,6 +37,7 @@ export interface LoadOptions {
   overrides?: readonly string[] | undefined
   /** Whether the files are only validated. Unresolved references are then warnings instead of errors. */
   isValidationOnly?: boolean
+  access: AccessOptions
 }
 
 /**
@@ -34,8 +45,10 @@ export interface LoadOptions {
  *
  * @throws ToolError (65) that lists the problems in the files, each with its location
  */
-export const loadDesiredState = async (paths: readonly string[], options: LoadOptions): Promise<DesiredState> =>
-  buildDesiredState(await readDocuments(options.context.io, paths), options)
+export async function loadDesiredState(paths: readonly string[], options: LoadOptions): Promise<DesiredState> {
+  const access = new Access([...paths, ...(options.overrides ?? [])], options.access)
+  return buildDesiredState(await readDocuments(options.context.io, paths, access), options, access)
+}
 
 /**
  * Like `loadDesiredState`, for definitions that are already in memory.
@@ -43,16 +56,31 @@ export const loadDesiredState = async (paths: readonly string[], options: LoadOp
  * @param name the name to show in messages instead of a file name
  * @throws ToolError (65) if the definitions are invalid
  */
-export const toDesiredState = (name: string, definitions: JsonObject, options: LoadOptions): Promise<DesiredState> =>
-  buildDesiredState([{file: name, value: definitions, lineOf: async () => undefined}], options)
+export function toDesiredState(
+  name: string,
+  definitions: JsonObject,
+  options: Omit<LoadOptions, 'access'> & Partial<LoadOptions>,
+): Promise<DesiredState> {
+  const access = new Access(options.overrides ?? [], options.access ?? noAccess)
+  return buildDesiredState([{file: name, value: definitions, lineOf: async () => undefined}], options, access)
+}
 
-async function buildDesiredState(documents: DefinitionsDocument[], options: LoadOptions): Promise<DesiredState> {
+const noAccess: AccessOptions = {
+  variables: [],
+  getOwnCredentials: async () => ({files: [], secrets: [], usernames: []}),
+}
+
+async function buildDesiredState(
+  documents: DefinitionsDocument[],
+  options: Omit<LoadOptions, 'access'>,
+  access: Access,
+) {
   const {overrides = []} = options
-  const builder = new DesiredStateBuilder(options, [...documents.map(({file}) => file), ...overrides])
+  const builder = new DesiredStateBuilder(options, access, [...documents.map(({file}) => file), ...overrides])
   for (const document of documents) await builder.add(document)
   for (const path of overrides) {
     builder.beginLayer()
-    for (const document of await readDocuments(options.context.io, [path])) await builder.add(document)
+    for (const document of await readDocuments(options.context.io, [path], access)) await builder.add(document)
   }
   return builder.build()
 }
@@ -75,13 +103,16 @@ class DesiredStateBuilder {
   readonly #scopeKeys = new Set<string>()
   /** The settings of a document also apply to the following documents of the same file. */
   #settings: FileSettings = {}
+  /** Each value of `rmqctl.vhost` as it is written. */
+  readonly #redactedVhosts = new Map<string | undefined, string | undefined>()
   #file = ''
   #layer = 0
   /** The settings shared by all base files that have items without a virtual host. Override files inherit them. */
   #commonSettings: FileSettings | undefined
 
   constructor(
-    private readonly options: LoadOptions,
+    private readonly options: Omit<LoadOptions, 'access'>,
+    private readonly access: Access,
     private readonly fileNames: readonly string[],
   ) {}
 
@@ -91,18 +122,22 @@ class DesiredStateBuilder {
   }
 
   async add(document: DefinitionsDocument): Promise<void> {
-    const {io, env} = this.options.context
     const version = document.value.rabbitmq_version ?? document.value.rabbit_version
     const isExport = version !== undefined
     if (isExport) this.#desired.version = String(version)
     const {value, replaced, unresolved} = isExport
       ? {value: normalizeExport(document.value), replaced: [], unresolved: []}
-      : interpolate(env, document.value, document.file, expectsString)
+      : await this.#interpolate(document)
     const definitions = value as JsonObject
-    registerSecrets(io.redactor, definitions, replaced, this.fileNames)
-    for (const {path, message, isSyntaxError} of unresolved) {
+    const secretReferences = selectSecretReferences(definitions, replaced, this.fileNames)
+    const redacted = restoreReferences(definitions, document.value, secretReferences)
+    for (const reference of secretReferences) {
+      const problem = describeMisplacedReference(reference)
+      if (problem) return this.#addProblem(document, reference.path, problem)
+    }
+    for (const {path, message, isInvalid} of unresolved) {
       const hint = path[0] === 'users' ? '. Set it, or omit the password to keep the current one' : ''
-      if (isSyntaxError) await this.#addProblem(document, path, message)
+      if (isInvalid) await this.#addProblem(document, path, message)
       else if (!this.options.isValidationOnly) await this.#addProblem(document, path, `${message}${hint}`)
       else this.#desired.notes.push(`${await formatLocation(document, path)}: ${message}`)
     }
@@ -112,13 +147,17 @@ class DesiredStateBuilder {
     const tolerance = isExport ? 'unknown' : this.#layer > 0 ? 'incomplete' : undefined
     const violations = findSchemaViolations(definitions, tolerance).filter(({path}) => !isUnresolved(path))
     for (const {path, message} of violations)
-      await this.#addProblem(document, path, `${describeField(definitions, path)} ${message}`)
+      await this.#addProblem(document, path, `${describeField(redacted, path)} ${message}`)
     if (violations.length > 0) return
+    registerSecrets(this.options.context.io, definitions, secretReferences)
     const {named, owns} = await this.#readSettings(document, definitions, isExport)
     const vhost = named ?? this.options.defaultVhost
     for (const {text} of replaced) this.#desired.secrets.add(text)
     const referencesByItem = groupBy(replaced, ({path}) => path.slice(0, 2).join('\0'))
-    const {absent = {}} = (definitions.rmqctl as FileSettings | undefined) ?? {}
+    const {absent = {}, vhost: fileVhost} = (definitions.rmqctl as FileSettings | undefined) ?? {}
+    this.#redactedVhosts.set(fileVhost, (redacted.rmqctl as FileSettings | undefined)?.vhost)
+    const redactedAt = (category: Category, path: DocumentPath) =>
+      withVhost(category, valueAt(redacted, path) as JsonObject, this.#redactedVhosts.get(vhost) ?? vhost)
     for (const category of categories) {
       const items = definitions[category] as JsonObject[] | undefined
       // An export has empty lists for categories that were not exported.
@@ -127,6 +166,7 @@ class DesiredStateBuilder {
         const path = [category, index]
         await this.#addItem(this.#desired.present, document, path, category, withVhost(category, item, vhost), {
           isExported: isExport,
+          redactedRaw: redactedAt(category, path),
           isSecret: createSecretPredicate(category, item, referencesByItem.get(path.join('\0'))),
           owns,
         })
@@ -135,11 +175,18 @@ class DesiredStateBuilder {
         const path = ['rmqctl', 'absent', category, index]
         await this.#addItem(this.#desired.absent, document, path, category, withVhost(category, item, vhost), {
           isExported: false,
+          redactedRaw: redactedAt(category, path),
           isSecret: () => false,
           owns,
         })
       }
     }
+  }
+
+  async #interpolate({value, file}: DefinitionsDocument) {
+    // The guard needs rmqctl's credentials, for which it may have to prompt.
+    if (!toCanonicalJson(value).includes('${')) return {value, replaced: [], unresolved: []}
+    return interpolate(this.options.context.env, value, file, expectsString, await this.access.createGuard(value))
   }
 
   /** @returns the document's virtual host (`named`), if one is specified, and the pattern of the names that it owns */
@@ -206,7 +253,10 @@ class DesiredStateBuilder {
     path: DocumentPath,
     category: Category,
     raw: JsonObject,
-    {owns, ...provenance}: Pick<DesiredItem, 'isExported' | 'isSecret'> & {owns: NamePredicate | undefined},
+    {
+      owns,
+      ...provenance
+    }: Required<Pick<DesiredItem, 'isExported' | 'isSecret' | 'redactedRaw'>> & {owns: NamePredicate | undefined},
   ): Promise<void> {
     const desired = this.#desired
     const layer = this.#layer
@@ -215,7 +265,17 @@ class DesiredStateBuilder {
     const where = () => formatLocation(document, path)
     const addProblem = (message: string) => this.#addProblem(document, path, message)
     const {file} = document
-    const newItem = {kind, item: kind.normalize(fromFile), raw: fromFile, where, file, layer, ...provenance}
+    const redactedItem = kind.normalize(layer > 0 ? mergePatch({}, provenance.redactedRaw) : provenance.redactedRaw)
+    const newItem = {
+      kind,
+      item: kind.normalize(fromFile),
+      redactedItem,
+      raw: fromFile,
+      where,
+      file,
+      layer,
+      ...provenance,
+    }
     const missingField = kind.identity.find((field) => newItem.item[field] === undefined)
     if (missingField) return addProblem(`${kind.name} has no ${missingField}`)
     const key = keyOf(kind, newItem.item)
@@ -227,18 +287,22 @@ class DesiredStateBuilder {
       (items === desired.present ? describeMissingField(desiredItem) : undefined) ??
       kind.findFieldConflict?.(desiredItem.raw, desiredItem.isExported)
     if (problem) return addProblem(`${describeItem(desiredItem)}: ${problem}`)
+    // An export that was taken during a run of rmqctl contains its objects.
+    const isReserved = isInternalItem(item) || (items === desired.present && kind.isLeftover?.(item))
+    if (isReserved && !desiredItem.isExported)
+      return addProblem(`${describeItem(desiredItem)} uses a name that is reserved for rmqctl`)
     const vhostName = isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
     if (vhostName !== undefined) desired.vhosts.add(String(vhostName))
     // Marking an object as absent does not make the file authoritative for its category.
     if (items === desired.present) this.#addScope(category, isInVhost(kind) ? String(item.vhost) : undefined, owns)
     if (owns && isTopology(kind) && !owns(nameOf(item)))
       await addProblem(`${describeItem(desiredItem)} is not one of the names that rmqctl.owns allows`)
-    if (kind.isBuiltIn?.(item)) {
+    if (isReserved || kind.isBuiltIn?.(item)) {
       desired.builtIn.push(desiredItem)
       return
     }
     if (!desiredItem.isExported)
-      for (const typo of findTypos(kind, item))
+      for (const typo of findTypos(kind, desiredItem.redactedItem ?? item))
         desired.notes.push(`${await where()}: ${describeItem(desiredItem)}: ${typo}`)
     if (isOverriding) this.#recordOverride(desiredItem, listChangedFields(item, existingItem.item))
     else if (existingItem && toCanonicalJson(existingItem.item) !== toCanonicalJson(item)) {
@@ -273,7 +337,7 @@ class DesiredStateBuilder {
 
     const lines = this.#problems.slice(0, 20)
     if (length > lines.length) lines.push(`and ${length - lines.length} more.`)
-    throw new ToolError(lines.join('\n'), 'dataError', {layout: length > 1 ? 'block' : 'inline'})
+    throw new ProblemList(lines)
   }
 
   async #addProblem(document: DefinitionsDocument, path: DocumentPath, message: string): Promise<void> {
@@ -293,9 +357,12 @@ function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, patch: J
   const {mutuallyExclusiveFields = []} = desiredItem.kind
   const isSetByOverride = mutuallyExclusiveFields.some((field) => field in desiredItem.raw)
   const raw = mergePatch(omitFields(baseItem.raw, isSetByOverride ? mutuallyExclusiveFields : []), patch)
+  const redactedRaw = mergePatch(mergePatch({}, baseItem.redactedRaw ?? {}), desiredItem.redactedRaw ?? {})
   return {
     ...desiredItem,
     raw,
+    redactedRaw,
+    redactedItem: desiredItem.kind.normalize(redactedRaw),
     item: desiredItem.kind.normalize(raw),
     isExported: desiredItem.isExported || baseItem.isExported,
     isSecret: (field) => desiredItem.isSecret(field) || baseItem.isSecret(field),

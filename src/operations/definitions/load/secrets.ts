@@ -1,10 +1,11 @@
 import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
-import type {Redactor} from '../../../output/redactor.js'
+import type {Io} from '../../../output/io.js'
+import {minSecretLength, type Redactor} from '../../../output/redactor.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories} from '../kinds/kind.js'
 import {exchangeTypes, queueTypes, userTags} from '../kinds/known_settings.js'
-import type {DocumentPath} from '../kinds/values.js'
+import {type DocumentPath, mapScalars} from '../kinds/values.js'
 import type {ResolvedReference} from './interpolation.js'
 
 /**
@@ -20,7 +21,7 @@ export function createSecretPredicate(
 ): (field: string) => boolean {
   if (references.length === 0) return () => false
   const raw = references.reduce((marked, {path}) => withValueAt(marked, path.slice(2), sentinel), item)
-  const markedItem = kindOf(category, raw).normalize(raw)
+  const markedItem = kindOf(category, item).normalize(raw)
   return (field) => {
     const [name = '', ...subpath] = field.split('.')
     const fieldValue = markedItem[name]
@@ -33,26 +34,60 @@ export function createSecretPredicate(
 const keywords = new Set([...queueTypes, ...exchangeTypes, ...userTags])
 
 /**
- * Registers the values of references and of fields that hold secrets with the command's redactor.
+ * Selects the references whose values must not be shown.
  *
  * @param fileNames the file names, which are public: `staging` is not a secret if a file is named `staging.yaml`
  */
-export function registerSecrets(
-  redactor: Redactor,
+export function selectSecretReferences(
   document: JsonObject,
   replaced: readonly ResolvedReference[],
   fileNames: readonly string[],
-): void {
+): ResolvedReference[] {
+  const isPublic = (text: string) =>
+    text.length < minSecretLength || keywords.has(text) || fileNames.some((name) => name.includes(text))
   // A number from a reference is a setting, which plans omit. In JSON output it could not be replaced with a string.
-  const isPublic = (text: string) => keywords.has(text) || fileNames.some((name) => name.includes(text))
-  const interpolatedSecrets = replaced.filter(
-    ({path, text}) => typeof valueAt(document, path) === 'string' && !isPublic(text),
-  )
-  const detectedSecrets = findSecrets(document).map(({path, text}) => ({path, text, reference: undefined}))
-  for (const {path, text, reference} of [...interpolatedSecrets, ...detectedSecrets]) {
+  return replaced.filter(({path, text}) => typeof valueAt(document, path) === 'string' && !isPublic(text))
+}
+
+/** Returns an interpolated document in which the strings with these references are as in the `written` document. */
+export function restoreReferences(document: JsonObject, written: JsonObject, references: readonly ResolvedReference[]) {
+  if (references.length === 0) return document
+  const paths = new Set(references.map(({path}) => JSON.stringify(path)))
+  const restore = (scalar: Json, path: DocumentPath) =>
+    paths.has(JSON.stringify(path)) ? (valueAt(written, path) as Json) : scalar
+  return mapScalars(document, restore) as JsonObject
+}
+
+/** Whether errors and warnings may quote the value at a path: a name, a type or a setting of rmqctl. */
+function isQuotedInMessages(path: DocumentPath): boolean {
+  const field = String(path.at(-1))
+  if (path[0] === 'rmqctl' || /(?:-exchange|-routing-key|queue[-_]type)$/.test(field) || isInPair(path)) return true
+  return path.length === 3 && /^(?:name|vhost|source|destination|user|exchange|component|type)$/.test(field)
+}
+
+/** A map can be written as a list of pairs, in which the path does not tell a key from a value. */
+const isInPair = (path: DocumentPath) => path.slice(-2).every((segment) => typeof segment === 'number')
+
+/** Returns why a reference could not be redacted in its position, as a clause, or else `undefined`. */
+export function describeMisplacedReference({path, reference}: ResolvedReference): string | undefined {
+  if (isInPair(path) && path.at(-1) === 0) return `${reference} cannot be used as a key`
+  if (!reference.startsWith('${file:') || !isQuotedInMessages(path)) return undefined
+  return `${reference} cannot be used in a name or a type: use a variable`
+}
+
+/**
+ * Registers the values of references and of fields that hold secrets. Only variables in names are replaced in messages.
+ * The author of the files chooses the other values, and could make them equal to any part of a message.
+ */
+export function registerSecrets(io: Io, document: JsonObject, references: readonly ResolvedReference[]): void {
+  for (const {path, text, reference} of references) {
+    io.requestRedactor.add(text, reference)
+    if (reference.startsWith('${env:') && isQuotedInMessages(path)) io.redactor.add(text, reference)
+  }
+  for (const {path, text} of findSecrets(document)) {
     const owner = valueAt(document, path.slice(0, 2))
     // An object's name is not a secret, even if it equals the password.
-    if (!isObject(owner) || owner.name !== text) redactor.add(text, reference)
+    if (!isObject(owner) || owner.name !== text) io.requestRedactor.add(text)
   }
 }
 

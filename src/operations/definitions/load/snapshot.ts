@@ -4,6 +4,7 @@ import type {Queue} from '../../../client/api/queue.js'
 import type {ExchangeSnapshot, Snapshot} from '../../../client/api/snapshot.js'
 import {hasUndefinedQueueType} from '../../../client/api/undefined_queue_type.js'
 import type {Context} from '../../../output/context.js'
+import type {AccessOptions} from './access.js'
 import {loadDesiredState} from './reader.js'
 
 /**
@@ -16,8 +17,9 @@ export async function readSnapshot(
   context: Context,
   files: readonly string[],
   defaultVersion: string,
+  access: AccessOptions,
 ): Promise<Snapshot & {grants: Grant[]; vhosts: {name: string; metadata?: unknown}[]}> {
-  const options = {context, defaultVhost: '/', isValidationOnly: true}
+  const options = {context, access, defaultVhost: '/', isValidationOnly: true}
   const {present, version = defaultVersion} = await loadDesiredState(files, options)
   const listOfKind = (name: string) => [...present.values()].filter(({kind}) => kind.name === name)
   const listItems = <T>(name: string) => listOfKind(name).map(({item}) => item as unknown as T)

@@ -75,11 +75,14 @@ export class Comparison {
     const excludedChanges = plan.changes.filter(isExcluded)
     plan.changes = plan.changes.filter((change) => !isExcluded(change))
     await addEffects(client, plan)
+    const quotesSecret = (text: string) => [...desired.secrets].some((secret) => text.includes(secret))
     // The limit in a live policy may also have come from a reference.
-    const isPublic = ({from, to}: Difference) => ![from, to].some((value) => desired.secrets.has(String(value)))
+    const isPublic = ({from, to}: Difference) =>
+      ![from, to].some((value) =>
+        typeof value === 'string' ? quotesSecret(value) : desired.secrets.has(String(value)),
+      )
     for (const loss of plan.losses)
       loss.fields = loss.fields.map((field) => (isPublic(field) ? field : {path: field.path}))
-    const quotesSecret = (text: string) => [...desired.secrets].some((secret) => text.includes(secret))
     for (const each of plan.changes.flatMap(({behaviour = []}) => behaviour))
       if (quotesSecret(each.message)) each.message = `${each.feature} changes`
     const listedItems = [...desired.present.values(), ...desired.absent.values()].filter(({kind, item}) =>

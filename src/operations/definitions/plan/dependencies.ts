@@ -1,7 +1,7 @@
 /** Dependencies between objects: a queue depends on its virtual host, a binding on its source and destination. */
 
 import {groupBy} from '../../../lib/collections.js'
-import {ToolError} from '../../../lib/errors.js'
+import {ProblemList, type ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
 import {binding, exchange, permission, queue, user, vhost} from '../kinds/index.js'
@@ -59,8 +59,7 @@ export async function createMissingDependencyError(
     const advice = ` (add it to the files as vhosts: [{name: ${JSON.stringify(item.name)}}], or create it with add_vhost)`
     return `${kind === vhost ? advice : ''}, which is neither in the files nor on the broker`
   })
-  const layout = lines.length > 1 ? 'block' : 'inline'
-  return new ToolError(lines.map((line) => `${line}.`).join('\n'), 'dataError', {layout})
+  return new ProblemList(lines.map((line) => `${line}.`))
 }
 
 /**

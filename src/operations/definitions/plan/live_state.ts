@@ -73,7 +73,7 @@ export const listVhostNames = async (client: HttpClient): Promise<string[]> =>
   (await vhost.list(client, [])).map(({name}) => String(name))
 
 /** Objects that rmqctl is using, or needs in order to finish an interrupted run, are not part of the live state. */
-const isInternalItem = (item: JsonObject) =>
+export const isInternalItem = (item: JsonObject) =>
   [item.name, item.source, item.destination, item.user].some((name) => typeof name === 'string' && isRmqctlObject(name))
 
 /** Identifies a queue or an exchange. */

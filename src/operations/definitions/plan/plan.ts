@@ -27,6 +27,7 @@ export interface Change {
   kind: Kind
   /** The desired item, or the live item for a deletion. */
   item: JsonObject
+  redactedItem?: DefinitionItem['redactedItem']
   /** The item as it is on the broker. */
   live?: JsonObject
   differences: Difference[]
@@ -173,7 +174,7 @@ const toDeletion = ({kind, item}: DefinitionItem): Change => ({
 })
 
 function planChange(
-  {kind, item, isSecret}: DesiredItem,
+  {kind, item, redactedItem, isSecret}: DesiredItem,
   state: LiveState,
   versions: readonly string[],
 ): Change | undefined {
@@ -183,7 +184,7 @@ function planChange(
     ...features.map((feature) => describeMissing(versions, feature)),
     ...versions.map((version) => kind.findObjection?.(item, live, version)),
   ].find((reason) => reason !== undefined)
-  const commonFields = {kind, item, isSecret, ...(objection !== undefined && {objection})}
+  const commonFields = {kind, item, redactedItem, isSecret, ...(objection !== undefined && {objection})}
   if (!live) return {...commonFields, action: 'create', differences: listInitialFields(kind, item), needs: []}
   const differences = compare(kind.align?.(item, live) ?? item, live)
   if (differences.length === 0) return undefined

@@ -3,7 +3,6 @@ import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../../lib/json.js'
 import {redactSecrets} from '../../../lib/redact.js'
 import {pluralize} from '../../../lib/text.js'
-import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {type Difference, formatValue, mapScalars} from '../kinds/values.js'
 import {type Change, keepsMessages} from '../plan/plan.js'
 import type {QueueLoss} from '../plan/queue_losses.js'
@@ -26,12 +25,13 @@ const redactCredentials = (value: Json, name: string): Json =>
 
 /** Returns the lines that describe a change in a plan, the most important first. */
 export function describeChange(change: Change): string[] {
-  const {action, kind, item, differences} = change
+  const {action, kind, item, redactedItem = item, differences} = change
   const effects = describeEffects(change).join('; ')
   const relevantDifferences = differences.filter(({path}) => action !== 'create' || path !== 'type')
   const fields = relevantDifferences.map((difference) => formatField(change, difference))
-  const detail = action === 'create' || (action === 'delete' && effects === '') ? kind.detail?.(item) : undefined
-  const firstLine = [...(detail ? [escapeLineForTerminal(detail)] : []), ...fields].join('; ')
+  const detail =
+    action === 'create' || (action === 'delete' && effects === '') ? kind.detail?.(redactedItem) : undefined
+  const firstLine = [...(detail ? [detail] : []), ...fields].join('; ')
   if (action === 'replace') return [`${firstLine} (cannot change in place)`, effects].filter(Boolean)
   return [[firstLine, effects].filter(Boolean).join('; ')]
 }
@@ -40,14 +40,12 @@ function formatField(change: Change, difference: Difference): string {
   const redactedDifference = redactDifference(change, difference)
   const {path, to} = redactedDifference
   return change.action === 'create' && to !== undefined
-    ? escapeLineForTerminal(`${path}: ${formatOptionalValue(to)}`)
+    ? `${path}: ${formatOptionalValue(to)}`
     : formatDifference(redactedDifference)
 }
 
 const formatDifference = ({path, from, to}: Difference) =>
-  from === undefined && to === undefined
-    ? path
-    : escapeLineForTerminal(`${path}: ${formatOptionalValue(from)} → ${formatOptionalValue(to)}`)
+  from === undefined && to === undefined ? path : `${path}: ${formatOptionalValue(from)} → ${formatOptionalValue(to)}`
 
 const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 'none' : formatValue(value))
 
@@ -58,7 +56,7 @@ export function describeQueueLoss({messages, fields, outage}: QueueLoss): string
   return [losses.join(', ') || 'may lose messages', ...fields.map(formatDifference), ...formatOutage(outage)].join('; ')
 }
 
-const formatOutage = (outage: string | undefined): string[] => (outage ? [escapeLineForTerminal(outage)] : [])
+const formatOutage = (outage: string | undefined): string[] => (outage ? [outage] : [])
 
 /** Describes the side effects of a change. */
 function describeEffects(change: Change): string[] {
@@ -83,6 +81,6 @@ function describeEffects(change: Change): string[] {
   if (bindings.length > 0)
     effects.push(`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`)
   if (blockedUsers.length > 0) effects.push(`temporarily blocks clients of ${blockedUsers.join(', ')}`)
-  for (const {name} of change.shovels ?? []) effects.push(`temporarily deletes shovel ${escapeLineForTerminal(name)}`)
+  for (const {name} of change.shovels ?? []) effects.push(`temporarily deletes shovel ${name}`)
   return [...effects, ...risks]
 }

@@ -31,6 +31,7 @@ export function renderPlan(
     markdown: formatPlanMarkdown(cluster, groups, summary),
     object: fromJson(report.toPlanJson(cluster, plan)),
     rows: [...plan.recoveries.map(toRecoveryRow), ...plan.changes.map(toRow)],
+    isRedacted: true,
   }
 }
 
@@ -38,13 +39,13 @@ export function renderPlan(
 const wrapWidth = (stdout: Output) => (stdout.isInteractive ? stdout.columns || undefined : undefined)
 
 /** Formats the changes of a plan, grouped by virtual host. */
-function formatPlanLines(stdout: Output, groups: Map<string, report.PlanEntry[]>): string[] {
-  const formatEntry = report.createEntryFormatter([...groups.values()].flat())
+function formatPlanLines(stdout: Output, groups: readonly report.PlanGroup[]): string[] {
+  const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
   const wrapAndColor = ({tone, indent, text}: report.PlanLine) =>
     foldText(`  ${text}`, wrapWidth(stdout), indent + 2)
       .split('\n')
       .map((line) => (stdout.hasColor ? colors[tone](line) : line))
-  return [...groups].flatMap(([heading, entries]) => [heading, ...entries.flatMap(formatEntry).flatMap(wrapAndColor)])
+  return groups.flatMap(([heading, entries]) => [heading, ...entries.flatMap(formatEntry).flatMap(wrapAndColor)])
 }
 
 const toRecoveryRow = ({run, needs, result}: Recovery): Row =>
@@ -60,7 +61,7 @@ const toRecoveryRow = ({run, needs, result}: Recovery): Row =>
 
 function toRow(change: Change): Row {
   const {action, kind, needs, result, error} = change
-  const {vhost} = change.item as {vhost?: string}
+  const {vhost} = (change.redactedItem ?? change.item) as {vhost?: string}
   const cells = {
     action,
     kind: kind.name,
@@ -78,11 +79,11 @@ function toRow(change: Change): Row {
  *
  * @param summary the summary line and the notes; empty to omit them and the heading
  */
-function formatPlanMarkdown(cluster: string, groups: Map<string, report.PlanEntry[]>, summary: readonly string[]) {
+function formatPlanMarkdown(cluster: string, groups: readonly report.PlanGroup[], summary: readonly string[]) {
   const [summaryLine, ...noteLines] = summary
-  const formatEntry = report.createEntryFormatter([...groups.values()].flat())
+  const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
   const formatSection = (title: string, predicate: (entry: report.PlanEntry) => boolean) => {
-    const lines = [...groups].flatMap(([heading, entries]) => {
+    const lines = groups.flatMap(([heading, entries]) => {
       const groupLines = entries.filter(predicate).flatMap((entry) => {
         // GitHub highlights lines that start with `+`, `-` and `!` in green, red and orange.
         const mark = '+-'.includes(entry.mark) ? entry.mark : '!'

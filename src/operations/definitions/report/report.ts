@@ -5,8 +5,8 @@ import {omitUndefined} from '../../../lib/json.js'
 import {maxOf} from '../../../lib/numbers.js'
 import {formatList, pluralize, selectPlural} from '../../../lib/text.js'
 import {escapeLineForTerminal} from '../../../output/terminal.js'
-import {isInVhost, type Kind} from '../kinds/kind.js'
-import {describeItem} from '../load/naming.js'
+import {type DefinitionItem, isInVhost} from '../kinds/kind.js'
+import {describeItem, quote} from '../load/naming.js'
 import {formatOverrides} from '../load/overrides.js'
 import {type Change, type ChangeAction, hasWrites, type Plan, type RequiredFlag} from '../plan/plan.js'
 import type {QueueLoss} from '../plan/queue_losses.js'
@@ -30,6 +30,9 @@ export interface PlanEntry {
   outcome: string[]
 }
 
+/** Headings are not unique, because a virtual host can be named like a reference. */
+export type PlanGroup = [heading: string, entries: PlanEntry[]]
+
 const marks: Readonly<Record<ChangeAction, string>> = {create: '+', update: '~', replace: '±', delete: '-'}
 
 /** Lists the flags that a plan requires before it can be applied. */
@@ -41,24 +44,40 @@ export const listRequiredFlags = ({recoveries, changes, losses}: Plan): Required
   )
 
 /** Returns the entries of a plan, grouped by virtual host name. Cluster-wide objects come last, under `cluster`. */
-export function groupPlanEntries({recoveries, changes, losses}: Plan): Map<string, PlanEntry[]> {
+export function groupPlanEntries({recoveries, changes, losses}: Plan): PlanGroup[] {
   const groups = groupBy(changes, ({kind, item}) => (isInVhost(kind) ? `vhost ${item.vhost}` : 'cluster'))
   const recoveryGroups = groupBy(recoveries, ({run}) => `vhost ${run.journal.vhost}`)
   const names = [...new Set([...groups.keys(), ...recoveryGroups.keys()])].sort(
     (a, b) => Number(a === 'cluster') - Number(b === 'cluster') || compareBytes(a, b),
   )
-  return new Map(
-    names.map((name) => [
-      escapeLineForTerminal(name.replace(/^vhost (?!(vhost )*cluster$)/, '')),
-      [
-        ...(recoveryGroups.get(name) ?? []).map(toRecoveryEntry),
-        ...(groups.get(name) ?? []).map(toChangeEntry),
-        ...losses.filter(({vhost}) => name === `vhost ${vhost}`).map(toLossEntry),
-        ...toBehaviourEntries(groups.get(name) ?? []),
-      ],
-    ]),
-  )
+  return names.map((name) => {
+    const group = groups.get(name) ?? []
+    const entries = [
+      ...(recoveryGroups.get(name) ?? []).map(toRecoveryEntry),
+      ...group.map(toChangeEntry),
+      ...losses.filter(({vhost}) => name === `vhost ${vhost}`).map(toLossEntry),
+      ...toBehaviourEntries(group),
+    ]
+    return [
+      name === 'cluster' ? name : formatVhostHeading(name.slice('vhost '.length), group),
+      entries.map(escapeEntry),
+    ]
+  })
 }
+
+/** Quotes a name that could be mistaken for another line of the plan. */
+function formatVhostHeading(vhost: string, changes: readonly Change[]): string {
+  const name = String(changes.find((change) => change.redactedItem)?.redactedItem?.vhost ?? vhost)
+  if (name === 'cluster') return 'vhost cluster'
+  return /^[\p{L}\p{N}/_$][\p{L}\p{N}/_$.:{}-]*$/u.test(name) ? name : escapeLineForTerminal(`vhost ${quote(name)}`)
+}
+
+const escapeEntry = (entry: PlanEntry): PlanEntry => ({
+  ...entry,
+  title: escapeLineForTerminal(entry.title),
+  details: entry.details.map(escapeLineForTerminal),
+  outcome: entry.outcome.map(escapeLineForTerminal),
+})
 
 const toRecoveryEntry = ({run, steps, needs}: Recovery): PlanEntry => ({
   tone: 'update',
@@ -80,7 +99,7 @@ const toChangeEntry = (change: Change): PlanEntry => ({
   kind: change.kind.name,
   title: formatTitle(change),
   details: describeChange(change),
-  outcome: describeOutcome(change).map(escapeLineForTerminal),
+  outcome: describeOutcome(change),
 })
 
 const toLossEntry = (loss: QueueLoss): PlanEntry => ({
@@ -88,7 +107,7 @@ const toLossEntry = (loss: QueueLoss): PlanEntry => ({
   mark: '!',
   isDestructive: true,
   kind: 'queue',
-  title: escapeLineForTerminal(loss.name),
+  title: loss.name,
   details: [describeQueueLoss(loss)],
   outcome: [],
 })
@@ -112,7 +131,7 @@ function toBehaviourEntries(changes: readonly Change[]): PlanEntry[] {
         group.map(({name}) => name),
         impact === 'notice' ? 3 : Number.POSITIVE_INFINITY,
       ),
-      details: [escapeLineForTerminal(prefix + group[0].message)],
+      details: [prefix + group[0].message],
       outcome: [],
     }))
   })
@@ -149,7 +168,8 @@ function describeOutcome({result, error, objection}: Change): string[] {
 }
 
 /** Returns the display name of a change's object, safe for a terminal. */
-export const formatTitle = ({kind, item}: Change) => escapeLineForTerminal(kind.title?.(item) ?? String(item.name))
+export const formatTitle = ({kind, item, redactedItem = item}: Change) =>
+  escapeLineForTerminal(kind.title?.(redactedItem) ?? String(redactedItem.name))
 
 const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
   create: ['to create', 'created'],
@@ -187,7 +207,7 @@ export function formatSummary(plan: Plan, missingFlags: readonly RequiredFlag[])
   if (dangling > 0) lines.push(`${pluralize(dangling, 'binding')} in the export ignored (queue or exchange missing).`)
   lines.push(...formatOverrides(plan.overrides))
   if (missingFlags.length > 0) lines.push(`To apply this, add ${missingFlags.map((flag) => `--${flag}`).join(' ')}.`)
-  return lines
+  return lines.map(escapeLineForTerminal)
 }
 
 /**
@@ -201,10 +221,10 @@ export function toPlanJson(cluster: string, plan: Plan): JsonObject {
     unchanged: plan.unchanged,
     ignored: plan.unmanaged + plan.builtIn + plan.dangling,
     needs: listRequiredFlags(plan),
-    overrides: plan.overrides.map(({file, target: {kind, item}, fields}) => ({
+    overrides: plan.overrides.map(({file, target, fields}) => ({
       file,
-      kind: kind.name,
-      ...pickIdentityFields(kind, item),
+      kind: target.kind.name,
+      ...pickIdentityFields(target),
       fields,
     })),
     ...(plan.recoveries.length > 0 && {recoveries: plan.recoveries.map(toRecoveryJson)}),
@@ -213,8 +233,8 @@ export function toPlanJson(cluster: string, plan: Plan): JsonObject {
   }
 }
 
-const pickIdentityFields = ({identity}: Kind, item: JsonObject): JsonObject =>
-  Object.fromEntries(identity.map((field) => [field, item[field] as Json]))
+const pickIdentityFields = ({kind, item, redactedItem = item}: DefinitionItem): JsonObject =>
+  Object.fromEntries(kind.identity.map((field) => [field, redactedItem[field] as Json]))
 
 const toRecoveryJson = ({run, steps, result}: Recovery): JsonObject => ({
   journal: run.name,
@@ -226,7 +246,7 @@ const toRecoveryJson = ({run, steps, result}: Recovery): JsonObject => ({
 })
 
 function toChangeJson(change: Change): JsonObject {
-  const {action, kind, item, differences, needs} = change
+  const {action, kind, differences, needs} = change
   const {messages, consumers, outage, queues, bindings, objection, result, error} = change
   const fields = differences.map((difference): JsonObject => {
     const redacted = redactDifference(change, difference)
@@ -235,7 +255,7 @@ function toChangeJson(change: Change): JsonObject {
   return {
     action,
     kind: kind.name,
-    ...pickIdentityFields(kind, item),
+    ...pickIdentityFields(change),
     fields,
     needs,
     ...(change.shovels && {shovels: change.shovels.map((each) => ({...each}))}),

@@ -1,0 +1,69 @@
+import {dirname, resolve} from 'node:path'
+import {ConfigError, ignoreError} from '../lib/errors.js'
+import type {Context} from '../output/context.js'
+import type {ConnectionFlags} from './layers.js'
+import {locateConfig, readProfiles} from './profiles.js'
+import {locateRabbitmqadminConfig} from './rabbitmqadmin/file.js'
+import type {Settings} from './resolve.js'
+import {findExplicitConfig} from './sources.js'
+import {isTable} from './toml.js'
+
+/** The credentials that rmqctl itself uses, and the files that hold them. */
+export interface OwnCredentials {
+  /** Configuration, password and key files, also of other profiles. They need not exist. */
+  files: string[]
+  /** Passwords, tokens and passphrases. */
+  secrets: string[]
+  usernames: string[]
+}
+
+/** Whether a variable may hold credentials of rmqctl or a tool that it replaces. Windows ignores the case of names. */
+export const isOwnVariable = (name: string): boolean =>
+  /^(?:RMQCTL_|RABBITMQADMIN_|RABBITMQ_ERLANG_COOKIE$|(?:HTTPS?|ALL)_PROXY$)/i.test(name)
+
+/** @param settings absent for a command that uses no broker. Otherwise, this may run `password_command` or prompt. */
+export async function listOwnCredentials(
+  flags: ConnectionFlags,
+  context: Context,
+  settings?: Settings,
+): Promise<OwnCredentials> {
+  const {env} = context
+  const explicitConfig = findExplicitConfig(flags, env)
+  const config = locateConfig(explicitConfig, env)
+  const profiles = await readProfiles(explicitConfig, context).catch(ignoreError(ConfigError))
+  const tables = [...(profiles?.tables.values() ?? [])].filter(isTable)
+  const profileFiles = tables.flatMap((table) => [table.password_file, table.key]).filter(isText)
+  const logins = []
+  for (const target of settings?.targets ?? []) logins.push(await target.login.getCredentials())
+  const files = [
+    config,
+    locateConfig(undefined, env),
+    locateRabbitmqadminConfig(env),
+    flags['password-file'],
+    flags.key,
+    env.RMQCTL_PASSWORD_FILE,
+    env.RMQCTL_KEY,
+    ...profileFiles.map((file) => resolve(dirname(config), file)),
+  ]
+  const secrets = [
+    env.RMQCTL_PASSWORD,
+    env.RMQCTL_TOKEN,
+    env.RMQCTL_KEY_PASSPHRASE,
+    ...tables.flatMap((table) => [table.password, table.token, table.key_passphrase]),
+    ...logins.map((login) => ('token' in login ? login.token : login.password)),
+  ]
+  const usernames = [
+    flags.username,
+    env.RMQCTL_USERNAME,
+    ...tables.map((table) => table.username),
+    ...logins.map((login) => 'username' in login && login.username),
+  ]
+  return {
+    files: files.filter(isText),
+    // RabbitMQ's default password is public.
+    secrets: secrets.filter(isText).filter((secret) => secret !== 'guest'),
+    usernames: usernames.filter(isText),
+  }
+}
+
+const isText = (value: unknown): value is string => typeof value === 'string' && value !== ''

@@ -1,0 +1,119 @@
+/** Limits the files and variables that definitions can read, because they may come from a pull request. */
+
+import {realpathSync, statSync} from 'node:fs'
+import {dirname, isAbsolute, relative, resolve, sep} from 'node:path'
+import {isOwnVariable, type OwnCredentials} from '../../../config/own_credentials.js'
+import {ToolError} from '../../../lib/errors.js'
+import {isObject, type JsonObject} from '../../../lib/json.js'
+import {wildcardsToRegExp} from '../../../lib/wildcards.js'
+import type {DocumentPath} from '../kinds/values.js'
+import type {ReferenceGuard} from './interpolation.js'
+import {valueAt} from './secrets.js'
+
+export interface AccessOptions {
+  /** The values of `--allow-env`: names, which may contain `*`. Default: all variables except those of rmqctl. */
+  variables?: readonly string[] | undefined
+  /** The values of `--allow-dir`. */
+  directories?: readonly string[] | undefined
+  getOwnCredentials: () => Promise<OwnCredentials>
+}
+
+const outsideReason = 'is hidden or outside the given directories: add its directory with --allow-dir'
+
+/** Decides what the definitions of one command may read. */
+export class Access {
+  /** The real paths of the directories whose files may be read. */
+  readonly #roots: string[]
+
+  /**
+   * @param paths the files and directories on the command line
+   * @throws ToolError (65) if one of them leaves the working directory through a symbolic link, which a pull request may
+   *   have put in its place
+   */
+  constructor(
+    paths: readonly string[],
+    private readonly options: AccessOptions,
+  ) {
+    const allowed = (options.directories ?? []).map(toRealPath)
+    const cwd = process.cwd()
+    const realCwd = toRealPath(cwd)
+    const roots = paths.map((path) => {
+      if (path === '-' || /^\/(?:dev|proc\/self)\/(?:stdin$|fd\/)/.test(path)) return realCwd
+      const realPath = toRealPath(path)
+      const isLink = isBelow(cwd, resolve(path)) && relative(realPath, resolve(realCwd, relative(cwd, path))) !== ''
+      if (isLink && ![realCwd, ...allowed].some((root) => isVisibleBelow(root, realPath)))
+        throw new ToolError(`${path}: the target of the symbolic link ${outsideReason}.`, 'dataError')
+      return tryStat(path)?.isDirectory() ? realPath : toRealPath(dirname(path))
+    })
+    this.#roots = [...new Set([...roots, ...allowed])]
+  }
+
+  /** Returns why a path must not be read, as a predicate such as `is not a regular file`, or else `undefined`. */
+  checkPath(path: string): string | undefined {
+    const realPath = toRealPath(path)
+    if (!this.#roots.some((root) => isVisibleBelow(root, realPath))) return outsideReason
+    const stats = tryStat(realPath)
+    const isSpecial = realPath.startsWith('/proc/') || (stats && !stats.isFile() && !stats.isDirectory())
+    return isSpecial ? 'is not a regular file' : undefined
+  }
+
+  /** Creates the checks for the references in a document. */
+  async createGuard(document: JsonObject): Promise<ReferenceGuard> {
+    const {variables = ['*'], getOwnCredentials} = this.options
+    const {files, secrets, usernames} = await getOwnCredentials()
+    const isOwnPassword = (path: DocumentPath) => {
+      const user = path[0] === 'users' && path[2] === 'password' && valueAt(document, path.slice(0, 2))
+      return isObject(user) && usernames.some((name) => name === user.name)
+    }
+    return {
+      checkVariable(name) {
+        if (!/^[\w.-]+$/.test(name)) return 'has an invalid name'
+        if (isOwnVariable(name)) return "is reserved for rmqctl's own settings and credentials"
+        return variables.some((each) => wildcardsToRegExp(each).test(name)) ? undefined : 'is not listed in --allow-env'
+      },
+      checkFile: (path) =>
+        files.some((file) => isSameFile(file, path)) ? "holds rmqctl's own credentials" : this.checkPath(path),
+      checkValue(value, path, variable) {
+        // A short password may be part of another value by chance.
+        const isCopy = secrets.some((secret) => (secret.length < 12 ? value === secret : value.includes(secret)))
+        if (!isCopy || isOwnPassword(path) || variables.some((name) => name === variable)) return undefined
+        return `holds rmqctl's own credentials${variable ? ': if that is intended, name it in --allow-env' : ''}`
+      },
+    }
+  }
+}
+
+/** Resolves symbolic links as far as the path exists, so that no error reveals whether a forbidden file does. */
+function toRealPath(path: string): string {
+  const absolute = resolve(path)
+  for (let parent = absolute; parent !== dirname(parent); parent = dirname(parent))
+    try {
+      // Only the native function follows `..` in links as the system does, and expands `GIT~1` on Windows.
+      return resolve(realpathSync.native(parent), relative(parent, absolute))
+    } catch {
+      // An existing path may be too long to resolve. Its target is then unknown, and no directory contains the result.
+      if (tryStat(parent)) return resolve('/.unresolved')
+    }
+  return absolute
+}
+
+function tryStat(path: string) {
+  try {
+    return statSync(path, {bigint: true})
+  } catch {
+    return undefined
+  }
+}
+
+/** Also recognizes hard links, and other spellings on a file system that ignores case. */
+function isSameFile(first: string, second: string): boolean {
+  const [a, b] = [tryStat(first), tryStat(second)]
+  return a !== undefined && a.dev === b?.dev && a.ino === b.ino
+}
+
+const isBelow = (root: string, path: string) =>
+  !isAbsolute(relative(root, path)) && relative(root, path).split(sep)[0] !== '..'
+
+/** Kubernetes mounts the files of a ConfigMap or a Secret as links into a directory such as `..2026_01_01`. */
+const isVisibleBelow = (root: string, path: string) =>
+  isBelow(root, path) && !/(?:^|[\\/])\.(?!\.)/.test(relative(root, path))
