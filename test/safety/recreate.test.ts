@@ -396,7 +396,6 @@ describe('convert_queues', {timeout: 120_000}, () => {
     await first
     expect(await convert()).toMatchObject({exitCode: 65, stderr: expect.stringContaining("'short' does not exist")})
     expect(await limit()).toBe(7)
-    expect(await runRmqctlInNewProcess(broker, ['apply', '--abort'], asRmqctl)).toMatchObject({exitCode: 0})
     expect(JSON.stringify(await send('GET', '/global-parameters'))).not.toContain('rmqctl-')
     await stopped
   })

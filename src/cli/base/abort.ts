@@ -22,6 +22,8 @@ import {
   type UnfinishedRun,
 } from '../../operations/recreate/recovery.js'
 import {fromJson} from '../../output/columns.js'
+import type {Io} from '../../output/io.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
 
 import type {ApiCommand} from './api.js'
 
@@ -46,7 +48,7 @@ export async function abortAndReport(command: ApiCommand<typeof Command>, option
   await preflight(client, {purpose: 'abort a replacement', tag: 'policymaker'})
   const {runs, refusals} = await selectRuns(command, options)
   if ((options.isDryRun || recording) && runs.length > 0) {
-    for (const run of runs) io.warn(`Dry run: nothing was changed. It would abort ${formatSteps(run)}`)
+    for (const run of runs) printSteps(io, 'Dry run: nothing was changed. It would abort', run)
     if (refusals[0]) throw refusals[0]
     return
   }
@@ -93,7 +95,7 @@ async function selectRuns(
       const run = await inspectRun(client, stored, selection)
       const problem = findTrustProblem(run, trustedChecksums)
       if (problem) {
-        io.error(`To abort ${formatSteps(run)}`)
+        printSteps(io, 'To abort', run)
         refusals.push(new NothingChanged(problem))
       } else runs.push(run)
     } catch (error) {
@@ -105,12 +107,13 @@ async function selectRuns(
 }
 
 /** Names a run, and lists the writes of its rollback on the following lines. */
-function formatSteps(run: UnfinishedRun): string {
+function printSteps(io: Io, heading: string, run: UnfinishedRun): void {
   const {defaultType} = run.journal
   const steps = listRecoverySteps(run)
   if (defaultType !== undefined && run.objects.every(({isReplaced}) => isReplaced))
     steps.push(`sets the default queue type to ${quoteName(defaultType)}`)
-  return [`${describeJournal(run.journal)}:`, ...steps].join('\n  ')
+  io.error(`${heading} ${describeJournal(run.journal)}:`)
+  for (const step of steps) io.error(`  ${step}`)
 }
 
 const resultTexts = {
@@ -123,7 +126,7 @@ const resultTexts = {
 /** Such as `queue 'orders' in vhost '/' is as before: 200 messages in 'orders'`. */
 function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): string {
   const locations = queues.map((queue) => `${describeMessages(queue.messages)} in ${quoteName(queue.name)}`).join(', ')
-  return `${kind} ${quoteName(name)} in vhost ${quoteName(vhost)} ${resultTexts[result]}${locations && `: ${locations}`}${error ? `\n  ${error}` : ''}`
+  return `${kind} ${quoteName(name)} in vhost ${quoteName(vhost)} ${resultTexts[result]}${locations && `: ${locations}`}${error ? `\n  ${escapeLineForTerminal(error)}` : ''}`
 }
 
 /** @throws UsageError if --abort comes with a flag that only a plan has */

@@ -4,14 +4,17 @@ import * as limits from '../../client/api/limits.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Json} from '../../lib/json.js'
 import type {Journal} from './journal.js'
-import type {ReplacementRun} from './run.js'
 
 type Users = Journal['keptOut']
 
 const connectionLimitName = 'max-connections'
 
 /** Records the connection limits of a run's users in its journal, sets them to 0 and closes the users' connections. */
-export async function blockClients({client, journal, saveJournal}: ReplacementRun): Promise<void> {
+export async function blockClients(
+  client: HttpClient,
+  journal: Journal,
+  saveJournal: () => Promise<void>,
+): Promise<void> {
   if (journal.keptOut.length === 0) return
   const getLimit = await fetchConnectionLimits(client, journal.keptOut)
   journal.keptOut = journal.keptOut.map(({user, limit}) => ({

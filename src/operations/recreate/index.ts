@@ -76,7 +76,7 @@ export async function replaceAll(
     if (keptOut.length > 0) isRolledBack = false
     return replaceItems(run, {...options, onItemDone})
   }
-  const isComplete = await run.execute(() => restoringClients(client, io, run, shovels, replace))
+  const isComplete = await run.execute(() => restoringClients(io, run, shovels, replace))
   if (isRolledBack) client.changes.effectiveCount = effectiveCount
   return isComplete && items.length === requestedItems.length
 }
@@ -118,9 +118,7 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
     await replaceItems(run, {onItemDone})
     await deletionMarks.clear(run.client, ({vhost, name}) => vhost === journal.vhost && isTemporary(name))
   }
-  await ReplacementRun.recover(client, unfinished, (run) =>
-    restoringClients(client, io, run, shovels, () => resume(run)),
-  )
+  await ReplacementRun.recover(client, unfinished, (run) => restoringClients(io, run, shovels, () => resume(run)))
   if (unfinished.journal.shovels?.length) io.error(`Warning: ${describeKeptShovels(unfinished)}.`)
   if (failure) throw failure
 }
@@ -141,7 +139,7 @@ async function stopClients(run: ReplacementRun, changedItems: readonly ItemRef[]
     if (changedItems.some(({kind}) => kind === 'queue')) await assertShovelsWork(client, journal.vhost)
     for (const shovel of shovels) await removeShovel(client, shovel)
     await finishPendingMoves(client, journal.items)
-    await blockClients(run)
+    await blockClients(client, journal, run.saveJournal)
     return undefined
   } catch (error) {
     if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
@@ -149,13 +147,8 @@ async function stopClients(run: ReplacementRun, changedItems: readonly ItemRef[]
   }
 }
 
-/**
- * Runs `work`, and then unblocks the users and restores the shovels. If `work` fails, it does so only where that is safe.
- *
- * @param unguardedClient needed if the lease has been deleted with its virtual host
- */
+/** Runs `work`, and then unblocks the users and restores the shovels. If `work` fails, it does so only if that is safe. */
 async function restoringClients<T>(
-  unguardedClient: HttpClient,
   io: Io,
   run: ReplacementRun,
   shovels: readonly Shovel[],
@@ -163,7 +156,6 @@ async function restoringClients<T>(
 ): Promise<T> {
   const {client, journal} = run
   const restoreAfterFailure = async () => {
-    if (!(await vhosts.exists(client, journal.vhost))) return void (await unblockClients(unguardedClient, journal))
     // Messages are dropped while a queue is missing, or an exchange lacks its bindings.
     const objects = await inspectObjects(client, journal)
     if (objects.some((each) => !each.exists || (each.item.kind === 'exchange' && each.hasTemporaryObject))) return

@@ -60,7 +60,7 @@ export async function readJournals(
   const journals: StoredJournal[] = []
   const unusable: UnusableJournal[] = []
   for (const {name, value} of candidates.sort((a, b) => compareBytes(a.name, b.name))) {
-    const journal: unknown = value
+    const journal = value as unknown as Journal
     if (!/^[\w-]{1,64}$/.test(name) || !isJournal(journal))
       unusable.push({
         command: ['clear_global_parameter', name],

@@ -1,12 +1,11 @@
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 import {isRmqctlObject} from '../messages/move/temporary.js'
 import {temporaryObjectName} from './item.js'
-import type {Journal} from './journal.js'
 
 type Value = Json | undefined
 
 /** Whether a value has the shape of a journal, and each of its items refers only to itself and its temporary object. */
-export function isJournal(value: unknown): value is Journal {
+export function isJournal(value: unknown): boolean {
   if (!isObject(value)) return false
   const {vhost, items, keptOut, defaultType = 'classic', shovels = []} = value
   return (

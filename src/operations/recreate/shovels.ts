@@ -20,7 +20,7 @@ export type Shovel = parameters.Parameter
 export const listShovels = async (client: HttpClient): Promise<Shovel[]> =>
   (await parameters.list(client)).filter(({component}) => component === 'shovel')
 
-export const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost && a.name === b.name
+const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost && a.name === b.name
 
 /**
  * Whether the source or the destination of a shovel has the names of a replaced queue or its temporary queue.

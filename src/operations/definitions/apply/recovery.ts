@@ -4,8 +4,7 @@ import {resumeRun} from '../../recreate/index.js'
 import type {ReplacementItem} from '../../recreate/item.js'
 import {byKindAndName} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
-import type {Change, Plan} from '../plan/plan.js'
-import type {Recovery} from '../plan/unfinished_runs.js'
+import type {Change, Plan, Recovery} from '../plan/plan.js'
 import {type ReplacementOptions, toReplacementItem} from './replacements.js'
 
 /**

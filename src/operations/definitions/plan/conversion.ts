@@ -53,6 +53,8 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
     const unfinished = journals
       .map(({journal}) => journal)
       .filter((journal) => journal.vhost === name && selectsRun(options.selection, journal))
+    // The users of a run must be unblocked even if its virtual host has been deleted.
+    if (unfinished.length > 0 && !liveVhosts.some((item) => item.name === name)) continue
     conversions.push(await planVhostConversion(client, {name, defaultType, version, unfinished}, options))
   }
   return {

@@ -5,6 +5,8 @@ import {isObject, type JsonObject} from '../../../lib/json.js'
 import type {BehaviourChange} from '../../behaviour/change.js'
 import type {EffectiveSettings} from '../../behaviour/settings.js'
 import type {ResourceRef} from '../../messages/move/counts.js'
+import type {ItemRef} from '../../recreate/item.js'
+import type {UnfinishedRun} from '../../recreate/recovery.js'
 import {binding, byKindAndName, permission, user, vhost} from '../kinds/index.js'
 import type {DefinitionItem} from '../kinds/kind.js'
 import {isDefaultValue, isInVhost, type Kind, keyOf, nameOf, toDefinition} from '../kinds/kind.js'
@@ -14,7 +16,6 @@ import type {Override} from '../load/overrides.js'
 import {createMissingDependencyError, DependencyResolver, listDependencies} from './dependencies.js'
 import type {LiveState} from './live_state.js'
 import type {QueueLoss} from './queue_losses.js'
-import type {Recovery} from './unfinished_runs.js'
 
 export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
 
@@ -76,6 +77,24 @@ export const keepsMessages = ({action, live, outage}: Change): boolean =>
 
 /** Returns the virtual host that a change affects. */
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
+
+/**
+ * The part of a plan that ends an interrupted run, before any other change. The plan decides what its objects become:
+ * one without a change only gets its messages and bindings back.
+ */
+export interface Recovery {
+  run: UnfinishedRun
+  /** The changes of the plan that create or replace the run's objects. */
+  changes: Map<ItemRef, Change>
+  /** The users to block for these changes. */
+  blockedUsers: string[]
+  /** The default queue type that the plan sets, if it is due with these changes. */
+  defaultType: string | undefined
+  /** Its writes besides those of `changes`, as clauses without control characters. */
+  steps: string[]
+  needs: RequiredFlag[]
+  result?: 'done'
+}
 
 export interface Plan {
   /** The interrupted runs that are ended first. */

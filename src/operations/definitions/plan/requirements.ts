@@ -9,8 +9,7 @@ import {preflight} from '../../preflight.js'
 import {temporaryObjectName} from '../../recreate/item.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../recreate/requirements.js'
 import {binding, exchange, parameter, permission, queue} from '../kinds/index.js'
-import type {Change, Plan} from './plan.js'
-import type {Recovery} from './unfinished_runs.js'
+import type {Change, Plan, Recovery} from './plan.js'
 
 /**
  * Checks that the broker and the user can carry out the changes of a plan. The features that single objects need are

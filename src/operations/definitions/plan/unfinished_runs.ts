@@ -8,25 +8,7 @@ import {inspectRun, listRecoverySteps, type Selection, selectsRun, type Unfinish
 import {usesItem} from '../../recreate/shovels.js'
 import {binding, exchange, operatorPolicy, parameter, policy, queue, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
-import type {Change, Plan, RequiredFlag} from './plan.js'
-
-/**
- * The part of a plan that ends an interrupted run, before any other change. The plan decides what its objects become:
- * one without a change only gets its messages and bindings back.
- */
-export interface Recovery {
-  run: UnfinishedRun
-  /** The changes of the plan that create or replace the run's objects. */
-  changes: Map<ItemRef, Change>
-  /** The users to block for these changes. */
-  blockedUsers: string[]
-  /** The default queue type that the plan sets, if it is due with these changes. */
-  defaultType: string | undefined
-  /** Its writes besides those of `changes`, as clauses without control characters. */
-  steps: string[]
-  needs: RequiredFlag[]
-  result?: 'done'
-}
+import type {Change, Plan, Recovery, RequiredFlag} from './plan.js'
 
 const toKey = ({kind, vhost, name}: ItemRef) => keyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 

@@ -5,8 +5,7 @@ import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdo
 import type {Output} from '../../../output/io.js'
 import {foldText} from '../../../output/terminal.js'
 import type {Comparison} from '../plan/comparison.js'
-import type {Change, RequiredFlag} from '../plan/plan.js'
-import type {Recovery} from '../plan/unfinished_runs.js'
+import type {Change, Recovery, RequiredFlag} from '../plan/plan.js'
 import * as report from './report.js'
 
 const colors = {create: green, update: yellow, replace: yellow, delete: red, failed: red}

@@ -8,9 +8,9 @@ import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {type DefinitionItem, isInVhost} from '../kinds/kind.js'
 import {describeItem, quote} from '../load/naming.js'
 import {formatOverrides} from '../load/overrides.js'
+import type {Recovery} from '../plan/plan.js'
 import {type Change, type ChangeAction, hasWrites, type Plan, type RequiredFlag} from '../plan/plan.js'
 import type {QueueLoss} from '../plan/queue_losses.js'
-import type {Recovery} from '../plan/unfinished_runs.js'
 import {describeChange, describeQueueLoss, redactDifference} from './details.js'
 
 /** Determines the color of an entry. */

@@ -4,7 +4,9 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import type {ReplacementItem, ResourceDefinition} from '../item.js'
 import {createRedeclaredError} from '../rollback.js'
-import type {QueueReplacement} from './group.js'
+
+/** An item, and the queue that has its name. */
+type QueueState = {item: ReplacementItem; queue?: Queue | undefined}
 
 /** The fields of a queue that `matchesDefinition` compares, and its name. */
 export const definitionFields = ['name', 'type', 'durable', 'auto_delete', 'arguments']
@@ -18,11 +20,11 @@ export function matchesDefinition(queue: Queue, definition: ResourceDefinition):
 }
 
 /** Whether the new queue exists. */
-export const isReplaced = ({queue, item}: QueueReplacement): boolean =>
+export const isReplaced = ({queue, item}: QueueState): boolean =>
   queue !== undefined && matchesDefinition(queue, item.to)
 
 /** Whether a queue has to be deleted before the new one can be declared. */
-export const hasOldQueue = (replacement: QueueReplacement): boolean =>
+export const hasOldQueue = (replacement: QueueState): boolean =>
   replacement.queue !== undefined && !isReplaced(replacement)
 
 /** Describes a queue that need not exist, for computing its policies and limits. */
