@@ -77,8 +77,8 @@ export async function resolveSettings(
 
 /** If both RMQCTL_URL and RMQCTL_PROFILE supply a URL, tells the user which takes precedence. */
 function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}: Context): void {
-  const [first, second] = layers.filter(({values}) => values.url)
-  if (first?.kind === 'environment' && second && env.RMQCTL_PROFILE && io.stderr.isInteractive)
+  const [first, second] = layers.filter(({values, ignoredKeys}) => values.url || ignoredKeys?.includes('url'))
+  if (first?.kind === 'environment' && first.values.url && second && env.RMQCTL_PROFILE && io.stderr.isInteractive)
     io.warn('Warning: RMQCTL_URL takes precedence over the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.')
 }
 

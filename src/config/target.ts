@@ -1,3 +1,4 @@
+import {ConfigError} from '../lib/errors.js'
 import type {UrlSource} from './credentials.js'
 import {findSetting, type SettingKey, type SettingsLayer, settingKeys} from './layers.js'
 import {qualifyNodeName} from './node_name.js'
@@ -9,11 +10,12 @@ import {parseUrl} from './urls.js'
  *
  * - `trust` applies to every URL, as the CA of an organisation does.
  * - `credentials` in flags and environment variables apply to every URL, and in a profile only to the default URL.
- * - `node` describes a cluster by itself, as on a broker's host, so a URL with higher precedence overrides it.
+ * - `node` describes a cluster by itself, as on a broker's host, so a URL with higher precedence overrides it. A
+ *   profile with `via` or `node` does not inherit a URL either.
  */
 type Scope = 'general' | 'trust' | 'credentials' | 'node'
 
-const scopes: Readonly<Record<Exclude<SettingKey, 'url'>, Scope>> = {
+const scopes: Readonly<Record<SettingKey, Scope>> = {
   endpoint_order: 'general',
   timeout: 'general',
   retries: 'general',
@@ -30,15 +32,20 @@ const scopes: Readonly<Record<Exclude<SettingKey, 'url'>, Scope>> = {
   key_passphrase: 'credentials',
   insecure: 'credentials',
   proxy: 'credentials',
+  url: 'node',
   node: 'node',
   via: 'node',
   via_always: 'node',
   via_secrets_in_argv: 'node',
 }
 
+const namesCluster = ({kind, values: {url, via, node}}: SettingsLayer): boolean =>
+  url !== undefined || (kind === 'profile' && (via ?? node) !== undefined)
+
 /** Removes the settings that belong to another cluster than the target. @param layers in order of precedence */
 export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLayer[] {
-  const urlLayer = findSetting(layers, 'url')?.layer
+  const targetLayer = layers.find(namesCluster)
+  const urlLayer = targetLayer?.values.url === undefined ? undefined : targetLayer
   const isDefaultUrl = !urlLayer && !findNodeFlag(layers)
   const applies = (layer: SettingsLayer, scope: Scope): boolean => {
     if (scope === 'general') return true
@@ -49,9 +56,7 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
   }
   return layers.map((layer) => {
     const values = {...layer.values}
-    const ignoredKeys = settingKeys.filter(
-      (key) => key !== 'url' && values[key] !== undefined && !applies(layer, scopes[key]),
-    )
+    const ignoredKeys = settingKeys.filter((key) => values[key] !== undefined && !applies(layer, scopes[key]))
     for (const key of ignoredKeys) delete values[key]
     return {...layer, values, ignoredKeys}
   })
@@ -60,10 +65,17 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
 /**
  * Returns the URLs of the first layer that has any, or else a URL derived from the host of --node, or else the default
  * URL.
+ *
+ * @throws ConfigError (78) if it is unclear whether a profile means the default URL or one with lower precedence
  */
 export function findUrls(layers: readonly SettingsLayer[]): UrlSource[] {
   const urls = findSetting(layers, 'url')
   if (urls) return urls.value.map((text) => ({address: parseUrl(text, urls.layer), layer: urls.layer}))
+  const ignoredUrl = layers.find(({ignoredKeys}) => ignoredKeys?.includes('url'))?.source('url')
+  if (ignoredUrl && !findSetting(layers, 'via_always')?.value)
+    throw new ConfigError(
+      `The profile ${JSON.stringify(layers.find(namesCluster)?.profile)} sets via or node, so it does not inherit ${ignoredUrl}: add a url to it.`,
+    )
   const node = findNodeFlag(layers)
   if (!node) return [{address: {url: new URL('http://localhost:15672')}}]
   const [, host] = qualifyNodeName(node.value).split('@')

@@ -34,7 +34,8 @@ export async function resolveViaSettings(flags: ConnectionFlags, context: Contex
   const url = findSetting(layers, 'url')
   if (!via) {
     const ignored = layers.find(({ignoredKeys}) => ignoredKeys?.includes('via'))?.source('via')
-    if (ignored) context.io.warnOnce(`Note: ${ignored} is ignored, because ${url?.source} selects the cluster.`)
+    const selector = url?.source ?? '--profile'
+    if (ignored) context.io.warnOnce(`Note: ${ignored} is ignored, because ${selector} selects the cluster.`)
     return undefined
   }
   const template = parseTemplate(via)

@@ -111,7 +111,8 @@ describe('restart_vhost', () => {
     })
   }
 
-  it('prints its banner and does not check the node in a dry run', async () => {
+  it('prints its banner and checks only the node in a dry run', async () => {
+    mockOverview()
     const outcome = await run(...words, '--url', origin, '-n', 'rabbit@one', '--dry-run')
     expect(outcome).toEqual({exitCode: 0, stdout: banner, stderr: dryRunMessage})
   })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.js'
 
 const get = () => management().get('/api/shovels')
 const banner = 'Shovel status on node rabbit@one\n'
@@ -175,8 +175,10 @@ describe('shovel_status', () => {
     expect(await run('shovel_status')).toMatchObject({exitCode: 77, stdout: banner})
   })
 
-  it('sends no request in a dry run with a node', async () => {
-    expect(await run('shovel_status', '--url', origin, '-n', 'rabbit@x', '--dry-run')).toMatchObject({
+  it('sends no request in a dry run with a node, if called as rabbitmqctl', async () => {
+    expect(
+      await runAs('rabbitmqctl', {}, 'shovel_status', '--url', origin, '-n', 'rabbit@x', '--dry-run'),
+    ).toMatchObject({
       exitCode: 0,
       stdout: 'Shovel status on node rabbit@x\n',
     })

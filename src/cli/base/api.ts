@@ -108,9 +108,12 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.connection.open(this.io, timeout, this.statics.limits)
     if (!this.connection.isShared) this.reportInterruption()
     this.assertTimeLeft()
-    if (!this.isDryRun) await this.fallback?.assertApiResponds(this.client)
+    // A dry run of RabbitMQ's CLI tools does not contact the node.
+    const isOffline = this.isDryRun && this.invocation.tool.isCompatibilityMode
+    const checksNode = node && !node.isVerified && !isOffline
+    if (checksNode || !this.isDryRun) await this.fallback?.assertApiResponds(this.client)
     // A node of another cluster is rejected before anything is read or changed.
-    if (node && !node.isVerified && !this.isDryRun) await this.verifyNode(node)
+    if (checksNode) await this.verifyNode(node)
     if (this.statics.actsOnNode) await this.selectNode()
   }
 

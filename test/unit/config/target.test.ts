@@ -93,6 +93,9 @@ describe('with production in the default profile', async () => {
         staging: {url: staging},
         down: {url: unreachable},
         local: {},
+        'only-via': {via: 'echo'},
+        'only-node': {node: 'rabbit'},
+        always: {via: 'echo', via_always: true},
       }),
     )
   })
@@ -106,6 +109,7 @@ describe('with production in the default profile', async () => {
   it.each([
     ['a node command', ['--url', staging, 'reset']],
     ['another profile', ['--profile', 'staging', 'reset']],
+    ['a profile with only a node', ['--profile', 'only-node', 'reset']],
     ['an unreachable URL', ['--url', unreachable, 'delete_vhost', 'x']],
     ['multiple profiles', ['--profile', 'dow*', '--yes', 'delete_vhost', 'x']],
   ])('does not run its via for %s', async (_, args) => {
@@ -119,6 +123,24 @@ describe('with production in the default profile', async () => {
     )
     expect((await rmqctl(['config', 'show'])).stdout).toContain(script)
     expect((await rmqctl(['--url', staging, 'config', 'show'])).stdout).not.toContain(script)
+  })
+
+  it.each(['only-via', 'only-node'])('does not lend its URL to the profile %s', async (profile) => {
+    expect(await rmqctl(['--profile', profile, 'delete_vhost', 'x'])).toMatchObject({
+      exitCode: 78,
+      stderr: expect.stringContaining(`"${profile}" sets via or node, so it does not inherit url of profile "default"`),
+    })
+    expect([...reached]).toEqual([])
+  })
+
+  it.each([
+    ['only-via', 'reset'],
+    ['always', 'list_users'],
+  ])('lets the profile %s run %s with its own via', async (profile, command) => {
+    expect(await rmqctl(['--profile', profile, command])).toMatchObject({
+      exitCode: 0,
+      stdout: `rabbitmqctl ${command}\n`,
+    })
   })
 
   it('refuses one --via for multiple profiles', async () => {

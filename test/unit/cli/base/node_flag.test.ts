@@ -89,6 +89,12 @@ describe('a node of another cluster', () => {
     })
   })
 
+  it.each(['delete_queue', 'convert_queues'])('is refused by a dry run of %s', async (command) => {
+    clusterOfOne()
+    const outcome = await run(command, 'jobs', '--dry-run', '--url', origin, '-n', elsewhere)
+    expect(outcome).toEqual({exitCode: 69, stdout: '', stderr: refusal(elsewhere)})
+  })
+
   it('is refused by --print-curl and explain', async () => {
     const words = ['delete_user', 'alice', '--url', origin, '-n', elsewhere]
     for (const line of [
