@@ -59,8 +59,14 @@ export const growingQueueRule: DiagnosticRule<ClusterView> = {
 const needsConsumer = ({type, exclusive, name}: QueueSnapshot) =>
   type !== 'stream' && !exclusive && !name.startsWith('mqtt-subscription-')
 
-/** Dead letters that await confirmation count as messages, but no consumer can get them. */
-const countBacklog = ({messages, messages_dlx: deadLetters = 0}: QueueSnapshot) => Number(messages) - deadLetters
+/**
+ * The dead letters of a quorum queue count as messages until they are confirmed, but no consumer can get them. If their
+ * number is unknown, only the ready messages are certain. `NaN` for a queue that `unchecked-queues` reports.
+ */
+function countBacklog({type, messages, messages_ready: ready, messages_dlx: deadLetters}: QueueSnapshot): number {
+  if (type !== 'quorum') return Number(messages)
+  return deadLetters === undefined ? Number(ready) : Number(messages) - deadLetters
+}
 
 export const noConsumerRule: DiagnosticRule<ClusterView> = {
   name: 'no-consumer',

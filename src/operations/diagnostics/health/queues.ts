@@ -77,7 +77,7 @@ export const uncheckedQueuesRule: DiagnosticRule<ClusterView> = {
         isAvailable(queue) &&
         !queue.exclusive &&
         queue.type !== 'stream' &&
-        (queue.messages === undefined || queue.lacksHistory),
+        ([queue.messages, queue.messages_ready, queue.consumers].includes(undefined) || queue.lacksHistory),
     )
     return groupValues(unchecked, ({vhost}) => vhost).map((group) => ({
       objects: group.flatMap(queueSubjects),

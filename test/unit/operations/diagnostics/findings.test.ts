@@ -156,6 +156,19 @@ describe('the rules of doctor', () => {
     ])
   })
 
+  it.each(['messages_ready', 'consumers'] as const)('warn about a queue with messages that lacks %s', (field) => {
+    const jobs = queue('jobs', {messages: 5, messages_ready: 5, consumers: 1})
+    delete jobs[field]
+    expect(find({queues: [jobs]})).toMatchObject([{rule: 'unchecked-queues'}])
+  })
+
+  it('do not count messages as a backlog if they may be dead letters', () => {
+    const args = {...deadLetterTo('dead'), 'x-dead-letter-strategy': 'at-least-once', 'x-overflow': 'reject-publish'}
+    const jobs = queue('jobs', {type: 'quorum', arguments: args, messages: 5, lacksHistory: true})
+    expect(find({queues: [jobs, queue('dead')]})).toMatchObject([{rule: 'unchecked-queues'}])
+    expect(say({queues: [{...jobs, messages_ready: 2}, queue('dead')]}).join()).toContain('2 messages and no consumer')
+  })
+
   const day = 86_400_000
   it.each<[string, number | undefined, Partial<QueueSnapshot>, number, string | undefined]>([
     ['a short TTL and a consumed target', 60_000, {}, 1, undefined],
