@@ -12,8 +12,8 @@ export class UnsupportedPattern extends SyntaxError {
  * @throws SyntaxError if the pattern is malformed
  */
 export function compilePcre(pattern: string): RegExp {
-  const [flagGroup, flags] = /^\(\?([is]+)\)/.exec(pattern) ?? ['', '']
-  return new RegExp(pattern.slice(flagGroup.length).replace(dialectPattern, translate), flags)
+  const [prefix, anchor, flags] = /^(\^?)\(\?([is]+)\)/.exec(pattern) ?? ['', '', '']
+  return new RegExp(anchor + pattern.slice(prefix.length).replace(dialectPattern, translate), flags)
 }
 
 /** Matches the constructs that PCRE and JavaScript may interpret differently. */

@@ -4,6 +4,7 @@ import {compilePcre} from '../../../../src/lib/erlang/pcre.js'
 
 describe('a pattern of Erlang', () => {
   for (const [pattern, matching, other] of [
+    ['^(?i)ord', 'ORDERS', 'my orders'],
     ['(?i)^ord', 'ORDERS', 'my orders'],
     ['^[[:alpha:]]+\\d$', 'ab1', 'ab'],
     ['^[]a]$', ']', 'b'],
