@@ -98,7 +98,7 @@ export class Redactor {
  * The secret unchanged, JSON-escaped, escaped twice (RabbitMQ 4.0 quotes an Erlang term again), URL-encoded and
  * shell-quoted.
  */
-const listEncodings = (text: string) =>
+export const listEncodings = (text: string): Set<string> =>
   new Set([
     text,
     escapeJson(text),

@@ -5,6 +5,7 @@ import {afterEach, beforeEach, describe, expect, it, vi} from 'vitest'
 
 import type {Json} from '../../../src/lib/json.js'
 import {mapScalars} from '../../../src/operations/definitions/kinds/values.js'
+import {Access} from '../../../src/operations/definitions/load/access.js'
 import {mergePatch} from '../../../src/operations/definitions/load/overrides.js'
 import {FakeBroker} from '../../helpers/fake_broker.js'
 import {mockNetwork} from '../../helpers/network.js'
@@ -57,6 +58,14 @@ describe('a variable', () => {
     },
   )
 
+  it('must not be a password in a name, which rmqctl.owns could test letter by letter', async () => {
+    const validate = (name: string) =>
+      runAs('rmqctl', {[name]: 's3cret'}, 'validate', define({queues: [{name: `\${env:${name}}`}]}))
+    for (const name of ['DEFINITIONS_APP_PASSWORD', 'DEFINITIONS_X_TOKEN_0123456789ABCDEF', 'API_KEY'])
+      expect(await validate(name)).toEqual(refusal('cannot be used in a name'))
+    expect(await validate('PASSWORD_RESET_QUEUE')).toMatchObject(success)
+  })
+
   it("may hold rmqctl's password only for that user, or if it is named", async () => {
     const env = {COPY: 's3cret', RMQCTL_USERNAME: 'admin', RMQCTL_PASSWORD: 's3cret'}
     const validate = (name: string, ...args: string[]) =>
@@ -86,6 +95,12 @@ describe('a referenced file', () => {
     const links = {link: '../key', up: '..', self: '.', twisted: 'self/../key', git: '.git/config'}
     for (const [name, target] of Object.entries(links)) symlinkSync(target, at(`defs/${name}`))
     expect(await run('diff', refer(`file:${path}`))).toEqual(refusal('outside the given directories'))
+  })
+
+  it('is refused for standard input in the root directory, where a container starts', async () => {
+    vi.spyOn(process, 'cwd').mockReturnValue('/')
+    const access = new Access(['-'], {getOwnCredentials: async () => ({files: [], secrets: [], usernames: []})})
+    expect((await access.createGuard({})).checkFile(write('key', 's3cret'))).toContain('--allow-dir')
   })
 
   it('may be in --allow-dir, unless it is special', async () => {
@@ -122,6 +137,26 @@ describe('a directory', () => {
     expect(await run('validate', at('defs/link'))).toEqual(refusal('the target of the symbolic link'))
   })
 
+  it.each(['link', 'link/a.yaml'])('gives no access to other files if it is a link, as in %s', async (path) => {
+    write('defs/key', 's3cret')
+    symlinkSync('defs', at('link'))
+    vi.spyOn(process, 'cwd').mockReturnValue(root)
+    define('queues: []')
+    expect(await run('validate', at(path))).toMatchObject(success)
+    refer('file:key')
+    expect(await run('validate', at(path))).toEqual(refusal('--allow-dir'))
+    expect(await run('validate', at(path), '--allow-dir', at('defs'))).toMatchObject(success)
+  })
+
+  it.each(['defs', 'defs/a.yaml'])('may be a Kubernetes volume, given as %s', async (path) => {
+    write('defs/..2026_01_01/key', 's3cret')
+    write('defs/..2026_01_01/a.yaml', {global_parameters: [{name: 'x', value: '${file:key}'}]})
+    symlinkSync('..2026_01_01', at('defs/..data'))
+    for (const name of ['key', 'a.yaml']) symlinkSync(`..data/${name}`, at(`defs/${name}`))
+    vi.spyOn(process, 'cwd').mockReturnValue(root)
+    expect(await run('validate', at(path))).toMatchObject(success)
+  })
+
   it('may contain cycles', async () => {
     define('queues: []')
     for (const name of ['x', 'y']) symlinkSync('.', at(`defs/${name}`))
@@ -141,6 +176,11 @@ describe('a document', () => {
     ['an alias of itself', 'queues: &a [*a]'],
   ])('is refused with %s', async (_, text) => {
     expect(await run('validate', define(text))).toEqual(refusal('expands too far'))
+  })
+
+  it('may have thousands of problems in JSON', async () => {
+    const queues = Array.from({length: 5000}, (_, index) => ({name: `q${index}`, x: 1}))
+    expect(await run('validate', define(JSON.stringify({queues}, null, 1)))).toEqual(refusal('and 4980 more'))
   })
 
   it('cannot set a prototype in an override', () => {
@@ -238,6 +278,17 @@ describe('the output', () => {
           expect(stdout + stderr, path).not.toMatch(/s3cret|hunter2|bug/)
         }
       }
+    },
+  )
+
+  it.each(['${env:KEY}', 'a://${env:KEY}'])(
+    'omits the encoded value of %s from a change of behaviour',
+    async (value) => {
+      broker.addQueue('orders', [])
+      const file = define({queues: [{name: 'orders', type: 'quorum', arguments: {'x-foo': value}}]})
+      const {stdout} = await runAs('rmqctl', {KEY: 's3cret/"'}, 'diff', file)
+      expect(stdout).toContain('foo changes\n')
+      expect(stdout).not.toContain('s3cret')
     },
   )
 

@@ -22,8 +22,10 @@ const outsideReason = 'is hidden or outside the given directories: add its direc
 
 /** Decides what the definitions of one command may read. */
 export class Access {
-  /** The real paths of the directories whose files may be read. */
+  /** The real paths of the directories whose definitions may be read. */
   readonly #roots: string[]
+  /** Those of them whose files may also be referenced. */
+  readonly #referenceRoots: string[]
 
   /**
    * @param paths the files and directories on the command line
@@ -37,21 +39,24 @@ export class Access {
     const allowed = (options.directories ?? []).map(toRealPath)
     const cwd = process.cwd()
     const realCwd = toRealPath(cwd)
-    const roots = paths.map((path) => {
-      if (path === '-' || /^\/(?:dev|proc\/self)\/(?:stdin$|fd\/)/.test(path)) return realCwd
-      const realPath = toRealPath(path)
-      const isLink = isBelow(cwd, resolve(path)) && relative(realPath, resolve(realCwd, relative(cwd, path))) !== ''
-      if (isLink && ![realCwd, ...allowed].some((root) => isVisibleBelow(root, realPath)))
+    const isLink = (path: string) =>
+      isBelow(cwd, resolve(path)) && relative(toRealPath(path), resolve(realCwd, relative(cwd, path))) !== ''
+    const directories = paths.map((path) => {
+      if (path === '-' || /^\/(?:dev|proc\/self)\/(?:stdin$|fd\/)/.test(path)) return cwd
+      if (isLink(path) && ![realCwd, ...allowed].some((root) => isVisibleBelow(root, toRealPath(path))))
         throw new ToolError(`${path}: the target of the symbolic link ${outsideReason}.`, 'dataError')
-      return tryStat(path)?.isDirectory() ? realPath : toRealPath(dirname(path))
+      return tryStat(path)?.isDirectory() ? path : dirname(path)
     })
-    this.#roots = [...new Set([...roots, ...allowed])]
+    this.#roots = [...new Set([...directories.map(toRealPath), ...allowed])]
+    // A pull request can point a link at the job's secrets, and a container starts in the root directory.
+    const unlinked = directories.filter((path) => !isLink(path)).map(toRealPath)
+    this.#referenceRoots = [...new Set([...unlinked.filter((path) => path !== dirname(path)), ...allowed])]
   }
 
   /** Returns why a path must not be read, as a predicate such as `is not a regular file`, or else `undefined`. */
-  checkPath(path: string): string | undefined {
+  checkPath(path: string, roots = this.#roots): string | undefined {
     const realPath = toRealPath(path)
-    if (!this.#roots.some((root) => isVisibleBelow(root, realPath))) return outsideReason
+    if (!roots.some((root) => isVisibleBelow(root, realPath))) return outsideReason
     const stats = tryStat(realPath)
     const isSpecial = realPath.startsWith('/proc/') || (stats && !stats.isFile() && !stats.isDirectory())
     return isSpecial ? 'is not a regular file' : undefined
@@ -72,7 +77,9 @@ export class Access {
         return variables.some((each) => wildcardsToRegExp(each).test(name)) ? undefined : 'is not listed in --allow-env'
       },
       checkFile: (path) =>
-        files.some((file) => isSameFile(file, path)) ? "holds rmqctl's own credentials" : this.checkPath(path),
+        files.some((file) => isSameFile(file, path))
+          ? "holds rmqctl's own credentials"
+          : this.checkPath(path, this.#referenceRoots),
       checkValue(value, path, variable) {
         // A short password may be part of another value by chance.
         const isCopy = secrets.some((secret) => (secret.length < 12 ? value === secret : value.includes(secret)))

@@ -94,7 +94,7 @@ async function readJson(file: string, text: string): Promise<DefinitionsDocument
   try {
     // RabbitMQ's exports have no duplicate keys. Skipping that check parses a large export ten times faster.
     const value = /"rabbit(mq)?_version"/.test(text) ? await json.parse(text) : await parseJsonStrictly(file, text)
-    return {file, value: requireObject(file, value), lineOf: (path) => findLineInJson(text, path)}
+    return {file, value: requireObject(file, value), lineOf: createJsonLineFinder(text)}
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
     const {position, reason} = await json.findSyntaxError(text)
@@ -116,11 +116,14 @@ async function parseJsonStrictly(file: string, text: string): Promise<unknown> {
 /** In characters. Finding a line takes about three seconds per million characters. */
 const maxSearchableLength = 300_000
 
-/** JSON is valid YAML, and the YAML parser tracks positions. */
-async function findLineInJson(text: string, path: DocumentPath): Promise<number | undefined> {
-  if (text.length > maxSearchableLength || !text.trim().includes('\n')) return undefined
-  const [document] = await readYaml('', text)
-  return document?.lineOf(path)
+/** JSON is valid YAML, and the YAML parser tracks positions. The text is parsed once, for the first problem. */
+function createJsonLineFinder(text: string): DefinitionsDocument['lineOf'] {
+  if (text.length > maxSearchableLength || !text.trim().includes('\n')) return async () => undefined
+  let documents: Promise<DefinitionsDocument[]> | undefined
+  return async (path) => {
+    documents ??= readYaml('', text)
+    return (await documents)[0]?.lineOf(path)
+  }
 }
 
 async function readYaml(file: string, text: string): Promise<DefinitionsDocument[]> {

@@ -71,9 +71,13 @@ const isInPair = (path: DocumentPath) => path.slice(-2).every((segment) => typeo
 /** Returns why a reference could not be redacted in its position, as a clause, or else `undefined`. */
 export function describeMisplacedReference({path, reference}: ResolvedReference): string | undefined {
   if (isInPair(path) && path.at(-1) === 0) return `${reference} cannot be used as a key`
-  if (!reference.startsWith('${file:') || !isQuotedInMessages(path)) return undefined
-  return `${reference} cannot be used in a name or a type: use a variable`
+  const mayBeSecret = reference.startsWith('${file:') || secretVariablePattern.test(reference)
+  if (!mayBeSecret || !isQuotedInMessages(path)) return undefined
+  return `${reference} cannot be used in a name or a type: use a variable that is not named like a secret`
 }
+
+/** Redaction cannot protect a name, because the patterns in a file can test it. The hash is that of `dump`. */
+const secretVariablePattern = /(?:password|secret|token|(?:private|api|access)_key|_[\da-f]{16})\}$/i
 
 /**
  * Registers the values of references and of fields that hold secrets. Only variables in names are replaced in messages.

@@ -3,6 +3,7 @@ import * as session from '../../../client/api/session.js'
 import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ConfigError} from '../../../lib/errors.js'
+import {listEncodings} from '../../../output/redactor.js'
 import type {Selection} from '../../recreate/recovery.js'
 import {kinds} from '../kinds/index.js'
 import type {Difference} from '../kinds/values.js'
@@ -75,7 +76,8 @@ export class Comparison {
     const excludedChanges = plan.changes.filter(isExcluded)
     plan.changes = plan.changes.filter((change) => !isExcluded(change))
     await addEffects(client, plan)
-    const quotesSecret = (text: string) => [...desired.secrets].some((secret) => text.includes(secret))
+    const encodedSecrets = [...desired.secrets].flatMap((secret) => [...listEncodings(secret)])
+    const quotesSecret = (text: string) => encodedSecrets.some((secret) => text.includes(secret))
     // The limit in a live policy may also have come from a reference.
     const isPublic = ({from, to}: Difference) =>
       ![from, to].some((value) =>
