@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
+import {tokenAdvice} from '../client/http/login.js'
 import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -125,10 +126,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const deadline = clock.now() + timeout * 1000
     for (let remaining = count; remaining > 0 && !signal.aborted; ) {
       if (tap.name.startsWith(autoDisableTapPrefix) && (await this.client.login.getRemainingMs()) < cleanupMs)
-        throw new ToolError(
-          'the token is about to expire: get a new one, or set token_command in a profile.',
-          'noPermission',
-        )
+        throw new ToolError(`the token is about to expire: ${tokenAdvice}.`, 'noPermission')
       const messages = await tap.fetchMessages(Math.min(remaining, 100))
       if (this.recording) return
       const events = messages.map(read).filter(isApplicationEvent)

@@ -11,6 +11,7 @@ import * as users from '../client/api/users.js'
 import * as versions from '../client/api/versions.js'
 import {describeMissing, type FeatureName, seriesOf} from '../client/capabilities.js'
 import type {HttpClient} from '../client/http/client.js'
+import {tokenAdvice} from '../client/http/login.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
 import {shellQuote} from '../lib/shell_quote.js'
 /** The user tag that an operation needs. A higher one is accepted too. */
@@ -87,7 +88,7 @@ const minTokenValidity = {default: 30, long: 120}
 const checkToken: Check = async (client, {purpose, publishes, blockedUsers = []}) => {
   const required = minTokenValidity[publishes || blockedUsers.length > 0 ? 'long' : 'default']
   return (await client.login.getRemainingMs()) < required * 1000
-    ? `the token is valid for less than ${required} seconds, which is too short to ${purpose}: get a new one, or set token_command in a profile`
+    ? `the token is valid for less than ${required} seconds, which is too short to ${purpose}: ${tokenAdvice}`
     : undefined
 }
 

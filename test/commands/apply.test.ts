@@ -5,6 +5,7 @@ import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {management, notFound} from '../helpers/management.js'
 import {createClassicQueue, mockBroker, mockLiveState} from '../helpers/provisioning.js'
 import {run} from '../helpers/run.js'
+import {createToken} from '../helpers/tokens.js'
 
 const file = () => writeDefinitionsFile('queues: [{name: a}, {name: b, type: quorum}]')
 const wanted = {
@@ -85,6 +86,21 @@ describe('apply', () => {
     mockLiveState(names.map((name) => createClassicQueue(name)))
     const {exitCode} = await run('apply', writeDefinitionsFile(`queues: [${names.map((name) => `{name: ${name}}`)}]`))
     expect({exitCode, sizes: [...new Set(sizes)]}).toEqual({exitCode: 0, sizes: [200, 700]})
+  })
+
+  it.each([
+    [239, 0, ''],
+    [241, 3, '1 of 2 changes were not made. The token is about to expire'],
+  ])('after %i of the 300 seconds of a fixed token exits with %i', async (seconds, exitCode, message) => {
+    useFakeClock()
+    const broker = new FakeBroker()
+    broker.on(/^POST \/definitions/, ({exchanges}) => void (exchanges && vi.advanceTimersByTime(seconds * 1000)))
+    const path = writeDefinitionsFile('{exchanges: [{name: e, type: fanout}], queues: [{name: a}]}')
+    expect(await run('apply', path, '--token', createToken(300))).toMatchObject({
+      exitCode,
+      stderr: expect.stringContaining(message),
+    })
+    expect(broker.queues.has('a')).toBe(exitCode === 0)
   })
 
   it('exits with 2 if the broker answers 204 but has changed nothing', async () => {

@@ -22,6 +22,15 @@ describe('await', () => {
     api.done()
   })
 
+  it('repeats authenticate_user while the broker is unavailable, but not with a wrong password', async () => {
+    management().get('/api/whoami').reply(503)
+    management().get('/api/whoami').reply(401, {error: 'not_authorized', reason: 'Not_Authorized'})
+    expect(await run('await', '-t', '5', 'authenticate_user', 'alice', 's3cret')).toMatchObject({
+      exitCode: 65,
+      stderr: expect.stringContaining('invalid credentials'),
+    })
+  })
+
   it('ends with 75 when the time is over, and says why', async () => {
     const api = management().persist()
     api.get('/api/overview').query(true).reply(200, {node: 'rabbit@one', rabbitmq_version: '4.3.6'})

@@ -1,8 +1,9 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {generateMoveName, toMoveNamePattern} from '../../src/operations/messages/move/temporary.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
+import {createToken} from '../helpers/tokens.js'
 
 const contents = () => ({a: broker.getPayloads('a'), b: broker.getPayloads('b')})
 
@@ -26,6 +27,17 @@ describe('move_messages', () => {
       stderr: '',
     })
     expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('stops and cleans up before a fixed token expires', async () => {
+    broker.addQueue('a', createMessages(2500))
+    broker.on(/^POST \/definitions/, ({parameters}) => void (parameters && vi.advanceTimersByTime(250_000)))
+    expect(await run('move_messages', 'a', 'b', '--token', createToken(300))).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringMatching(/of 2500 messages were moved.*\. The token is about to expire/),
+    })
+    expect([...(contents().b ?? []), ...(contents().a ?? [])]).toEqual(createMessages(2500).map(({payload}) => payload))
     expect(broker.leftovers).toEqual([])
   })
 

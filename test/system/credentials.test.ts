@@ -1,6 +1,7 @@
 import {exec} from 'node:child_process'
 import {once} from 'node:events'
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {request} from 'node:http'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
@@ -17,6 +18,7 @@ import {startOidcProvider} from '../helpers/live/oidc.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {asRmqctl, evalErlang, spawnRmqctl} from '../helpers/live/tools.js'
 import {assertNoSecrets} from '../helpers/secret_scan.js'
+import {Servers} from '../helpers/servers.js'
 import {Terminal} from '../helpers/terminal.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-credentials-'))
@@ -132,6 +134,21 @@ describe('a user who changes their own password', () => {
 
 const conversion = () => `convert_queues --vhost ${name} --disconnect jobs`
 
+/** Fills the queue with 500 messages and consumes from it. Returns a function that connects as the same user. */
+async function startApplication() {
+  await callApi(broker, 'PUT', `/users/${name}`, {password: 's3cret', tags: ''})
+  await callApi(broker, 'PUT', `/permissions/${name}/${name}`, {configure: '.*', write: '.*', read: '.*'})
+  await fillQueue(broker, name, 'jobs', 500)
+  const connect = () => amqp.connect(`amqp://${name}:s3cret@127.0.0.1:${broker.amqpPort}/${name}`)
+  const channel = await (await connect()).on('error', () => {}).createChannel()
+  await channel.prefetch(1)
+  await channel.consume('jobs', () => {})
+  await expect
+    .poll(() => callApi(broker, 'GET', `/consumers/${name}`), polling)
+    .toMatchObject({body: [{channel_details: {user: name}}]})
+  return connect
+}
+
 describe('token_command', () => {
   beforeEach(() => {
     Object.assign(provider.tokens, {lifetime: 4, issuedCount: 0})
@@ -139,16 +156,7 @@ describe('token_command', () => {
   })
 
   it('lets convert_queues --disconnect outlast a token', async () => {
-    await callApi(broker, 'PUT', `/users/${name}`, {password: 's3cret', tags: ''})
-    await callApi(broker, 'PUT', `/permissions/${name}/${name}`, {configure: '.*', write: '.*', read: '.*'})
-    await fillQueue(broker, name, 'jobs', 500)
-    const connect = () => amqp.connect(`amqp://${name}:s3cret@127.0.0.1:${broker.amqpPort}/${name}`)
-    const channel = await (await connect()).on('error', () => {}).createChannel()
-    await channel.prefetch(1)
-    await channel.consume('jobs', () => {})
-    await expect
-      .poll(() => callApi(broker, 'GET', `/consumers/${name}`), polling)
-      .toMatchObject({body: [{channel_details: {user: name}}]})
+    const connect = await startApplication()
     const {exitCode, stderr} = await start(conversion()).outcome
     expect(exitCode, stderr).toBe(0)
     expect(provider.tokens.issuedCount).toBeGreaterThan(1)
@@ -180,9 +188,9 @@ describe('token_command', () => {
 })
 
 describe('a fixed token', () => {
-  async function useToken(lifetime: number) {
+  async function useToken(lifetime: number, url = broker.url) {
     provider.tokens.lifetime = lifetime
-    useCredentials({token: (await promisify(exec)(provider.tokenScript)).stdout.trim()})
+    useCredentials({url, token: (await promisify(exec)(provider.tokenScript)).stdout.trim()})
   }
 
   it.each([
@@ -194,6 +202,34 @@ describe('a fixed token', () => {
     expect(stderr).toContain('nothing was changed: the token is valid for less than')
     expect(stderr).not.toMatch(/^(PUT|POST|DELETE) /m)
     expect(exitCode).toBe(77)
+  })
+
+  it('ends a slow conversion in time to unblock its clients', {timeout: 240_000}, async () => {
+    const connect = await startApplication()
+    const servers = new Servers()
+    onTestFinished(() => servers.close())
+    // Blocking and disconnecting the user take until the last minute of the token.
+    const port = await servers.http((incoming, response) => {
+      const {method, url = '', headers} = incoming
+      const isSlow = method !== 'GET' && /user-limits|connections/.test(url)
+      const forward = () =>
+        incoming.pipe(
+          request(broker.url, {method, path: url, headers}, (reply) =>
+            reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers)),
+          ),
+        )
+      setTimeout(forward, isSlow ? Math.max(0, Math.min(50_000, slowUntil - Date.now())) : 0)
+    })
+    await useToken(150, `http://127.0.0.1:${port}`)
+    const slowUntil = Date.now() + 91_000
+    const {exitCode, stderr} = await start(conversion()).outcome
+    expect(stderr).toMatch(/PUT \S+user-limits.*The token is about to expire/s)
+    expect(exitCode).toBe(3)
+    await (await connect()).close()
+    expect((await callApi(broker, 'GET', `/queues/${name}`)).body).toMatchObject([{name: 'jobs', type: 'classic'}])
+    expect(new Set(await drainQueue(broker, name, 'jobs'))).toEqual(
+      new Set(Array.from({length: 500}, (_, id) => `${id}`)),
+    )
   })
 
   it('ends trace_tail --enable in time to turn tracing off', async () => {

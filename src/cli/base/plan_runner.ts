@@ -2,6 +2,7 @@ import {existsSync} from 'node:fs'
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import * as session from '../../client/api/session.js'
+import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan} from '../../operations/definitions/apply/expected_plan.js'
@@ -130,12 +131,15 @@ export class PlanRunner {
     const stopDeferring = context.shutdown.defer(() =>
       io.warn('Finishing the changes in flight. Interrupt again to exit immediately.'),
     )
-    await applyChanges(client, changes, {
-      username: user.name,
-      isAdministrator: session.isAdministrator(user),
-      allowsLoss: this.steps.getFlags()['allow-data-loss'] === true,
-      signal: context.signal,
-      io,
+    const isTokenExpiring = await client.login.withExpirySignal(async (expiry) => {
+      await applyChanges(client, changes, {
+        username: user.name,
+        isAdministrator: session.isAdministrator(user),
+        allowsLoss: this.steps.getFlags()['allow-data-loss'] === true,
+        signal: AbortSignal.any([context.signal, expiry]),
+        io,
+      })
+      return expiry.aborted
     })
     if (needsRecovery) addRecoveredChanges(comparison.plan, initial.plan)
     if (!recording) await verifyChanges(client, comparison, user.name)
@@ -143,7 +147,7 @@ export class PlanRunner {
     await this.print(comparison)
     stopDeferring()
     context.shutdown.reraise()
-    this.#assertDone(changes)
+    this.#assertDone(changes, isTokenExpiring)
   }
 
   print(comparison: Comparison): Promise<void> {
@@ -212,11 +216,16 @@ export class PlanRunner {
     throw new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
   }
 
-  #assertDone(changes: readonly Change[]): void {
+  #assertDone(changes: readonly Change[], isTokenExpiring: boolean): void {
     const pending = changes.filter(({result}) => result !== 'done')
     if (pending.length === 0) return
     const {completedCount, effectiveCount} = this.command.client.changes
     const rollback = completedCount > 0 ? ' and were rolled back' : ''
+    if (isTokenExpiring)
+      throw new ToolError(
+        `${pending.length} of ${changes.length} changes were not made. The token is about to expire: ${tokenAdvice}, then run ${this.command.id} again.`,
+        effectiveCount === 0 ? 'noPermission' : 'partial',
+      )
     if (effectiveCount === 0) throw new NothingChanged(`the first changes failed${rollback}, for the reasons above.`)
     throw new ToolError(
       `${pending.length} of ${changes.length} changes were not made. Fix the errors above, then run ${this.command.id} again.`,

@@ -53,7 +53,9 @@ export async function repeatUntilPassed(
       waitMs = Math.min(retryIntervalMs, passedAt + stableSeconds * 1000 - clock.now())
       onRetry(`it passes now, and must still pass after ${stableSeconds} seconds`)
     } else {
-      if (!(error instanceof ToolError) || !(isTransient(error) || isDataError(error))) throw error
+      // A missing object may yet appear, but repeating a wrong password could lock the account.
+      const isMissing = isDataError(error) && invocation.command?.id !== 'authenticate_user'
+      if (!(error instanceof ToolError) || !(isTransient(error) || isMissing)) throw error
       passedAt = undefined
       reason = error.message.replace(/^Error: /, '')
       onRetry(reason)

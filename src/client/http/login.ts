@@ -7,6 +7,18 @@ import {describeFailedLogin, isFailedLogin, type RequestAttempt} from './respons
 const confirmationDelayMs = 3000
 /** A token is renewed this long before it expires, or after half its lifetime if that is later. */
 const renewalMarginMs = 60_000
+/** The limit on concurrent requests with credentials that may be wrong. Directories often lock at five failures. */
+const maxUnconfirmedRequests = 3
+/** How long an accepted login lifts that limit. */
+const confirmedForMs = 400
+/** The longest that the limit delays a request, because the others may be waiting for an unreachable node. */
+const maxQueueingMs = 1000
+
+/** Returns how long before its expiry a token is renewed, or no longer used for new work. */
+const toMarginMs = (remainingMs: number) => Math.min(renewalMarginMs, remainingMs / 2)
+
+/** The end of every message about a token that cannot be renewed. */
+export const tokenAdvice = 'get a new one, or set token_command in a profile'
 
 /** Sends one request with the given credentials. */
 export type Send = (credentials: Credentials) => Promise<RequestAttempt>
@@ -19,7 +31,8 @@ export class Login {
   #credentials: Promise<Credentials> | undefined
   /** By `Date.now`, because a token also expires while the machine is suspended. */
   #renewAt = Number.POSITIVE_INFINITY
-  #hasWorked = false
+  #acceptedAt = Number.NEGATIVE_INFINITY
+  readonly #inFlight = new Set<Promise<unknown>>()
   /** The recovery from the latest failed login. All requests wait for it. */
   #recovery: Promise<void> | undefined
   #refusal: LoginRefused | undefined
@@ -56,6 +69,19 @@ export class Login {
   }
 
   /**
+   * Runs work that must not be cut off by the expiry of a token that cannot be renewed.
+   *
+   * @param work its signal is aborted a minute before the expiry, or after half the remaining time if that is later
+   */
+  async withExpirySignal<T>(work: (expiry: AbortSignal) => Promise<T>): Promise<T> {
+    const controller = new AbortController()
+    const remainingMs = await this.getRemainingMs()
+    if (!Number.isFinite(remainingMs)) return work(controller.signal)
+    const cancelTimer = clock.setTimer(() => controller.abort(), Math.max(0, remainingMs - toMarginMs(remainingMs)))
+    return work(controller.signal).finally(cancelTimer)
+  }
+
+  /**
    * Sends a request, and once more if its login fails for a reason that passes. That is safe for any method, because the
    * broker authenticates a request before it acts.
    *
@@ -64,6 +90,24 @@ export class Login {
    * @throws ToolError if a refused token cannot be renewed
    */
   async send(send: Send, probe: Send): Promise<RequestAttempt> {
+    if (this.#isAtLimit) {
+      let cancelTimer = () => {}
+      const overdue = new Promise((resolve) => (cancelTimer = clock.setTimer(() => resolve('overdue'), maxQueueingMs)))
+      while (this.#isAtLimit) if ((await Promise.race([overdue, ...this.#inFlight])) === 'overdue') break
+      cancelTimer()
+    }
+    const attempt = this.#sendWithRecovery(send, probe)
+    const release = () => this.#inFlight.delete(settled)
+    const settled: Promise<unknown> = attempt.then(release, release)
+    this.#inFlight.add(settled)
+    return attempt
+  }
+
+  get #isAtLimit(): boolean {
+    return this.#inFlight.size >= maxUnconfirmedRequests && clock.now() - this.#acceptedAt > confirmedForMs
+  }
+
+  async #sendWithRecovery(send: Send, probe: Send): Promise<RequestAttempt> {
     for (let isRepeated = false; ; isRepeated = true) {
       const recovery = this.#recovery
       await recovery?.catch(() => {})
@@ -71,7 +115,7 @@ export class Login {
       const attempt = await send(await this.getCredentials())
       const {response} = attempt
       if (!response || !isFailedLogin(response)) {
-        this.#hasWorked ||= response !== undefined && response.status < 500
+        if (response && response.status < 500) this.#acceptedAt = clock.now()
         return attempt
       }
       if (isRepeated) return attempt
@@ -83,9 +127,10 @@ export class Login {
 
   /** Decides with at most one login whether a refusal is final. */
   async #recover(probe: Send, message: string): Promise<void> {
-    if (this.#hasWorked) await clock.sleep(confirmationDelayMs)
+    const hasWorked = Number.isFinite(this.#acceptedAt)
+    if (hasWorked) await clock.sleep(confirmationDelayMs)
     if (this.isRenewable) await this.#renew()
-    if (this.isRenewable || this.#hasWorked) {
+    if (this.isRenewable || hasWorked) {
       const {response} = await probe(await this.getCredentials())
       if (!response || !isFailedLogin(response)) return
     }
@@ -105,7 +150,7 @@ export class Login {
     const expiresAt = readExpiry(credentials)
     const remainingMs = expiresAt - Date.now()
     // If a new token seems to have expired, the local clock may be wrong, so the broker decides.
-    if (this.isRenewable && remainingMs > 0) this.#renewAt = expiresAt - Math.min(renewalMarginMs, remainingMs / 2)
+    if (this.isRenewable && remainingMs > 0) this.#renewAt = expiresAt - toMarginMs(remainingMs)
     return credentials
   }
 }

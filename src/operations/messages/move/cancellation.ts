@@ -1,4 +1,5 @@
 import type {HttpClient} from '../../../client/http/client.js'
+import {tokenAdvice} from '../../../client/http/login.js'
 import {connect} from '../../../config/connect.js'
 import type {Settings} from '../../../config/resolve.js'
 import {clock} from '../../../lib/clock.js'
@@ -6,12 +7,12 @@ import {ToolError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
 
 export interface Cancellation {
-  /** Aborted by Ctrl-C, SIGTERM or --timeout. */
+  /** Aborted by Ctrl-C, SIGTERM or --timeout, and before a fixed token expires. */
   signal: AbortSignal
   /**
    * Reports how far the move has come and ends the process, if it was interrupted.
    * @returns whether it was interrupted
-   * @throws ToolError (75) if --timeout has ended it before it was complete
+   * @throws ToolError (75) if --timeout has ended it before it was complete, (3) if the token has
    */
   report(summary: string, isComplete: boolean): boolean
 }
@@ -31,17 +32,21 @@ export async function withCancellation<T>(
   const stopDeferring = shutdown.defer(() =>
     io.warn('Waiting for in-flight messages. Interrupt again to leave them to the broker.'),
   )
-  const report = (summary: string, isComplete: boolean) => {
+  const createReport = (expiry: AbortSignal) => (summary: string, isComplete: boolean) => {
     if (signal.aborted) {
       io.error(`Interrupted: ${summary}`)
       shutdown.reraise()
     } else if (controller.signal.aborted && !isComplete) {
       throw new ToolError(`timed out (--timeout ${timeout}): ${summary}`, 'temporary')
+    } else if (expiry.aborted && !isComplete) {
+      throw new ToolError(`${summary} The token is about to expire: ${tokenAdvice}.`, 'partial')
     }
     return signal.aborted
   }
   try {
-    return await move(client, {signal: AbortSignal.any([signal, controller.signal]), report})
+    return await client.login.withExpirySignal((expiry) =>
+      move(client, {signal: AbortSignal.any([signal, controller.signal, expiry]), report: createReport(expiry)}),
+    )
   } finally {
     stopDeferring()
     cancelTimer?.()

@@ -3,7 +3,7 @@ import * as shovels from '../../../client/api/shovels.js'
 import {clusterSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
-import {HttpError, isTransient, ToolError, UnknownOutcome} from '../../../lib/errors.js'
+import {HttpError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {fetchDepth, isSameDepth, type QueueDepth, type ResourceRef} from './counts.js'
@@ -96,7 +96,8 @@ export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promis
  * Polls a self-deleting shovel until it ends. Deletes it if it is idle or stalled.
  *
  * @throws ToolError (69) if the shovel takes none of the source's ready messages
- * @throws MoveInProgressError (3) if the broker is unavailable for two minutes, or when the wait for it is cancelled
+ * @throws MoveInProgressError (3) if the broker refuses the credentials or is unavailable for two minutes, or when the
+ *   wait for it is cancelled
  */
 export async function waitForShovel(
   client: HttpClient,
@@ -187,6 +188,7 @@ async function pollShovel(
     const depth = cachedDepth ?? (await fetchDepth(client, source))
     return (await shovels.isDefined(client, shovel.vhost, shovel.name)) ? depth : undefined
   } catch (error) {
+    if (error instanceof LoginRefused) throw moveInProgressError(error, shovel)
     if (error instanceof ToolError && (isBrokerDown || isBrokerOutage(error))) return error
     await removeShovel(client, shovel)
     throw error
@@ -212,12 +214,17 @@ async function removeIdleShovel(
   throw new ToolError(`the shovel is not moving messages out of '${source.name}'${reason}.`, 'unavailable')
 }
 
-const moveInProgressError = (cause: ToolError, {vhost, name}: ResourceRef) =>
-  new MoveInProgressError(
-    `${cause.message} The move resumes when the broker recovers. To cancel it then, run delete_shovel --vhost ${shellQuote(vhost)} ${name}`,
+function moveInProgressError(cause: ToolError, {vhost, name}: ResourceRef): MoveInProgressError {
+  const outlook =
+    cause instanceof LoginRefused
+      ? 'The shovel continues on the broker. To cancel it'
+      : 'The move resumes when the broker recovers. To cancel it then'
+  return new MoveInProgressError(
+    `${cause.message} ${outlook}, run delete_shovel --vhost ${shellQuote(vhost)} ${name}`,
     'partial',
     {cause},
   )
+}
 
 /** Returns whether an error indicates an outage that the broker may recover from. */
 const isBrokerOutage = (error: ToolError): boolean =>

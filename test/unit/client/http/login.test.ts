@@ -1,3 +1,5 @@
+import {setImmediate} from 'node:timers/promises'
+
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {HttpClient} from '../../../../src/client/http/client.js'
@@ -44,6 +46,29 @@ describe('a password', () => {
     broker.findRefusal = () => 'Not_Authorized'
     await expect(get().catch(get)).rejects.toThrow(LoginRefused)
     expect(broker.refusedCount).toBe(1)
+  })
+
+  it.each([
+    ['never worked', false, 3],
+    ['changed during a pause', true, 4],
+  ])('that %s is not sent by all concurrent requests', async (_, hasWorked, count) => {
+    const {broker, get} = await connect()
+    if (hasWorked) await get()
+    vi.advanceTimersByTime(500)
+    broker.findRefusal = () => 'Not_Authorized'
+    await Promise.all(Array.from({length: 20}, () => expect(get()).rejects.toThrow(LoginRefused)))
+    expect(broker.refusedCount).toBe(count)
+  })
+
+  it('is not held back for long by requests that get no response', async () => {
+    const login = new Login(async () => ({username: 'alice', password: 's3cret'}))
+    const {get} = await connect(login)
+    const hang = () => new Promise<never>(() => {})
+    for (let count = 0; count < 3; count++) void login.send(hang, hang)
+    const response = get()
+    await setImmediate()
+    vi.advanceTimersByTime(1000)
+    await expect(response).resolves.toEqual({reason: false})
   })
 
   it('stays in use if a restarting node refuses it briefly', async () => {

@@ -53,6 +53,15 @@ describe('the loop that polls a shovel', () => {
     expect(broker.writes).toEqual([])
   })
 
+  it.each([0, 5])('ends when the password is refused after an outage of %i s, and names the shovel', async (outage) => {
+    onPoll(() => {
+      if (seconds() === 0) return undefined
+      return seconds() < outage ? [503] : [401, {reason: 'Not_Authorized'}]
+    })
+    await expect(followShovel()).rejects.toThrow(/refused the user.* The shovel continues .* delete_shovel/)
+    expect(seconds()).toBeLessThan(outage + 5)
+  })
+
   it.each([
     [1, false],
     [2, true],
