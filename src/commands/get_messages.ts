@@ -117,7 +117,12 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     await this.printMessages(received)
     const remainingRequeues =
       ackMode === 'keep' ? await countRemainingRequeues(this.client, queue, received) : undefined
-    if (remainingRequeues !== undefined && remainingRequeues < 6)
+    if (remainingRequeues === undefined) return
+    if (remainingRequeues < 0)
+      this.io.warn(
+        `Warning: '${name}' has dropped or dead-lettered the messages that were at its delivery limit. This output may be their only copy.`,
+      )
+    else if (remainingRequeues < 6)
       this.io.warn(
         `Warning: each get counts toward the delivery limit. After ${remainingRequeues} more, the broker may drop or dead-letter a message from '${name}'.`,
       )

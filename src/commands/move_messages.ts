@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {ToolError, UsageError} from '../lib/errors.js'
+import {UsageError} from '../lib/errors.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {fetchMovableCount} from '../operations/messages/move/counts.js'
 import {finishEarlierMoves} from '../operations/messages/move/earlier_moves.js'
@@ -10,7 +10,6 @@ import {moveMessages, moveRequirements} from '../operations/messages/move/move.j
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {withRouteCleanup} from '../operations/messages/move/route.js'
 import {
-  assertRequeueIsSafe,
   fetchMoveSource,
   openExchangeDestination,
   openQueueDestination,
@@ -30,7 +29,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override guides = ['shovel-dynamic']
   static override access = 'the policymaker tag and permissions in both virtual hosts, or the administrator tag'
   static override exits = {
-    differs: 'Nothing was moved, because the destination would drop messages',
+    differs: 'Nothing was moved, because the source or the destination may drop messages',
     partial: 'Some messages were not moved, or the broker was unavailable during the move',
   }
   static override verifyWith = 'list_queues'
@@ -46,7 +45,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
       summary: 'Number of messages to move (default: all that are currently ready)',
     }),
     'to-exchange': Flags.boolean({summary: 'Publish the messages to an exchange, with their routing keys'}),
-    'allow-data-loss': Flags.boolean({summary: 'Move messages even if some will be dropped'}),
+    'allow-data-loss': Flags.boolean({summary: 'Move messages even if some may be dropped'}),
     'to-vhost': Flags.string({
       helpValue: '<vhost>',
       summary: 'Destination virtual host (default: the source virtual host)',
@@ -69,23 +68,16 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     const {source: name, destination: to} = this.args
     if (name === to && vhost === toVhost && !toExchange)
       throw new UsageError('the source and the destination are the same queue')
-    const source = await fetchMoveSource(this.client, {vhost, name})
+    const source = await fetchMoveSource(this.client, {vhost, name}, isLossAllowed)
     await finishEarlierMoves(this.client, source, toVhost)
-    const ready = await fetchMovableCount(this.client, source)
-    const total = Math.min(ready, count)
-    if (source.mayDropOnRequeue && total < ready && !isLossAllowed)
-      throw new ToolError(
-        `nothing was moved: messages of '${name}' are near the delivery limit, so the broker may drop those behind the first ${total}${source.dropNote ?? ''}. Move all, without --count, or add --allow-data-loss.`,
-        'differs',
-      )
+    const total = Math.min(await fetchMovableCount(this.client, source), count)
     const destinationRef = {vhost: toVhost, name: to}
     return withCancellation(this.context, this.settings, async (client, cancellation) => {
       const open = toExchange ? openExchangeDestination : openQueueDestination
       const destination = await open(client, destinationRef, source, total, isLossAllowed)
-      const result = await withRouteCleanup(destination.route, async () => {
-        if (!isLossAllowed) assertRequeueIsSafe(source, destination)
-        return moveMessages(client, this.io, {source, ...destination, total, signal: cancellation.signal})
-      })
+      const result = await withRouteCleanup(destination.route, () =>
+        moveMessages(client, this.io, {source, ...destination, total, signal: cancellation.signal}),
+      )
       return summarizeMove(client, {result, source, total, cancellation, destination})
     })
   }

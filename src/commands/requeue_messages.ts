@@ -20,7 +20,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   static override guides = ['dlx', 'shovel-dynamic']
   static override access = 'the policymaker tag, and permissions for all queues in the virtual host'
   static override exits = {
-    differs: 'Nothing was moved, because a queue of origin may drop messages',
+    differs: 'Nothing was moved, because the dead-letter queue or a queue of origin may drop messages',
     partial: 'Some messages were not moved, or the broker was unavailable during the move',
   }
   static override verifyWith = 'list_queues'
@@ -33,7 +33,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
       summary: 'Number of messages to process (default: all that are currently ready)',
     }),
     'allow-data-loss': Flags.boolean({
-      summary: 'Requeue messages even if their queue may expire or exceed max-length-bytes',
+      summary: 'Requeue messages even if some may be dropped',
     }),
     ...timeout,
   }
@@ -48,14 +48,15 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   }
 
   protected override async work() {
-    const source = await fetchMoveSource(this.client, {vhost: this.flags.vhost, name: this.args.queue})
+    const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
+    const source = await fetchMoveSource(this.client, {vhost, name: this.args.queue}, isLossAllowed)
     await finishEarlierMoves(this.client, source, source.vhost)
     const total = await fetchMovableCount(this.client, source, this.flags.count)
     await withCancellation(this.context, this.settings, async (client, cancellation) => {
       const {result, given} = await requeueDeadLetters(client, this.io, source, {
         total,
         signal: cancellation.signal,
-        isLossAllowed: this.flags['allow-data-loss'],
+        isLossAllowed,
       })
       if (given) await this.printResultAs(formatRequeueResult(source, given, this.flags.count && total))
       if (given?.get(source.name))

@@ -3,7 +3,7 @@ import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
 import {startNodes} from '../helpers/live/dedicated_brokers.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, requeueHead} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
@@ -354,19 +354,39 @@ describe('a node that stops while a command runs', () => {
   })
 
   it.each([
-    ['classic', {}],
-    ['quorum', {'x-queue-type': 'quorum', 'x-delivery-limit': 20}],
-    ['strict', {'x-queue-type': 'quorum', 'x-delivery-limit': 3}],
-  ])('ends move_messages from a %s queue with 3 if it has the destination', async (vhost, args) => {
+    ['classic', {}, 20],
+    ['quorum', {'x-queue-type': 'quorum'}, 20],
+    ['strict', {'x-queue-type': 'quorum'}, 3],
+  ])('ends move_messages from a %s queue with 3 if it has the destination', async (vhost, args, limit) => {
     const many = Array.from({length: 1000}, (_, id) => `${id}`)
     await createVhost(first, vhost)
     await declare(third, vhost, 'orders', 0)
+    await sendRequest(first, 'PUT', `/policies/${vhost}/limit`, {
+      pattern: '^spare$',
+      definition: {'delivery-limit': limit},
+    })
     await declare(first, vhost, 'spare', many.length, args)
     const move = ['move_messages', '-p', vhost, 'spare', 'orders']
     const {exitCode, stderr} = await runStopping(/^POST \/api\/definitions/, move)
     expect([...(await idsIn(vhost, 'spare')), ...(await idsIn(vhost, 'orders'))].sort()).toEqual(many.sort())
     expect(stderr).toContain(`is down on node ${third.node}`)
     expect(exitCode).toBe(3)
+  })
+
+  it('costs a default quorum queue with earlier redeliveries no message if it has the destination', async () => {
+    const [vhost, count] = ['redelivered', 30_000]
+    await createVhost(first, vhost)
+    await declare(third, vhost, 'orders', 0)
+    await declare(first, vhost, 'spare', count, {'x-queue-type': 'quorum'})
+    await requeueHead(first, vhost, 'spare', 30, 2)
+    const countRedeliveries = async () =>
+      (await sendRequest(first, 'GET', `/queues/${vhost}/spare`)).message_stats?.redeliver
+    // Without a delivery limit, the messages are requeued at the tail.
+    if (isVersionAtLeast('4.0')) await expect.poll(countRedeliveries, clusterPollOptions).toBe(30)
+    const {exitCode} = await runStopping(/^POST \/api\/definitions/, ['move_messages', '-p', vhost, 'spare', 'orders'])
+    expect(new Set([...(await idsIn(vhost, 'spare')), ...(await idsIn(vhost, 'orders'))]).size).toBe(count)
+    expect(exitCode).toBe(3)
+    expect(await sendRequest(first, 'GET', `/policies/${vhost}`)).toEqual([])
   })
 
   it('ends move_messages to another virtual host with 3', async () => {

@@ -105,29 +105,33 @@ describe('a replacement', () => {
 
 describe.concurrent('requeue_messages', () => {
   it.for([
-    ['expires', [], ['expires=600000']],
+    ['expires', [], ['expires=600000'], 'jobs'],
     [
       'rejects at a byte limit',
       ['queue-type=quorum', 'delivery-limit=3'],
       ['max-length-bytes=10', 'overflow=reject-publish'],
+      'dead',
     ],
-    ['drops at a byte limit', ['max-length=10'], ['max-length-bytes=10']],
-  ] as const)('refuses a queue of origin that %s', async ([, ofDead, ofOrigin], {own: {vhost, rmqctl, declare}}) => {
-    await declare('dead', ...withArguments(...ofDead))
-    await declare('jobs', ...withArguments(...toDead, ...ofOrigin))
-    await fillQueue(broker, vhost, 'jobs', 10)
-    await rejectAll(broker, vhost, 'jobs', 10)
-    await fillQueue(broker, vhost, 'jobs', 10)
-    await waitForMessages(broker, vhost, 'dead', 10)
-    expect(await rmqctl('requeue_messages', 'dead')).toMatchObject({
-      exitCode: 2,
-      stderr: expect.stringContaining("nothing was moved: 'jobs'"),
-    })
-    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(10))
+    ['drops at a byte limit', ['max-length=10'], ['max-length-bytes=10'], 'jobs'],
+  ] as const)(
+    'refuses a queue of origin that %s',
+    async ([, ofDead, ofOrigin, lossyQueue], {own: {vhost, rmqctl, declare}}) => {
+      await declare('dead', ...withArguments(...ofDead))
+      await declare('jobs', ...withArguments(...toDead, ...ofOrigin))
+      await fillQueue(broker, vhost, 'jobs', 10)
+      await rejectAll(broker, vhost, 'jobs', 10)
+      await fillQueue(broker, vhost, 'jobs', 10)
+      await waitForMessages(broker, vhost, 'dead', 10)
+      expect(await rmqctl('requeue_messages', 'dead')).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining(`nothing was moved: '${lossyQueue}'`),
+      })
+      expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(10))
 
-    expect(await rmqctl('requeue_messages', 'dead', '--allow-data-loss')).toMatchObject({exitCode: 0})
-    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(10))
-  })
+      expect(await rmqctl('requeue_messages', 'dead', '--allow-data-loss')).toMatchObject({exitCode: 0})
+      expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(10))
+    },
+  )
 })
 
 describe.concurrent('a backup', () => {

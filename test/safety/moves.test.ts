@@ -206,7 +206,7 @@ describe.concurrent('move_messages', () => {
     await Promise.all([declare('once', '--type', 'quorum', '--argument', 'x-delivery-limit=0'), declare('once to')])
     await fillQueue(broker, vhost, 'once', 50)
     expect((await rmqctl('move_messages', '--count', '5', 'once', 'once to')).exitCode).toBe(2)
-    expect((await rmqctl('move_messages', 'once', 'once to')).stdout).toBe('50 messages moved\n')
+    expect((await rmqctl('move_messages', '--allow-data-loss', 'once', 'once to')).stdout).toBe('50 messages moved\n')
     expect(await drainQueue(broker, vhost, 'once to')).toEqual(numbers(50))
   })
 
@@ -247,8 +247,7 @@ describe('move_messages', () => {
     const stall = 'sys:suspend(ra_log_wal, infinity), timer:sleep(200), sys:resume(ra_log_wal, infinity)'
     const loop = `fun Loop() -> ${stall}, receive stop -> ok after 2 -> Loop() end end`
     for (const {from, to} of each) {
-      // With this limit, a move needs one shovel. Dozens compete for a lock until the broker drops their requests.
-      await Promise.all([declare(from, '--type', 'quorum', '--argument', 'x-delivery-limit=100'), declare(to)])
+      await Promise.all([declare(from, '--type', 'quorum'), declare(to)])
       // Transient messages are confirmed in smaller batches, so there are more acknowledgements.
       await fillQueue(broker, vhost, from, 1000, {persistent: false})
     }

@@ -42,5 +42,5 @@ export interface Queue {
   online?: string[]
   slave_nodes?: string[]
   synchronised_slave_nodes?: string[]
-  message_stats?: PollCounters & {publish?: number; redeliver?: number; disk_reads?: number; disk_writes?: number}
+  message_stats?: PollCounters & {publish?: number; disk_reads?: number; disk_writes?: number}
 }

@@ -1,3 +1,4 @@
+import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConsumeMessage, type Options} from 'amqplib'
 
 import type {Broker} from '../broker/index.js'
@@ -64,4 +65,29 @@ export async function drainQueue(broker: Broker, vhost: string, queue: string): 
   await channel.close()
   await connection.close()
   return payloads
+}
+
+/** Fails the delivery of the first `count` messages of a queue, `times` each. 4.3 counts basic.reject, but not basic.nack. */
+export async function requeueHead(
+  broker: Broker,
+  vhost: string,
+  queue: string,
+  count: number,
+  times: number,
+): Promise<void> {
+  const connection = await connect(broker, vhost)
+  const channel = await connection.createChannel()
+  const countReady = async () => (await channel.checkQueue(queue)).messageCount
+  const total = await countReady()
+  for (let round = 0; round < times; round++) {
+    const messages = []
+    while (messages.length < count) {
+      const message = await channel.get(queue)
+      if (message) messages.push(message)
+    }
+    for (const message of messages) channel.reject(message, true)
+    while ((await countReady()) < total) await sleep(10)
+  }
+  await channel.close()
+  await connection.close()
 }

@@ -1,6 +1,7 @@
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import * as parameters from '../../../client/api/parameters.js'
+import * as policies from '../../../client/api/policies.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {poll} from '../../../lib/poll.js'
@@ -22,13 +23,16 @@ const quietPeriodMs = 6000
 export async function finishEarlierMoves(client: HttpClient, source: ResourceRef, vhost: string): Promise<void> {
   const pattern = toMoveNamePattern(source)
   const selectNames = (objects: {name: string}[]) => objects.map(({name}) => name).filter((name) => pattern.test(name))
-  const listShovels = async () => selectNames(await parameters.list(client))
-  const [exchangeNames, queueNames, shovelNames] = await Promise.all([
+  // The policymakers of other virtual hosts can give their parameters any name.
+  const isSourceShovel = ({vhost, component}: parameters.Parameter) => vhost === source.vhost && component === 'shovel'
+  const listShovels = async () => selectNames((await parameters.list(client)).filter(isSourceShovel))
+  const [exchangeNames, queueNames, policyNames, shovelNames] = await Promise.all([
     exchanges.list(client, vhost, ['name']).then(selectNames),
     queues.listByPrefix(client, vhost, 'rmqctl-move-').then(selectNames),
+    policies.listInVhost(client, 'policies', source.vhost).then(selectNames),
     listShovels(),
   ])
-  if ([exchangeNames, queueNames, shovelNames].flat().length === 0) return
+  if ([exchangeNames, queueNames, policyNames, shovelNames].flat().length === 0) return
 
   const awaitShovels = async (resetTimeout: () => void) => {
     for (const name of await listShovels()) {
@@ -42,4 +46,5 @@ export async function finishEarlierMoves(client: HttpClient, source: ResourceRef
   // The entry exchange sorts first. Without it, nothing can be routed into the rest.
   for (const name of exchangeNames.toSorted()) await ignoreNotFound(exchanges.remove(client, vhost, name))
   for (const name of queueNames) await ignoreNotFound(queues.remove(client, vhost, name, []))
+  for (const name of policyNames) await ignoreNotFound(policies.clear(client, 'policies', source.vhost, name))
 }

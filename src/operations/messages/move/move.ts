@@ -8,7 +8,9 @@ import {pluralize} from '../../../lib/text.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
 import {fetchDepth, fetchRejectedCount, type QueueDepth} from './counts.js'
-import {maxPrefetchCount, moveChunk, type ShovelOutcome} from './shovel.js'
+import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
+import {withRouteCleanup} from './route.js'
+import {moveChunk, type ShovelOutcome} from './shovel.js'
 import type {MoveDestination, MoveSource} from './source_destination.js'
 import {generateMoveName} from './temporary.js'
 
@@ -46,14 +48,6 @@ export interface MoveResult extends ShovelOutcome {
 const defaultChunkSize = 1000
 
 /**
- * If a receiver goes down, the shovel repeatedly requeues its prefetched messages and counts each attempt as a move, so
- * it must end before they reach the delivery limit. Using half of the limit leaves a margin, since redeliveries are not
- * evenly distributed.
- */
-const maxChunkSize = (source: MoveSource): number =>
-  Math.min(defaultChunkSize, maxPrefetchCount(source) * Math.max(1, Math.floor(source.remainingRequeues / 2)))
-
-/**
  * A classic queue on another node than the shovel can miss the shovel's last acknowledgements, and requeues those
  * messages (seen on 3.13.7 and 4.2.5). A next shovel would count them again, and leave as many others behind.
  */
@@ -69,12 +63,14 @@ const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): 
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
   const {source, queue, route, total, signal} = options
   const result: MoveResult = {moved: 0, rejected: 0, isStarved: false, wasDisrupted: false}
+  if (total === 0) return result
   const initialDepths = {
     source: await fetchDepth(client, source),
     destination: queue && options.mayRequeue ? await fetchDepth(client, queue) : undefined,
   }
   const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(client, source))
-  const maxSize = source.mayDropOnRequeue || isCancellable ? total : maxChunkSize(source)
+  // Each shovel requeues the messages that it has prefetched beyond its chunk.
+  const maxSize = source.dropReason || isCancellable ? total : defaultChunkSize
   const shovelName = generateMoveName(source)
   let progressCount = 0
   let capacity = 0
@@ -85,6 +81,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       const size = Math.min(maxSize, capacity, total - result.moved)
       if (size === 0) break
       await options.beforeChunk?.(size)
+      await raiseDeliveryLimit(client, source)
       const initialDepth = await fetchDepth(client, source)
       const onProgress = (ready: number) => {
         progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
@@ -116,7 +113,9 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
     if (queue && source.type === 'classic')
       await warnOfSurplus(client, io, source, initialDepths.source.messages - result.moved)
   }
-  await io.withProgress({kind: 'work', describe: describeProgress}, moveChunks).catch((error) => {
+  const raisedLimit = {close: () => restoreDeliveryLimit(client, source, shovelName)}
+  const move = () => withRouteCleanup(raisedLimit, moveChunks)
+  await io.withProgress({kind: 'work', describe: describeProgress}, move).catch((error) => {
     if (result.moved === 0 || !(error instanceof ToolError) || ['partial', 'dataError'].includes(error.exit))
       throw error
     const message = `the move stopped after about ${result.moved} of ${total} messages: ${error.message}`
@@ -149,7 +148,7 @@ async function assertReceiversAvailable(client: HttpClient, {source, route, rece
   await assertAvailable(client, route.vhost, receivers).catch((error) => {
     if (!(error instanceof QueueUnavailable)) throw error
     const summary = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'
-    const remainderText = source.mayDropOnRequeue
+    const remainderText = source.dropReason
       ? `'${source.name}' has dropped or dead-lettered any messages that reached its delivery limit, and still holds the rest.`
       : `The remaining messages are still in '${source.name}'.`
     throw new ToolError(`${summary}, because ${error.message} ${remainderText}`, 'partial')

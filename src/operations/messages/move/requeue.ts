@@ -102,7 +102,7 @@ async function assertOriginRetains(
     !(await findQueue(client, origin, ['name', 'consumers']))?.consumers
   )
     throw dataLossError(describeExpiry(origin))
-  const losesOnOverflow = retention.dropsOldest ? lossyQueues.has(origin) : Number.isFinite(source.remainingRequeues)
+  const losesOnOverflow = retention.dropsOldest && lossyQueues.has(origin)
   const incoming = {messages: total, bytes: () => fetchMessageBytes(client, source)}
   const current = {messages: 'unknown' as const, bytes: () => fetchMessageBytes(client, origin)}
   if (losesOnOverflow && (await mayExceedByteLimit(retention, incoming, current)))

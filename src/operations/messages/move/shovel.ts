@@ -54,7 +54,7 @@ const countIntervalMs = 500
  * When a shovel ends, a quorum queue discards acknowledgements that are waiting for its disk behind 32 others, so those
  * messages would be moved again (4.3.6).
  */
-export const maxPrefetchCount = ({type}: Pick<QueueDepth, 'type'>): number => (type === 'quorum' ? 30 : 1000)
+const maxPrefetchCount = ({type}: Pick<QueueDepth, 'type'>): number => (type === 'quorum' ? 30 : 1000)
 /** How long a shovel may be idle before it is deleted. Only a classic queue reports immediately that it is empty. */
 const idleTimeoutMs = ({type, messages}: QueueDepth): number => (type === 'classic' && messages === 0 ? 1000 : 10_000)
 /**

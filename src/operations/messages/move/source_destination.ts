@@ -2,35 +2,24 @@ import * as bindings from '../../../client/api/bindings.js'
 import {ignoreNotFound, QueueNotFound} from '../../../client/api/broker_errors.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import type {Queue} from '../../../client/api/queue.js'
-import type {Count} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import {Routing} from '../../../client/api/routing.js'
 import * as session from '../../../client/api/session.js'
 import {hasStatistics} from '../../../client/api/statistics.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {statisticsDisabledReason, ToolError} from '../../../lib/errors.js'
+import {ToolError} from '../../../lib/errors.js'
 import * as capacity from './capacity.js'
 import {fetchCountIfKnown, fetchMessageBytes, type ResourceRef} from './counts.js'
+import {type DeliveryLimitPlan, planDeliveryLimit} from './delivery_limit.js'
 import {fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
 import {TemporaryRoute} from './route.js'
 
-const fields = ['name', 'type', 'auto_delete', 'arguments', 'messages', 'consumers', 'message_stats']
+const fields = ['name', 'type', 'auto_delete', 'arguments', 'messages', 'consumers']
 
 /** The queue that messages are moved from. */
-export interface MoveSource extends ResourceRef {
+export interface MoveSource extends ResourceRef, DeliveryLimitPlan {
   type: string
-  /**
-   * Whether messages that a shovel prefetches and then requeues may be lost: a quorum queue counts each requeue toward
-   * its delivery limit, at which it drops the message.
-   */
-  mayDropOnRequeue: boolean
-  /**
-   * A lower bound on how often each message can be requeued before it is dropped; `Infinity` without a delivery limit.
-   */
-  remainingRequeues: number
-  /** Appended to a refusal if `mayDropOnRequeue` is only assumed. */
-  dropNote?: string
 }
 
 /**
@@ -48,9 +37,14 @@ async function fetchAvailableQueue(client: HttpClient, {vhost, name}: ResourceRe
 /**
  * Fetches the source queue of a move and checks that a shovel can consume from it.
  *
- * @throws ToolError (65) if it does not exist, (69) if it is unavailable, a stream or an auto-delete queue
+ * @throws ToolError (65) if it does not exist, (69) if it is unavailable, a stream or an auto-delete queue, (2) if it
+ *   may drop messages during the move
  */
-export async function fetchMoveSource(client: HttpClient, queueRef: ResourceRef): Promise<MoveSource> {
+export async function fetchMoveSource(
+  client: HttpClient,
+  queueRef: ResourceRef,
+  isLossAllowed: boolean,
+): Promise<MoveSource> {
   const queue = await fetchAvailableQueue(client, queueRef)
   const {type, auto_delete: isAutoDelete} = queue
   if (type === 'stream')
@@ -60,20 +54,9 @@ export async function fetchMoveSource(client: HttpClient, queueRef: ResourceRef)
       `'${queueRef.name}' is an auto-delete queue: it would be deleted after the move, with any remaining messages.`,
       'unavailable',
     )
-  const remainingRequeues =
-    type === 'quorum' ? await fetchRemainingRequeues(client, queueRef.vhost, queue) : Number.POSITIVE_INFINITY
-  if (remainingRequeues !== 'unknown')
-    return {...queueRef, type, mayDropOnRequeue: remainingRequeues <= 0, remainingRequeues}
-  const dropNote = ` (its redeliveries are unknown, because ${statisticsDisabledReason})`
-  return {...queueRef, type, mayDropOnRequeue: true, remainingRequeues: 0, dropNote}
-}
-
-/** Redeliveries are counted per queue, so this assumes the worst case: that all of them were of the same message. */
-async function fetchRemainingRequeues(client: HttpClient, vhost: string, queue: Queue): Promise<Count> {
-  const {retention} = await capacity.fetchLimits(client, vhost, queue)
-  const limit = retention.limit('delivery-limit')
-  if (!queue.message_stats && Number.isFinite(limit) && !(await hasStatistics(client))) return 'unknown'
-  return limit - (queue.message_stats?.redeliver ?? 0)
+  const plan = await planDeliveryLimit(client, {...queue, ...queueRef})
+  if (plan.dropReason && !isLossAllowed) throw dataLossError(plan.dropReason)
+  return {...queueRef, type, ...plan}
 }
 
 /** The queue or exchange that messages are moved to. */
@@ -117,10 +100,7 @@ export async function openQueueDestination(
   }
 }
 
-/**
- * @throws ToolError (2) if the queue would lose incoming messages, or the source would drop those that the queue
- *   rejects
- */
+/** @throws ToolError (2) if the queue would lose incoming messages */
 async function assertCapacity(
   client: HttpClient,
   limits: capacity.QueueLimits,
@@ -134,30 +114,11 @@ async function assertCapacity(
   const current = {messages, bytes: () => fetchMessageBytes(client, limits), isIdle: !queue.consumers}
   const reason = await capacity.findLossReason(client, limits, incoming, current)
   if (reason !== undefined) throw dataLossError(reason)
-  if (source.type !== 'quorum' || limits.retention.dropsOldest) return
-  if (await capacity.mayExceedByteLimit(limits.retention, incoming, current))
-    throw dataLossError(
-      `'${queue.name}' lacks capacity for all messages, and the quorum queue '${source.name}' drops rejected messages at its delivery limit`,
-    )
 }
 
 /** Creates the error (2) that refuses a move. */
 export const dataLossError = (reason: string) =>
   new ToolError(`nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.`, 'differs')
-
-/**
- * Checks that the source would not drop requeued messages. A shovel prefetches more messages than it is to move, and
- * requeues the surplus.
- *
- * @throws ToolError (2) if messages may be requeued and may have reached the delivery limit of the source
- */
-export function assertRequeueIsSafe(
-  {name, mayDropOnRequeue, dropNote = ''}: MoveSource,
-  {mayRequeue}: MoveDestination,
-): void {
-  if (mayDropOnRequeue && mayRequeue)
-    throw dataLossError(`some messages may be requeued, and '${name}' drops them at its delivery limit${dropNote}`)
-}
 
 /**
  * A route cannot guard queues behind an exchange that it does not own.

@@ -1,0 +1,83 @@
+import {ignoreNotFound} from '../../../client/api/broker_errors.js'
+import {toPrefixPattern} from '../../../client/api/byte_pattern.js'
+import {type EffectivePolicy, resolvePossiblePolicies} from '../../../client/api/effective_policy.js'
+import * as policies from '../../../client/api/policies.js'
+import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
+import type {Queue} from '../../../client/api/queue.js'
+import * as queues from '../../../client/api/queues.js'
+import {Retention} from '../../../client/api/retention.js'
+import * as shovels from '../../../client/api/shovels.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {fetchFreshDepth, type ResourceRef} from './counts.js'
+import {generateMoveName, toMoveNamePattern} from './temporary.js'
+
+// A shovel requeues the messages that it has prefetched when it ends or fails, and those that the destination rejects.
+// The delivery counts of a quorum queue's messages are unknown, so any requeue may exceed its delivery limit.
+
+/** Finite, because a queue without a limit requeues at its tail, and because -1 requires 4.0. */
+const raisedLimit = 1_000_000
+
+/** How a move deals with the delivery limit of its source. Empty if there is no limit. */
+export interface DeliveryLimitPlan {
+  /** A copy of the queue's policy that raises the limit, and applies to this queue only. */
+  temporaryPolicy?: policies.NamedPolicy
+  /** Why the queue may drop requeued messages, as a clause, if no policy can raise its limit. */
+  dropReason?: string
+}
+
+/**
+ * Determines how to keep a queue from dropping requeued messages. Changes nothing.
+ *
+ * @see https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling
+ */
+export async function planDeliveryLimit(
+  client: HttpClient,
+  queue: Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>,
+): Promise<DeliveryLimitPlan> {
+  const {vhost, name, type} = queue
+  if (type !== 'quorum') return {}
+  const rules = await fetchPolicyRules(client, vhost)
+  // The policy of another move can be deleted at any time.
+  const permanentPolicies = rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
+  const resolve = (policies: policies.NamedPolicy[]) =>
+    resolvePossiblePolicies({queue: name, type}, {...rules, policies})
+  const isLimited = (policy: EffectivePolicy) =>
+    new Retention(queue, policy, rules.version).limit('delivery-limit') < raisedLimit
+  const candidates = resolve(permanentPolicies)
+  if (!candidates.some(isLimited)) return {}
+
+  const risk = `'${name}' may drop requeued messages at its delivery limit, which cannot be raised`
+  const [policy, ...alternatives] = new Set(candidates.map((candidate) => candidate.policy))
+  if (alternatives.length > 0) return {dropReason: `${risk} because it is uncertain which policy applies`}
+  const temporaryPolicy = {
+    vhost,
+    name: generateMoveName(queue),
+    pattern: `${toPrefixPattern(name)}$`,
+    'apply-to': 'queues',
+    priority: Number(policy?.priority ?? 0) + 1,
+    definition: {...policy?.definition, 'delivery-limit': raisedLimit},
+  }
+  if (!resolve([...permanentPolicies, temporaryPolicy]).some(isLimited)) return {temporaryPolicy}
+  return {dropReason: `${risk} because a queue argument or an operator policy sets it`}
+}
+
+/** Sets the temporary policy unless it exists. Call it before each shovel: a later move deletes that of a paused one. */
+export async function raiseDeliveryLimit(client: HttpClient, {temporaryPolicy}: DeliveryLimitPlan): Promise<void> {
+  if (!temporaryPolicy) return
+  const {vhost, name, ...policy} = temporaryPolicy
+  const existing = await policies.listInVhost(client, 'policies', vhost)
+  if (!existing.some((each) => each.name === name)) await policies.set(client, 'policies', vhost, name, policy)
+}
+
+/** Deletes the temporary policy, unless the shovel still exists and so may requeue messages. */
+export async function restoreDeliveryLimit(
+  client: HttpClient,
+  source: ResourceRef & DeliveryLimitPlan,
+  shovelName: string,
+): Promise<void> {
+  const {vhost, temporaryPolicy} = source
+  if (!temporaryPolicy || (await shovels.isDefined(client, vhost, shovelName))) return
+  // The queue learns asynchronously that the shovel has ended, and only then requeues its messages.
+  if (await queues.exists(client, vhost, source.name)) await fetchFreshDepth(client, source)
+  await ignoreNotFound(policies.clear(client, 'policies', vhost, temporaryPolicy.name))
+}
