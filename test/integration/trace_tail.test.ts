@@ -109,6 +109,22 @@ describe('trace_tail', {timeout: 120_000}, () => {
     expect([await isTracing(), await queueNames()]).toEqual([false, ['invoices']])
   })
 
+  it('does not turn tracing off without --enable, although a queue is named like the tap of such a run', async () => {
+    await rmqctl('trace_on')
+    await rmqctl('declare_queue', 'rmqctl-trace-off-planted')
+    await tail(['--count', '1'], () => rmqctl('delete_queue', 'rmqctl-trace-off-planted').then(() => publish('one')))
+    expect(await isTracing()).toBe(true)
+    await rmqctl('trace_off')
+  })
+
+  it('names the queue for which it leaves tracing on', async () => {
+    await rmqctl('declare_queue', 'rmqctl-trace-off-planted')
+    const {stderr} = await rmqctl('trace_tail', '--enable', '--timeout', '5')
+    await rmqctl('delete_queue', 'rmqctl-trace-off-planted')
+    await rmqctl('trace_off')
+    expect(stderr).toContain("tracing stays on for the queue 'rmqctl-trace-off-planted'")
+  })
+
   it('turns tracing off when the reader of a pipe ends', async () => {
     const child = spawnRmqctl(broker, ['trace_tail', '-p', vhost, '--enable'], asRmqctl)
     child.stdout.destroy()

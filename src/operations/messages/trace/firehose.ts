@@ -11,13 +11,15 @@ export const tapPrefix = 'rmqctl-trace-'
 /**
  * Enables tracing in a virtual host if it is off and `mayEnable` is set.
  *
- * @returns the name prefix for the tap queue: `autoDisableTapPrefix` if this or a concurrent run enabled tracing,
- *   otherwise `tapPrefix`
+ * @returns the name prefix for the tap queue: `autoDisableTapPrefix` if `mayEnable` is set and this or a concurrent run
+ *   enabled tracing, otherwise `tapPrefix`
  * @throws ToolError (69) if tracing is off and may not be enabled
  */
 export async function ensureTracing(client: HttpClient, vhost: string, mayEnable: boolean): Promise<string> {
   const isEnabled = (await vhosts.list(client, ['name', 'tracing'])).find(({name}) => name === vhost)?.tracing
-  if (isEnabled) return (await listAutoDisableTaps(client, vhost)).length > 0 ? autoDisableTapPrefix : tapPrefix
+  // Any client can declare a queue with the name of a tap, so only `mayEnable` permits disabling tracing.
+  if (isEnabled)
+    return mayEnable && (await listAutoDisableTaps(client, vhost)).length > 0 ? autoDisableTapPrefix : tapPrefix
   if (!mayEnable)
     throw new ToolError(
       `tracing is off in vhost '${vhost}': run trace_on first, or add --enable to turn it on while this command runs.`,
@@ -29,7 +31,10 @@ export async function ensureTracing(client: HttpClient, vhost: string, mayEnable
 
 /** Disables tracing in a virtual host, unless another rmqctl process still has a tap queue that needs it. */
 export async function disableTracingIfUnused(client: HttpClient, vhost: string): Promise<void> {
-  if ((await listAutoDisableTaps(client, vhost)).length === 0) await vhosts.update(client, vhost, {tracing: false})
+  const [tap] = await listAutoDisableTaps(client, vhost)
+  if (tap)
+    client.warn(`tracing stays on for the queue '${tap.name}': run trace_off unless another trace_tail is running.`)
+  else await vhosts.update(client, vhost, {tracing: false})
 }
 
 const listAutoDisableTaps = async (client: HttpClient, vhost: string) =>
