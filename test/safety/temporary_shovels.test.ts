@@ -1,4 +1,5 @@
 import {beforeAll, describe, expect, it} from 'vitest'
+import {generateMoveName} from '../../src/operations/messages/move/temporary.js'
 
 import type {StartedBroker} from '../helpers/broker/index.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
@@ -30,6 +31,19 @@ it('move_messages does not touch a shovel that has the name of the destination',
   expect(await runRmqctl(node, args, asRmqctl)).toMatchObject({exitCode: 0})
   expect(await listShovels('named')).toMatchObject([{name: 'archive', value}])
   expect(new Set(await drainQueue(node, 'named', 'archive'))).toEqual(new Set(ids))
+})
+
+it('move_messages does not wait for a shovel of another virtual host that is named like an earlier move', async () => {
+  await createQueues('victim')
+  await sendRequest(node, 'PUT', '/users/tenant', {password: 's3cret', tags: 'policymaker'})
+  await createVhost(node, 'tenant', ['guest', 'tenant'])
+  const value = {'src-uri': 'amqp:///tenant', 'src-queue': 'in', 'dest-uri': 'amqp:///tenant', 'dest-queue': 'out'}
+  const path = `/parameters/shovel/tenant/${generateMoveName({vhost: 'victim', name: 'orders'})}`
+  await sendRequest({...node, username: 'tenant', password: 's3cret'}, 'PUT', path, {value})
+  const args = ['move_messages', '-p', 'victim', 'orders', 'archive', '--timeout', '60']
+  expect(await runRmqctl(node, args, asRmqctl)).toMatchObject({exitCode: 0})
+  expect(new Set(await drainQueue(node, 'victim', 'archive'))).toEqual(new Set(ids))
+  await sendRequest(node, 'DELETE', path)
 })
 
 it('convert_queues finishes although the connections of its shovel fail midway', async () => {
