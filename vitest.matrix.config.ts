@@ -18,6 +18,7 @@ const suites: Record<string, readonly BrokerVersion[]> = {
 const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/behaviour': ['3.13.7', '4.2.5', '4.3'],
   'safety/migration_behaviour': ['3.13.7'],
+  'safety/migration_tenants': ['4.2.5'],
   'safety/doctor': ['3.13.7', '4.2.5'],
   'safety/interrupted_requests': ['4.2.5'],
   'safety/failed_operations': ['3.13.7', '4.2.5'],

@@ -31,7 +31,7 @@ const featureTable = () =>
   )
 
 const externalUserRow = {
-  works: 'All commands. `migrate start` requires `--create-user`.',
+  works: 'All commands',
   refused: '`--disconnect` for clients that authenticate as external users',
 }
 

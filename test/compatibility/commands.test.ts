@@ -149,7 +149,7 @@ async function runExample({examples: [example = '']}: Command): Promise<void> {
   expect(outcome.exitCode, outcome.stderr).not.toBe(70)
 }
 
-const migrationSteps = {plan: [], start: ['--create-user'], status: [], switch: ['--all'], finish: []}
+const migrationSteps = {plan: [], start: [], status: [], switch: ['--all'], finish: []}
 
 describe('a command', () => {
   for (const command of commands) {

@@ -10,6 +10,11 @@ export function createMigrationShovel(queue: string, destination: 'old' | 'new')
   const [localUri, remoteUri] = ['amqp:///%2F', 'amqp://guest:s3cret@blue:5672/%2F']
   const [sourceUri, destinationUri] = destination === 'old' ? [localUri, remoteUri] : [remoteUri, localUri]
   const value = {
+    'ack-mode': 'on-confirm',
+    'src-protocol': 'amqp091',
+    'dest-protocol': 'amqp091',
+    'src-delete-after': 'never',
+    'src-prefetch-count': 100,
     'src-uri': sourceUri,
     'src-queue': queue,
     'dest-uri': destinationUri,
@@ -20,7 +25,7 @@ export function createMigrationShovel(queue: string, destination: 'old' | 'new')
 
 /**
  * Mocks the GET responses of both clusters by path; any other path returns an empty list. Both accept writes of a
- * migration's journal.
+ * migration's operator policies.
  */
 export function mockClusters(responses: Record<'blue' | 'green', Record<string, unknown>>) {
   for (const [name, overrides] of Object.entries(responses)) {
@@ -34,6 +39,7 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
         listeners: [{node: `rabbit@${name}`, protocol: 'amqp', port: 5672}],
       },
       '/api/extensions': [{javascript: 'shovel.js'}],
+      '/api/exchanges': [{vhost: '/', name: 'rmqctl-migrate-a', type: 'fanout'}],
       ...overrides,
     }
     nock(`http://${name}:15672`)
@@ -46,7 +52,7 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
         if (pathname === '/api/config/effective') return [200, bodies[pathname] ?? '[]', {'content-type': 'text/plain'}]
         return [200, bodies[pathname] ?? []]
       })
-      .put(/^\/api\/(operator-policies|global-parameters)\//)
+      .put(/^\/api\/operator-policies\//)
       .optionally()
       .reply(204)
   }

@@ -15,6 +15,7 @@ import type {Change} from '../../operations/definitions/plan/plan.js'
 import {fetchMigrationTarget, OldCluster} from '../../operations/migrate/clusters.js'
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
+import {fetchLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import {vhost} from '../parser/flags.js'
 import {ApiCommand} from './api.js'
 import type {PlanFlags} from './plan_runner.js'
@@ -47,6 +48,8 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   static override access = 'the administrator tag on both clusters'
 
   protected old!: OldCluster
+  /** The links of the selected virtual hosts when the command started. */
+  protected stored!: StoredLinks
   protected readonly planRunner = new PlanRunner(this, {compare: () => this.compare(), getFlags: () => this.planFlags})
 
   private get migrationFlags() {
@@ -80,8 +83,16 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     return {destinations: []}
   }
 
-  protected override preflight() {
-    return preflightMigration(this.old, this.client, this.step)
+  /** The virtual host that the command selects; `undefined` for all. */
+  protected get selectedVhost(): string | undefined {
+    return this.explicitVhost
+  }
+
+  protected override async preflight() {
+    await preflightMigration(this.old, this.client, this.step)
+    this.stored = await fetchLinks(this.old, this.client, this.selectedVhost)
+    for (const {vhost, name} of this.stored.ignored)
+      this.warn(`shovel '${name}' in vhost '${vhost}' is not part of the migration from ${this.old.name}.`)
   }
 
   protected override reportInterruption() {}

@@ -3,8 +3,7 @@ import {formatApplication} from '../../client/api/clients.js'
 import {countOf, describeOutage} from '../../client/api/queue_counts.js'
 import {ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
-import {clearMigrationMarker} from '../../operations/migrate/clusters.js'
-import {listLinks, removeLinks} from '../../operations/migrate/links.js'
+import {removeLinks} from '../../operations/migrate/links.js'
 import {findNonEmptyQueue, listConnectedApplications} from '../../operations/migrate/progress.js'
 
 export default class Finish extends MigrationCommand<typeof Finish> {
@@ -26,7 +25,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
 
   protected override async work() {
     const {old, client, explicitVhost} = this
-    const links = (await listLinks(client)).filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
+    const {links} = this.stored
     const clients = {old: old.client, new: client}
     const unswitched = links.find(({active}) => active === 'old')
     if (unswitched)
@@ -45,8 +44,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     }
     // Counting takes seconds, during which a client may have connected.
     await this.assertNoClients()
-    await removeLinks(clients, explicitVhost)
-    if ((await listLinks(client)).length === 0) await clearMigrationMarker(old, client)
+    await removeLinks(clients, this.stored, explicitVhost)
     const refilled = await findNonEmptyQueue(old.client, explicitVhost)
     if (refilled)
       throw new ToolError(

@@ -3,9 +3,8 @@ import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migr
 import {planFlags} from '../../cli/base/plan_runner.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import {isPartialFailure, ToolError} from '../../lib/errors.js'
-import {hasShovelUser, writeMigrationMarker} from '../../operations/migrate/clusters.js'
-import {createLinks, ensureShovelUser, listLinks, waitForLinks} from '../../operations/migrate/links.js'
+import {isPartialFailure, ToolError, UsageError} from '../../lib/errors.js'
+import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
   findRejectionRisk,
   isExpiringDelayQueue,
@@ -14,6 +13,8 @@ import {
 } from '../../operations/migrate/queue_pairs.js'
 import type {MigrationStep} from '../../operations/migrate/requirements.js'
 import {preflightOwnCredentials} from '../../operations/migrate/requirements.js'
+import {ensureShovelUser, removeShovelUsers} from '../../operations/migrate/shovel_users.js'
+import {fetchLinks, type MigrationLink} from '../../operations/migrate/stored_links.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Start a blue-green migration: copy definitions and connect the queues'
@@ -28,7 +29,10 @@ export default class Start extends MigrationCommand<typeof Start> {
       summary: 'AMQP URI that the new cluster uses to reach the old one, such as amqps://mq1:5671',
     }),
     'create-user': Flags.boolean({
-      summary: 'Create a dedicated shovel user on the old cluster, so that the shovels do not store your password',
+      allowNo: true,
+      default: true,
+      summary:
+        'Create a shovel user for each virtual host on the old cluster (default). With --no-create-user, policymakers on the new cluster can read your password',
     }),
     'allow-data-loss': planFlags['allow-data-loss'],
     'ignore-clients': planFlags['ignore-clients'],
@@ -36,6 +40,16 @@ export default class Start extends MigrationCommand<typeof Start> {
   }
   static override verifyWith = 'migrate status'
   static override effect = 'write' as const
+
+  /** Where the new cluster reaches the old one. */
+  private address!: URL
+
+  protected override validate() {
+    super.validate()
+    const url = this.flags['from-amqp']
+    if (url !== undefined && !(/^amqps?:\/\/[^/?#]/.test(url) && URL.canParse(url)))
+      throw new UsageError('--from-amqp must be an AMQP URI with a host, such as amqps://mq1:5671')
+  }
 
   protected override get planFlags() {
     return this.flags
@@ -47,10 +61,18 @@ export default class Start extends MigrationCommand<typeof Start> {
 
   protected override async preflight() {
     await super.preflight()
-    const {old, client, flags} = this
-    if (!flags['create-user'] && !(await hasShovelUser(old, client)))
-      await preflightOwnCredentials(old, this.explicitVhost)
-    if (flags['from-amqp'] === undefined) await old.fetchAmqpAddress()
+    const {'create-user': createsUser, 'from-amqp': url} = this.flags
+    if (!createsUser) await preflightOwnCredentials(this.old, this.explicitVhost)
+    this.address = new URL(url ?? (await this.old.fetchAmqpAddress(createsUser)))
+    // A stored address is untrusted, but replacing it could send the password and the messages without TLS.
+    const tlsLink = this.stored.links.find(
+      ({oldUri}) => oldUri.protocol === 'amqps:' && (this.address.protocol !== 'amqps:' || oldUri.search !== ''),
+    )
+    if (tlsLink && url === undefined)
+      throw new ToolError(
+        `shovel '${tlsLink.shovel}' in vhost '${tlsLink.vhost}' has TLS settings that the default address lacks: add --from-amqp.`,
+        'differs',
+      )
   }
 
   protected override banner() {
@@ -67,7 +89,8 @@ export default class Start extends MigrationCommand<typeof Start> {
 
   private async connectQueues() {
     const {old, client} = this
-    const links = await listLinks(client)
+    // Copying the definitions takes time, during which a queue may have been switched.
+    const {links} = await fetchLinks(old, client, this.explicitVhost)
     const linked = new Set(links.map(keyOf))
     const queues: QueuePair[] = []
     const blockers: string[] = []
@@ -80,14 +103,12 @@ export default class Start extends MigrationCommand<typeof Start> {
       else if (blocker) blockers.push(`${name} ${blocker}`)
       else queues.push(queue)
     }
-    if (queues.length > 0) {
-      const user = await writeMigrationMarker(old, client, this.flags['create-user'])
-      const vhostNames = new Set(queues.map(({vhost}) => vhost))
-      const credentials = user === undefined ? undefined : await ensureShovelUser(old.client, user, vhostNames, links)
-      const buildUri = await old.createUriBuilder(this.flags['from-amqp'], credentials)
-      await createLinks({old: old.client, new: client}, queues, buildUri)
+    for (const vhost of new Set(queues.map((queue) => queue.vhost))) {
+      const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
+      await this.connectVhost(vhost, queues.filter(isInVhost), links.filter(isInVhost))
     }
-    const [stuck] = await waitForLinks({old: old.client, new: client}, await listLinks(client))
+    const current = await fetchLinks(old, client, this.explicitVhost)
+    const [stuck] = await waitForLinks({old: old.client, new: client}, current.links)
     if (stuck)
       throw new ToolError(
         `the new cluster cannot forward messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
@@ -97,6 +118,17 @@ export default class Start extends MigrationCommand<typeof Start> {
       `${queues.length === 1 ? '1 queue is' : `${queues.length} queues are`} connected. Messages published on the new cluster are forwarded to ${old.name}.`,
     )
     if (blockers.length > 0) throw new ToolError(blockers.join('\n'), 'partial')
+  }
+
+  private async connectVhost(vhost: string, queues: readonly QueuePair[], links: readonly MigrationLink[]) {
+    const {old, client, flags, address} = this
+    const passwords = links.map(({oldUri}) => oldUri.password)
+    const credentials = await (flags['create-user']
+      ? ensureShovelUser(old.client, vhost, passwords)
+      : old.getCredentials())
+    const access = {credentials, address, isAddressExplicit: flags['from-amqp'] !== undefined}
+    await createLinks({old: old.client, new: client}, queues, links, access)
+    await removeShovelUsers(old.client, vhost, credentials.username)
   }
 
   private async listQueues(): Promise<QueuePair[]> {

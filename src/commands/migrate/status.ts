@@ -3,7 +3,7 @@ import {formatApplication} from '../../client/api/clients.js'
 import {formatCount} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
-import {findFailingLinks, listLinks} from '../../operations/migrate/links.js'
+import {findFailingLinks} from '../../operations/migrate/links.js'
 import {fetchLinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
 
 /** On a terminal only; other output is complete. */
@@ -20,7 +20,7 @@ export default class Status extends MigrationCommand<typeof Status> {
 
   protected override async work() {
     const {old, client, explicitVhost} = this
-    const links = (await listLinks(client)).filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
+    const {links} = this.stored
     const all = await fetchLinkProgress({old: old.client, new: client}, links)
     const isInteractive = this.formatterName === 'aligned'
     // A queue is pending while it is missing, or has messages on the cluster without its consumers.

@@ -6,15 +6,10 @@ import {parseMatchFlag} from '../../cli/views/conditions.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {disableDefaultDeliveryLimit} from '../../operations/migrate/delivery_limit.js'
-import {
-  fetchStartedPredicate,
-  listLinks,
-  type MigrationLink,
-  switchLinks,
-  waitForLinks,
-} from '../../operations/migrate/links.js'
+import {fetchStartedPredicate, isGradual, switchLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {findSwitchBlocker, listQueuePairs, type QueuePair} from '../../operations/migrate/queue_pairs.js'
 import type {MigrationStep} from '../../operations/migrate/requirements.js'
+import type {MigrationLink} from '../../operations/migrate/stored_links.js'
 
 export default class Switch extends MigrationCommand<typeof Switch> {
   static override summary = 'Cut queues over to the new cluster, or roll back'
@@ -52,6 +47,10 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     return {destinations: [this.flags.rollback ? 'old' : 'new'], isGradual: this.flags.gradual}
   }
 
+  protected override get selectedVhost() {
+    return this.flags.vhost
+  }
+
   protected override banner() {
     return 'Switching queues ...'
   }
@@ -59,9 +58,8 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   protected override async work() {
     const {client, flags} = this
     const active = flags.rollback ? 'old' : 'new'
-    const selected = this.selectLinks((await listLinks(client)).filter(({vhost}) => vhost === flags.vhost))
+    const selected = this.selectLinks(this.stored.links)
     if (selected.length === 0) return this.printConclusion('No queues match.')
-    const isGradual = ({value}: MigrationLink) => value['src-consumer-args'] !== undefined
     const isStarted = await fetchStartedPredicate(client)
     const pending = selected.filter(
       (link) => link.active !== active || isGradual(link) !== flags.gradual || !isStarted(link),

@@ -1,72 +1,45 @@
-import {createHash, randomBytes} from 'node:crypto'
 import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import * as bulk from '../../client/api/bulk.js'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
 import * as exchanges from '../../client/api/exchanges.js'
 import * as parameters from '../../client/api/parameters.js'
-import * as permissions from '../../client/api/permissions.js'
 import * as shovels from '../../client/api/shovels.js'
 import {keyOf} from '../../client/api/snapshot.js'
-import * as users from '../../client/api/users.js'
+import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {isObject, type JsonObject, toCanonicalJson} from '../../lib/json.js'
+import type {JsonObject} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {removeShovel} from '../messages/move/shovel.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
-import type {AmqpUriBuilder, PasswordCredentials} from './clusters.js'
+import type {PasswordCredentials} from './clusters.js'
 import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delivery_limit.js'
 import {explainShovelFailure} from './limitations.js'
+import {removeShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
+import {type MigrationLink, type StoredLinks, toLinkName} from './stored_links.js'
 
-/**
- * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to its active cluster.
- */
-export interface MigrationLink extends ResourceRef {
-  active: ClusterSide
-  shovel: string
-  value: JsonObject
-}
-
-const oldClusterUriKey = ({active}: MigrationLink) => (active === 'new' ? 'src-uri' : 'dest-uri')
-
-/** Returns the URI, including credentials, with which the shovel of a link connects to the old cluster. */
-const getOldClusterUri = (link: MigrationLink): string => String(link.value[oldClusterUriKey(link)])
-
-/** The maximum length of a shovel or exchange name. */
-const maxNameBytes = 255
-
-/**
- * Derives the name of a queue's shovel and of the exchange in front of the queue. Uses a hash of the queue name if the
- * result would be too long.
- */
-function toLinkName(queue: string): string {
-  const name = `${migrationPrefix}${queue}`
-  if (Buffer.byteLength(name) <= maxNameBytes) return name
-  return `${migrationPrefix}${createHash('sha256').update(queue).digest('hex')}`
+/** How the shovels of a virtual host connect to the old cluster. Nothing in it comes from an existing shovel. */
+interface ShovelAccess {
+  credentials: PasswordCredentials
+  /** Such as `amqps://mq1:5671`. */
+  address: URL
+  /** Whether the address also replaces that of shovels whose credentials are up to date. */
+  isAddressExplicit: boolean
 }
 
 /**
- * Lists the links in all virtual hosts, from the shovel parameters of the new cluster. Their values contain the address
- * of the old cluster.
- */
-export async function listLinks(client: HttpClient): Promise<MigrationLink[]> {
-  return (await parameters.list(client)).flatMap(({vhost, component, name: shovel, value}) => {
-    if (component !== 'shovel' || !shovel.startsWith(migrationPrefix) || !isObject(value)) return []
-    const active = value['dest-uri'] === shovels.toLocalUri(vhost) ? 'new' : 'old'
-    return [{vhost, name: String(value['src-queue']), active, shovel, value}]
-  })
-}
-
-/**
- * Links queues that exist on both clusters. A new link is active on the old cluster. An existing link keeps its direction,
- * gets the current address and credentials of the old cluster, and has any missing parts recreated.
+ * Links queues of one virtual host that exist on both clusters. A new link is active on the old cluster. An existing link
+ * keeps its direction, gets the current credentials, and has any missing parts recreated.
+ *
+ * @param links the existing links of the virtual host
  */
 export async function createLinks(
   clusters: ClusterClients,
   queues: readonly ResourceRef[],
-  buildUri: AmqpUriBuilder,
+  links: readonly MigrationLink[],
+  access: ShovelAccess,
 ): Promise<void> {
   // These exchanges are auto-deleted with their queue. The shovel then fails, and no message is lost.
   const exchanges = queues.map(({vhost, name}) => ({
@@ -85,29 +58,49 @@ export async function createLinks(
       await bulk.assertCreated(client, 'bindings', bindings)
     }),
   )
-  const existingLinks = new Map((await listLinks(clusters.new)).map((link) => [keyOf(link), link]))
   const isStarted = await fetchStartedPredicate(clusters.new)
-  const changedShovels = queues.flatMap(({vhost, name}) => {
-    const link = existingLinks.get(keyOf({vhost, name}))
-    const value = link
-      ? {...link.value, [oldClusterUriKey(link)]: buildUri(vhost, getOldClusterUri(link))}
-      : {
-          'src-protocol': 'amqp091',
-          'src-uri': shovels.toLocalUri(vhost),
-          'src-queue': name,
-          'src-delete-after': 'never',
-          'src-prefetch-count': 100,
-          'dest-protocol': 'amqp091',
-          'dest-uri': buildUri(vhost),
-          'dest-exchange': toLinkName(name),
-          'ack-mode': 'on-confirm',
-          'reconnect-delay': 2,
-        }
-    const shovel = {vhost, component: 'shovel', name: toLinkName(name)}
-    if (!link || toCanonicalJson(link.value) !== toCanonicalJson(value)) return [{...shovel, value}]
-    return isStarted(link) ? [] : [{...shovel, value: withForcedRestart(value)}]
-  })
+  const linkedNames = new Set(links.map(({name}) => name))
+  const changedShovels = queues
+    .filter(({name}) => !linkedNames.has(name))
+    .map((queue) => toShovel(queue, 'old', toOldUri(queue, access)))
+  for (const link of links) {
+    const uri = toOldUri(link, access)
+    const hasCredentials = link.oldUri.username === uri.username && link.oldUri.password === uri.password
+    // The default address depends on the serving node, and a restart can duplicate messages.
+    const isCurrent = access.isAddressExplicit ? link.oldUri.href === uri.href : hasCredentials
+    if (!isCurrent || !isStarted(link))
+      changedShovels.push(toShovel(link, link.active, isCurrent ? link.oldUri : uri, isGradual(link)))
+  }
   if (changedShovels.length > 0) await bulk.create(clusters.new, 'parameters', changedShovels)
+}
+
+function toOldUri({vhost}: ResourceRef, {address, credentials: {username, password}}: ShovelAccess): URL {
+  const userInfo = `${encodeURIComponent(username)}:${encodeURIComponent(password)}`
+  return new URL(`${address.protocol}//${userInfo}@${address.host}/${encodeURIComponent(vhost)}${address.search}`)
+}
+
+/** Returns whether the shovel of a link consumes at a low priority. */
+export const isGradual = ({value}: MigrationLink): boolean => value['src-consumer-args'] !== undefined
+
+/** Builds the shovel parameter of a queue. It copies no setting of an existing shovel, which is untrusted. */
+function toShovel(queue: ResourceRef & {value?: JsonObject}, active: ClusterSide, oldUri: URL, hasLowPriority = false) {
+  const {vhost, name} = queue
+  const newUri = shovels.toLocalUri(vhost)
+  const value: JsonObject = {
+    'src-protocol': 'amqp091',
+    'src-uri': active === 'new' ? oldUri.href : newUri,
+    'src-queue': name,
+    'src-delete-after': 'never',
+    'src-prefetch-count': 100,
+    ...(hasLowPriority && {'src-consumer-args': {'x-priority': -5}}),
+    'dest-protocol': 'amqp091',
+    'dest-uri': active === 'new' ? newUri : oldUri.href,
+    'dest-exchange': toLinkName(name),
+    'ack-mode': 'on-confirm',
+    // Toggled, because the broker restarts a shovel only if its value changes.
+    'reconnect-delay': queue.value?.['reconnect-delay'] === 2 ? 3 : 2,
+  }
+  return {vhost, component: 'shovel', name: toLinkName(name), value}
 }
 
 /**
@@ -130,12 +123,6 @@ async function fetchShovelStatuses(client: HttpClient): Promise<(link: Migration
   return ({vhost, shovel}) => statuses.get(keyOf({vhost, name: shovel}))
 }
 
-/** Toggles `reconnect-delay`, because the broker restarts a shovel only if its value changes. */
-const withForcedRestart = (value: JsonObject): JsonObject => ({
-  ...value,
-  'reconnect-delay': value['reconnect-delay'] === 2 ? 3 : 2,
-})
-
 /**
  * Changes the active cluster of linked queues. The broker replaces each shovel in one step, so a killed run leaves no
  * queue without one. Messages in flight may be duplicated.
@@ -149,16 +136,7 @@ export async function switchLinks(
   active: ClusterSide,
   isGradual: boolean,
 ): Promise<void> {
-  const switchedShovels = links.map(({vhost, shovel: name, value, active: previous}) => {
-    const {'src-uri': sourceUri, 'dest-uri': destinationUri, 'src-consumer-args': _, ...otherSettings} = value
-    const uris =
-      previous === active
-        ? {'src-uri': sourceUri, 'dest-uri': destinationUri}
-        : {'src-uri': destinationUri, 'dest-uri': sourceUri}
-    const consumerSettings = isGradual ? {'src-consumer-args': {'x-priority': -5}} : {}
-    const settings = {...otherSettings, ...consumerSettings, ...uris} as JsonObject
-    return {vhost, component: 'shovel', name, value: withForcedRestart(settings)}
-  })
+  const switchedShovels = links.map((link) => toShovel(link, active, link.oldUri, isGradual))
   await bulk.create(client, 'parameters', switchedShovels)
 }
 
@@ -207,41 +185,30 @@ async function listFailures(clusters: ClusterClients, links: readonly MigrationL
 const startTimeoutMs = 10_000
 
 /**
- * Deletes the shovels of a migration, then its exchanges and policies on both clusters, including those left by an
- * interrupted run. Queues are not deleted.
+ * Deletes the shovels of a migration, then its users, exchanges and policies, including those left by an interrupted run.
+ * Queues are not deleted.
  *
  * @param vhost `undefined` for all virtual hosts
  */
-export async function removeLinks(clusters: ClusterClients, vhost?: string): Promise<void> {
-  const isSelected = (resource: {vhost: string}) => vhost === undefined || resource.vhost === vhost
+export async function removeLinks(
+  clusters: ClusterClients,
+  {links, ignored}: StoredLinks,
+  vhost?: string,
+): Promise<void> {
+  for (const link of links) await removeShovel(clusters.new, {vhost: link.vhost, name: link.shovel})
+  await removeShovelUsers(clusters.old, vhost)
+  // These may be migrating from another cluster.
+  const otherVhosts = new Set(ignored.map((shovel) => shovel.vhost))
+  for (const {name} of await vhosts.list(clusters.old, ['name'])) otherVhosts.delete(name)
+  const isSelected = (resource: {vhost: string}) =>
+    (vhost ?? resource.vhost) === resource.vhost && !otherVhosts.has(resource.vhost)
   const isMigrationObject = (resource: ResourceRef) => resource.name.startsWith(migrationPrefix) && isSelected(resource)
-  for (const link of (await listLinks(clusters.new)).filter(isSelected))
-    await removeShovel(clusters.new, {vhost: link.vhost, name: link.shovel})
   for (const client of [clusters.old, clusters.new]) {
     await restoreDefaultDeliveryLimit(client, isSelected)
     for (const resource of (await exchanges.listAll(client)).filter(isMigrationObject))
       await ignoreNotFound(exchanges.remove(client, resource.vhost, resource.name))
     await deletionMarks.clear(client, isMigrationObject)
   }
-}
-
-/**
- * Creates a dedicated shovel user on the old cluster, so that the shovel definitions contain no administrator's
- * password. Idempotent: reuses the password of existing links.
- *
- * @returns the credentials of the user
- */
-export async function ensureShovelUser(
-  oldClient: HttpClient,
-  username: string,
-  vhosts: Iterable<string>,
-  links: readonly MigrationLink[],
-): Promise<PasswordCredentials> {
-  const existingUri = links.map((link) => new URL(getOldClusterUri(link))).find((uri) => uri.username === username)
-  const password = existingUri?.password ?? randomBytes(24).toString('hex')
-  // Without the `impersonator` tag, the broker rejects messages whose `user_id` names another user.
-  await users.put(oldClient, username, {password}, 'impersonator')
-  for (const vhost of vhosts)
-    await permissions.set(oldClient, vhost, username, {configure: '^$', write: `^${migrationPrefix}`, read: '.*'})
-  return {username, password}
+  // Up to 1.0.0-rc.3, this parameter named the old cluster and the shovel user. Any policymaker can write it.
+  await ignoreNotFound(parameters.clearGlobal(clusters.new, `${migrationPrefix}from`))
 }

@@ -9,8 +9,8 @@ import {clock} from '../../lib/clock.js'
 import {groupValues} from '../../lib/collections.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
-import type {MigrationLink} from './links.js'
 import type {ClusterClients} from './sides.js'
+import type {MigrationLink} from './stored_links.js'
 
 /** A link with the message count of its queue on each cluster; `null` where the queue does not exist. */
 export interface LinkProgress extends MigrationLink {

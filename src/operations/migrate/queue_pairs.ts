@@ -102,8 +102,8 @@ export const isExpiringDelayQueue = ({old: {retention, hasConsumer}}: QueuePair)
   retention.isDelayQueue && Number.isFinite(retention.limit('expires')) && !hasConsumer
 
 /**
- * Returns, as a clause, what goes wrong while the target of a shovel is full, or `undefined` if messages just wait. A
- * shovel requeues and republishes a message for as long as it is rejected.
+ * Returns, as a clause, what goes wrong when a shovel requeues messages, or `undefined` if they just wait. It requeues
+ * them whenever it restarts, and for as long as its target is full or down.
  */
 export function findRejectionRisk(
   source: PairedQueue,
@@ -114,9 +114,8 @@ export function findRejectionRisk(
   // The migration disables only the default limit.
   const isConfigured = source.type === 'quorum' && source.retention.get('delivery-limit') !== undefined
   const limit = source.retention.limit('delivery-limit')
-  if (!retention.mayReject || !isConfigured || !Number.isFinite(limit) || source.deadLetterQueues.length > 0)
-    return undefined
-  return `rejects publishes when it is full, and the other cluster would drop those messages at delivery-limit ${limit}`
+  if (!isConfigured || !Number.isFinite(limit) || source.deadLetterQueues.length > 0) return undefined
+  return `has no dead-letter queue on the other cluster, which may drop requeued messages at delivery-limit ${limit}`
 }
 
 /**

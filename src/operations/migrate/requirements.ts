@@ -2,7 +2,7 @@ import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import {preflight, type Requirements} from '../preflight.js'
-import {assertDistinctClusters, assertMarkerMatches, type OldCluster} from './clusters.js'
+import {assertDistinctClusters, type OldCluster} from './clusters.js'
 import type {ClusterSide} from './sides.js'
 
 /** What every step needs from both clusters: it reads all definitions, and has to see who uses the queues. */
@@ -20,7 +20,7 @@ export interface MigrationStep {
  * Checks both clusters before a step of a migration, and changes nothing.
  *
  * @throws NothingChanged (69, 77) as `preflight` does
- * @throws ToolError (64) if both are the same cluster, or the new one is migrating from another
+ * @throws ToolError (64) if both are the same cluster
  */
 export async function preflightMigration(old: OldCluster, newClient: HttpClient, step: MigrationStep): Promise<void> {
   const {destinations, isGradual, createsQueues = false} = step
@@ -39,7 +39,6 @@ export async function preflightMigration(old: OldCluster, newClient: HttpClient,
   }
   await preflight(newClient, newRequirements, 'the new cluster')
   await assertDistinctClusters(old, newClient)
-  await assertMarkerMatches(old, newClient)
 }
 
 /**
@@ -54,5 +53,5 @@ export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string
   const allQueues = await queues.listAll(old.client)
   const vhostNames = new Set(allQueues.map(({vhost}) => vhost).filter((vhost) => (onlyVhost ?? vhost) === vhost))
   const permissions = [...vhostNames].map((vhost) => ({vhost, access: 'write', name: migrationPrefix}) as const)
-  await preflight(old.client, {purpose: 'run shovels without --create-user', permissions}, old.name)
+  await preflight(old.client, {purpose: 'run shovels with --no-create-user', permissions}, old.name)
 }

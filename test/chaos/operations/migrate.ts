@@ -41,7 +41,7 @@ export async function migrate(round: Round): Promise<void> {
     return queues.filter(({messages = Infinity}) => messages > 100).map(({name}) => `${name} keeps its messages`)
   }
 
-  await run(0, ['start', '--create-user'], 18, () => checkCopied(round, definitions, target))
+  await run(0, ['start'], 18, () => checkCopied(round, definitions, target))
   await tested.startPublishers(newNodes)
   await run(1, ['switch', '--all'], 3, () => checkEmpty(old))
   await tested.moveTo(newNodes)

@@ -36,7 +36,7 @@ describe('migrate start', () => {
         .persist()
         .post('/api/definitions', (body) => sent.push(body) > 0)
         .reply(204, '', {vary: 'origin'})
-    const {exitCode, stdout} = await runMigrate('start')
+    const {exitCode, stdout} = await runMigrate('start', '--no-create-user')
     expect({exitCode, last: stdout.split('\n').at(-2)}).toEqual({
       exitCode: 0,
       last: '2 queues are connected. Messages published on the new cluster are forwarded to http://blue:15672.',
@@ -52,11 +52,18 @@ describe('migrate start', () => {
     expect(sent.flatMap(({parameters = []}) => parameters)).toMatchObject([{value: {'ack-mode': 'on-confirm'}}])
   })
 
-  it('gives the shovels a user of their own with --create-user, which may write only to the exchanges of the migration', async () => {
+  it.each([
+    ['the serving node', 'blue'],
+    ['another node if the serving one is drained', 'other'],
+  ])('connects to %s as a user that may write only to the exchanges of the migration', async (_, host) => {
     const queue = {vhost: '/', name: 'a', type: 'classic', durable: true, arguments: {}, messages: 0}
     const bound = {'/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}]}
     const common = {...bound, '/api/vhosts': [{name: '/'}], '/api/queues/%2F': [queue]}
-    mockClusters({blue: common, green: common})
+    const listeners = [{node: `rabbit@${host}`, protocol: 'amqp', port: 5672}]
+    mockClusters({
+      blue: {...common, '/api/overview': {node: 'rabbit@blue', rabbitmq_version: '4.0.5', listeners}},
+      green: common,
+    })
     const imports: {parameters?: {value: Record<string, string>}[]}[] = []
     for (const name of ['blue', 'green'])
       nock(`http://${name}:15672`)
@@ -69,9 +76,9 @@ describe('migrate start', () => {
       .reply(201)
       .put(/^\/api\/permissions\/%2F\/rmqctl-migrate/, {configure: '^$', write: '^rmqctl-migrate-', read: '.*'})
       .reply(201)
-    expect(await runMigrate('start', '--create-user')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('start')).toMatchObject({exitCode: 0})
     const [shovel] = imports.flatMap(({parameters = []}) => parameters)
-    expect(shovel?.value['dest-uri']).toMatch(/^amqp:\/\/rmqctl-migrate[^:]*:[0-9a-f]{48}@blue:5672\/%2F$/)
+    expect(shovel?.value['dest-uri']).toMatch(new RegExp(`^amqp://rmqctl-migrate[^:]*:[0-9a-f]{48}@${host}:5672/%2F$`))
   })
 
   const celery = {vhost: '/', name: 'celery', type: 'classic', durable: true, arguments: {}, messages: 0}
@@ -102,22 +109,41 @@ describe('migrate start', () => {
     })
   })
 
-  it('refuses a third cluster', async () => {
-    const value = {id: 'x', nodes: ['rabbit@old']}
-    mockClusters({
-      blue: {
-        '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
-        '/api/nodes': [{name: 'rabbit@staging', running: true, uptime: 5000}],
-      },
-      green: {
-        '/api/global-parameters': [{name: 'rmqctl-migrate-from', value}],
-        '/api/parameters': [createMigrationShovel('a', 'new')],
-      },
+  it('does not replace TLS with the default address', async () => {
+    const shovel = createMigrationShovel('a', 'old')
+    shovel.value['dest-uri'] = 'amqps://guest:s3cret@blue:5671/%2F'
+    mockClusters({blue: {}, green: {'/api/parameters': [shovel]}})
+    expect(await runMigrate('start')).toMatchObject({exitCode: 2, stderr: expect.stringContaining('add --from-amqp')})
+  })
+
+  it.each(['mq1:5672', 'amqp:///', 'amqp://mq1:port'])('exits with 64 for --from-amqp %s', async (url) => {
+    expect(await runMigrate('start', '--from-amqp', url)).toMatchObject({exitCode: 64})
+  })
+
+  it('does not connect a queue that would drop requeued messages at its delivery limit', async () => {
+    const queue = {...celery, type: 'quorum', arguments: {'x-delivery-limit': 5}}
+    const common = {'/api/vhosts': [{name: '/'}], '/api/queues/%2F': [queue]}
+    mockClusters({blue: common, green: common})
+    expect(await runMigrate('start')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('at delivery-limit 5'),
     })
+  })
+
+  it.each([
+    ['is not migrating', {'/api/exchanges': []}],
+    [
+      'is migrating elsewhere',
+      {'/api/users': [{name: 'rmqctl-migrate-2'}], '/api/permissions': [{vhost: '/', user: 'rmqctl-migrate-2'}]},
+    ],
+  ])('refuses a third cluster that %s', async (_, blue) => {
+    const shovel = createMigrationShovel('a', 'new')
+    shovel.value['src-uri'] = 'amqp://rmqctl-migrate-1:s3cret@old:5672/%2F'
+    mockClusters({blue: {...blue, '/api/vhosts': [{name: '/'}]}, green: {'/api/parameters': [shovel]}})
     for (const words of [['start'], ['switch', '--all'], ['status'], ['finish']])
       expect([words, await runMigrate(...words)]).toMatchObject([
         words,
-        {exitCode: 64, stderr: expect.stringContaining('linked to rabbit@old, not to http://blue:15672')},
+        {exitCode: 64, stderr: expect.stringContaining('linked to old:5672, not to http://blue:15672')},
       ])
   })
 

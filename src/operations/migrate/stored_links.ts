@@ -1,0 +1,108 @@
+import {createHash} from 'node:crypto'
+import * as exchanges from '../../client/api/exchanges.js'
+import * as parameters from '../../client/api/parameters.js'
+import * as shovels from '../../client/api/shovels.js'
+import * as vhosts from '../../client/api/vhosts.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {ToolError} from '../../lib/errors.js'
+import {isObject, type JsonObject} from '../../lib/json.js'
+import type {ResourceRef} from '../messages/move/counts.js'
+import {migrationPrefix} from '../messages/move/temporary.js'
+import type {OldCluster} from './clusters.js'
+import {isUserOf, listShovelUsers} from './shovel_users.js'
+import type {ClusterSide} from './sides.js'
+
+/**
+ * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to its active cluster.
+ * Any policymaker of the virtual host may have written the shovel.
+ */
+export interface MigrationLink extends ResourceRef {
+  active: ClusterSide
+  shovel: string
+  value: JsonObject
+  /** The URI, including credentials, with which the shovel connects to the old cluster. */
+  oldUri: URL
+}
+
+/** The maximum length of a shovel or exchange name. */
+const maxNameBytes = 255
+
+/**
+ * Derives the name of a queue's shovel and of the exchange in front of the queue. Uses a hash of the queue name if the
+ * result would be too long.
+ */
+export function toLinkName(queue: string): string {
+  const name = `${migrationPrefix}${queue}`
+  if (Buffer.byteLength(name) <= maxNameBytes) return name
+  return `${migrationPrefix}${createHash('sha256').update(queue).digest('hex')}`
+}
+
+/** Returns `undefined` unless the shovel connects a queue with the same virtual host on another cluster. */
+function parseLink({vhost, name: shovel, value}: parameters.Parameter): MigrationLink | undefined {
+  if (!isObject(value)) return undefined
+  const {'src-queue': name, 'src-uri': sourceUri, 'dest-uri': destinationUri} = value
+  const active = destinationUri === shovels.toLocalUri(vhost) ? 'new' : 'old'
+  const [localUri, remoteUri] = active === 'new' ? [destinationUri, sourceUri] : [sourceUri, destinationUri]
+  if (typeof name !== 'string' || shovel !== toLinkName(name) || localUri !== shovels.toLocalUri(vhost))
+    return undefined
+  if (typeof remoteUri !== 'string' || !URL.canParse(remoteUri)) return undefined
+  const oldUri = new URL(remoteUri)
+  if (oldUri.host === '' || oldUri.pathname !== `/${encodeURIComponent(vhost)}`) return undefined
+  return {vhost, name, active, shovel, value, oldUri}
+}
+
+export interface StoredLinks {
+  links: MigrationLink[]
+  /** The shovels that have the name of a link, but do not belong to this migration. */
+  ignored: ResourceRef[]
+}
+
+/**
+ * Reads the links from the shovels of the new cluster, and checks them against the old one. Without this check, a command
+ * that named a third cluster would find no messages there and remove the links.
+ *
+ * @param onlyVhost `undefined` for all virtual hosts
+ * @throws ToolError (64) if a selected virtual host of the old cluster is linked to another cluster
+ */
+export async function fetchLinks(old: OldCluster, newClient: HttpClient, onlyVhost?: string): Promise<StoredLinks> {
+  const candidates = (await parameters.list(newClient)).filter(
+    ({vhost, component, name}) =>
+      component === 'shovel' && name.startsWith(migrationPrefix) && (onlyVhost ?? vhost) === vhost,
+  )
+  if (candidates.length === 0) return {links: [], ignored: []}
+  const [oldVhosts, isCorroborated] = await Promise.all([
+    vhosts.list(old.client, ['name']),
+    fetchLinkPredicate(old.client),
+  ])
+  const parsedLinks = candidates.flatMap((candidate) => parseLink(candidate) ?? [])
+  const linkedVhosts = new Set(parsedLinks.filter(isCorroborated).map(({vhost}) => vhost))
+  const foreignLink = parsedLinks.find(
+    ({vhost}) => !linkedVhosts.has(vhost) && oldVhosts.some(({name}) => name === vhost),
+  )
+  if (foreignLink) {
+    const {vhost, shovel, oldUri} = foreignLink
+    throw new ToolError(
+      `vhost '${vhost}' is already linked to ${oldUri.host}, not to ${old.name}: specify the correct cluster with --from, select another virtual host with --vhost, or delete the shovel '${shovel}' if it is not yours.`,
+      'usage',
+    )
+  }
+  return {
+    links: parsedLinks.filter(({vhost}) => linkedVhosts.has(vhost)),
+    ignored: candidates.filter((candidate) => !linkedVhosts.has(candidate.vhost) || !parseLink(candidate)),
+  }
+}
+
+/**
+ * Returns a predicate that tests whether the old cluster has what `migrate start` creates before a link: its user or, if
+ * there is none, exchanges in its virtual host.
+ */
+async function fetchLinkPredicate(oldClient: HttpClient): Promise<(link: MigrationLink) => boolean> {
+  const [allUsers, allExchanges] = await Promise.all([listShovelUsers(oldClient), exchanges.listAll(oldClient)])
+  const preparedVhosts = new Set(
+    allExchanges.filter(({name}) => name.startsWith(migrationPrefix)).map(({vhost}) => vhost),
+  )
+  return ({vhost, oldUri: {username}}) => {
+    const vhostUsers = username.startsWith(migrationPrefix) ? allUsers.filter((user) => isUserOf(user, vhost)) : []
+    return vhostUsers.length > 0 ? vhostUsers.some(({name}) => name === username) : preparedVhosts.has(vhost)
+  }
+}
