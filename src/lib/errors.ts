@@ -82,6 +82,9 @@ export const isTimeoutOrRateLimit = (error: unknown): boolean => isOfKind(error,
 /** Whether the broker has refused the credentials, or the user lacks a permission. */
 export const isAccessDenied = (error: unknown): boolean => isOfKind(error, 'noPermission')
 
+/** Whether the user lacks a tag or permission, although the credentials are accepted. */
+export const isForbidden = (error: unknown): boolean => isAccessDenied(error) && !(error instanceof LoginRefused)
+
 /** Whether a value was invalid, or an object is missing. */
 export const isDataError = (error: unknown): boolean => isOfKind(error, 'dataError')
 

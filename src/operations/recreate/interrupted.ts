@@ -7,7 +7,7 @@ import * as session from '../../client/api/session.js'
 import {keyOf, listIfVisible, type Snapshot} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {isAccessDenied} from '../../lib/errors.js'
+import {isForbidden} from '../../lib/errors.js'
 import {formatList} from '../../lib/text.js'
 import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
 import {isRmqctlObject, isTemporary} from '../messages/move/temporary.js'
@@ -135,6 +135,6 @@ async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promi
 const mayBeActive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
   isLeaseHeld(client, {vhost, name}).catch((error) => {
     if (error instanceof VhostNotFound) return false
-    if (isAccessDenied(error)) return true
+    if (isForbidden(error)) return true
     throw error
   })
