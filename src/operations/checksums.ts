@@ -4,7 +4,7 @@ import * as policies from '../client/api/policies.js'
 import * as session from '../client/api/session.js'
 import * as users from '../client/api/users.js'
 import type {HttpClient} from '../client/http/client.js'
-import {isAccessDenied} from '../lib/errors.js'
+import {isForbidden} from '../lib/errors.js'
 import {isObject, type Json, toCanonicalJson} from '../lib/json.js'
 
 // A journal is a global parameter, which every policymaker of every virtual host can write. So a run also stores the
@@ -29,12 +29,10 @@ export interface ChecksumStore {
   /** Returns an empty array if the object does not exist, or if the user may not read it. */
   read(): Promise<string[]>
   write(checksums: readonly string[]): Promise<void>
-  /** Does nothing if the object does not exist. */
-  remove(): Promise<void>
 }
 
 /** For what only an administrator may do: the tags of a user without a password or permissions (`/api/users/{name}`). */
-export const createUserStore = (client: HttpClient, name: string): ChecksumStore => ({
+export const createUserStore = (client: HttpClient, name: string): ChecksumStore & {remove(): Promise<void>} => ({
   read: async () => session.parseTags((await findIfVisible(users.get(client, name)))?.tags ?? []),
   write: (checksums) => users.put(client, name, {password_hash: ''}, checksums.join()),
   remove: () => ignoreNotFound(users.remove(client, name)),
@@ -54,11 +52,10 @@ export const createPolicyStore = (client: HttpClient, vhost: string, name: strin
       // The broker rejects an empty definition. This key has no effect on a queue.
       definition: {'alternate-exchange': name},
     }),
-  remove: () => ignoreNotFound(policies.clear(client, 'policies', vhost, name)),
 })
 
 const findIfVisible = <T>(request: Promise<T>): Promise<T | undefined> =>
-  ignoreNotFound(request).catch((error) => (isAccessDenied(error) ? undefined : Promise.reject(error)))
+  ignoreNotFound(request).catch((error) => (isForbidden(error) ? undefined : Promise.reject(error)))
 
 /** Writes the versions of one journal so that, whichever request fails, the broker has the stored version's checksum. */
 export class ChecksumWriter {

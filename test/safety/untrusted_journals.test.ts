@@ -96,7 +96,7 @@ describe('a journal that a tenant writes', () => {
 
   it.each([
     ['malformed', '{"a":1}'],
-    ['nested too deeply to parse', `${'['.repeat(50_000)}1.0${']'.repeat(50_000)}`],
+    ['nested too deeply to parse', `${'['.repeat(12_000)}1.0${']'.repeat(12_000)}`],
   ])('stops no command if it is %s', async (label, json) => {
     await createVhost(broker, label)
     await fetch(`${broker.url}/api/global-parameters/${journalName}`, {
@@ -137,6 +137,7 @@ describe('the journal of an interrupted run', () => {
       expect(stderr).toMatch(/has no journal.*apply --abort -p erased/)
     expect(await convert('--abort', ...readConfirmation(await convert('--abort')))).toMatchObject({exitCode: 0})
     expect(await sendRequest(broker, 'GET', '/bindings/erased/e/amq.topic/q/orders')).toHaveLength(1)
+    expect(JSON.stringify(await sendRequest(broker, 'GET', '/policies/erased'))).not.toContain('rmqctl-replacing')
     expect(await drainQueue(broker, 'erased', 'orders')).toEqual(ids)
   })
 

@@ -8,6 +8,7 @@ import {quorumRefreshMs, type ResourceRef} from '../messages/move/counts.js'
 import {unblockClients} from './block_clients.js'
 import {abortExchange} from './exchange.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
+import {clearOrphanedPolicies} from './lost_journal.js'
 import {type AbortOutcome, abortQueues} from './queues/abort.js'
 import type {UnfinishedRun} from './recovery.js'
 import {LeaseLostError} from './rollback.js'
@@ -46,9 +47,10 @@ export async function abortRuns(
   const result: AbortResult = {items: [], unblockedUsers: [], errors: []}
   for (const unfinished of runs) {
     let hasLease = false
-    const abort = (run: ReplacementRun) => {
+    const abort = async (run: ReplacementRun) => {
       hasLease = true
-      return abortRun(run, result, signal)
+      await abortRun(run, result, signal)
+      if (unfinished.isReconstructed) await clearOrphanedPolicies(run)
     }
     await ReplacementRun.recover(client, unfinished, abort).catch(async (error) => {
       if (!(error instanceof ToolError)) throw error

@@ -13,6 +13,7 @@ import {replaceExchange} from './exchange.js'
 import type {ItemRef, ReplacementItem} from './item.js'
 import {describeJournal, describeKeptShovels, quoteName, stoppedShovelsWarning} from './journal.js'
 import {abortQueues} from './queues/abort.js'
+import {raiseDeliveryLimits} from './queues/delivery_limits.js'
 import {type ProgressOptions, replaceQueues} from './queues/replace.js'
 import {inspectObjects, type UnfinishedRun} from './recovery.js'
 import {
@@ -137,6 +138,7 @@ async function stopClients(run: ReplacementRun, changedItems: readonly ItemRef[]
   const {client, journal} = run
   try {
     if (changedItems.some(({kind}) => kind === 'queue')) await assertShovelsWork(client, journal.vhost)
+    await raiseDeliveryLimits(run, changedItems)
     for (const shovel of shovels) await removeShovel(client, shovel)
     await finishPendingMoves(client, journal.items)
     await blockClients(client, journal, run.saveJournal)

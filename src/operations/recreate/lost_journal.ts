@@ -5,9 +5,10 @@ import {shellJoin} from '../../lib/shell_quote.js'
 import {computeChecksum} from '../checksums.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
-import {journalPrefix, type StoredJournal} from './journal.js'
+import {journalPrefix, listJournals, type StoredJournal} from './journal.js'
 import {waitForLeaseRelease} from './lease.js'
 import {definitionFields} from './queues/definition.js'
+import {clearRunPolicies, type ReplacementRun} from './run.js'
 
 // Any policymaker can delete a journal. The temporary queues still have the messages and bindings, and their names tell
 // which queues they belong to.
@@ -55,3 +56,9 @@ export async function reconstructJournal(
   const journal = {vhost, items, keptOut: []}
   return {name: `${journalPrefix}${computeChecksum(journal)}`, journal, isReconstructed: true}
 }
+
+/** Deletes the policies of the runs that have no journal. A run writes its journal before its first policy. */
+export const clearOrphanedPolicies = ({client, journal}: ReplacementRun): Promise<void> =>
+  clearRunPolicies(client, journal.vhost, async (runName) =>
+    (await listJournals(client)).every(({name}) => name !== runName),
+  )

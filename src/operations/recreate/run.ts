@@ -1,10 +1,11 @@
 import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import * as parameters from '../../client/api/parameters.js'
+import * as policies from '../../client/api/policies.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
-import {ChecksumWriter, computeChecksum, createPolicyStore, createUserStore} from '../checksums.js'
+import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
 import {generateTemporaryName} from '../messages/move/temporary.js'
 import type {ReplacementItem} from './item.js'
 import {
@@ -14,6 +15,7 @@ import {
   isEmpty,
   isVerified,
   type Journal,
+  journalPrefix,
   journalPurpose,
   listJournals,
   type StoredJournal,
@@ -149,9 +151,23 @@ export class ReplacementRun {
   async #deleteJournal(): Promise<void> {
     const {client, name, journal} = this
     await this.#writeEmptyJournal()
-    for (const store of [createUserStore(client, name), createPolicyStore(client, journal.vhost, name)])
-      if ((await store.read()).length > 0) await store.remove()
+    const userStore = createUserStore(client, name)
+    if ((await userStore.read()).length > 0) await userStore.remove()
+    await clearRunPolicies(client, journal.vhost, (runName) => runName === name)
     if (!journal.shovels?.length) await ignoreNotFound(parameters.clearGlobal(client, name))
+  }
+}
+
+/** Deletes the policies of runs that have ended. Their names are `RUN` or `RUN.SUFFIX`. */
+export async function clearRunPolicies(
+  client: HttpClient,
+  vhost: string,
+  hasEnded: (runName: string) => boolean | Promise<boolean>,
+) {
+  for (const {name} of (await ignoreNotFound(policies.listInVhost(client, 'policies', vhost))) ?? []) {
+    const [runName = ''] = name.split('.')
+    if (runName.startsWith(journalPrefix) && (await hasEnded(runName)))
+      await ignoreNotFound(policies.clear(client, 'policies', vhost, name))
   }
 }
 

@@ -4,6 +4,7 @@ import * as federation from '../../../client/api/federation.js'
 import {findUnpublishableHeaders} from '../../../client/api/message_losses.js'
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions.js'
+import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
 import {describeOutage, sumOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import * as session from '../../../client/api/session.js'
@@ -15,6 +16,7 @@ import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors
 import type {JsonObject} from '../../../lib/json.js'
 import {emptyVolume, fetchQueueLimits, findLossReason, type QueueLimits} from '../../messages/move/capacity.js'
 import {fetchMessageBytes} from '../../messages/move/counts.js'
+import {toDeliveryLimitPlan} from '../../messages/move/delivery_limit.js'
 import {listBlockedUsers} from '../../recreate/block_clients.js'
 import {listJournals} from '../../recreate/journal.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
@@ -39,6 +41,7 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
     const isVhostCreated = vhostChanges.some(({kind, action}) => kind === vhost && action === 'create')
     if (queueRemovals.length > 0 || isVhostDeleted) {
       const usage = await fetchQueueUsage(client, vhostName)
+      await ignorePendingDeletions(client, vhostName, usage)
       for (const change of queueRemovals) addLosses(change, usage.get(String(change.item.name)))
       const replacements = queueRemovals.filter(({action}) => action === 'replace')
       // Without statistics, the plan can be shown, and its preflight refuses the replacements.
@@ -65,6 +68,13 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
     const replacements = vhostChanges.filter(({action}) => action === 'replace')
     if (replacements.length > 0) await addRisks(client, vhostName, replacements)
   }
+}
+
+/** A quorum queue that a killed run has half deleted looks unavailable. The recovery checks it, and discards nothing. */
+async function ignorePendingDeletions(client: HttpClient, vhost: string, usage: Map<string, QueueUsage>) {
+  if (![...usage.values()].some(({outage}) => outage)) return
+  for (const item of (await listJournals(client)).flatMap(({journal}) => journal.items))
+    if (item.vhost === vhost && item.pending?.action === 'delete') delete usage.get(item.pending.queue)?.outage
 }
 
 /** @param usage `undefined` if the queue was deleted after the plan was created; it may be declared again */
@@ -163,6 +173,7 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
   const hasPublishActivity = async ({kind, item}: Change) =>
     kind === exchange &&
     (await exchanges.find(client, name, String(item.name)))?.message_stats?.publish_in !== undefined
+  const deliveryLimitRisks = await findDeliveryLimitRisks(client, name, changes)
   const startedAt = clock.now()
   for (const change of changes) {
     const blocksCurrentUser = change.blockedUsers?.includes(username)
@@ -182,6 +193,8 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
       risks.push('it may expire with its messages and bindings while its clients are blocked')
     const overflow = await findRequeueOverflow(client, change, limits, startedAt)
     if (overflow) risks.push(`disconnecting its consumers requeues their unacknowledged messages, but ${overflow}`)
+    const deliveryLimitRisk = deliveryLimitRisks.get(change)
+    if (deliveryLimitRisk) risks.push(deliveryLimitRisk)
     if (change.kind === queue && !session.canMonitor(caller))
       risks.push(
         `clients may lose messages, because ${username} cannot list their connections: use a user with the monitoring tag`,
@@ -194,6 +207,24 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
     if (blocksCurrentUser) change.blockedUsers = change.blockedUsers?.filter((user) => user !== username) ?? []
     if (change.risks.length > 0 && !change.needs.includes('allow-data-loss')) change.needs.push('allow-data-loss')
   }
+}
+
+/** Finds the quorum queues that have messages, and a delivery limit that the replacement cannot raise. */
+async function findDeliveryLimitRisks(client: HttpClient, vhost: string, changes: readonly Change[]) {
+  const risks = new Map<Change, string | undefined>()
+  const moved = changes.filter((each) => keepsMessages(each) && each.live?.type === 'quorum' && each.messages !== 0)
+  if (moved.length === 0) return risks
+  const rules = await fetchPolicyRules(client, vhost)
+  for (const change of moved) {
+    const oldQueue = {
+      vhost,
+      name: String(change.item.name),
+      type: 'quorum',
+      arguments: change.live?.arguments as JsonObject,
+    } as const
+    risks.set(change, toDeliveryLimitPlan(oldQueue, rules).dropReason)
+  }
+  return risks
 }
 
 /**

@@ -1,6 +1,6 @@
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
-import {toPrefixPattern} from '../../../client/api/byte_pattern.js'
-import {type EffectivePolicy, resolvePossiblePolicies} from '../../../client/api/effective_policy.js'
+import {toExactPattern} from '../../../client/api/byte_pattern.js'
+import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../../../client/api/effective_policy.js'
 import * as policies from '../../../client/api/policies.js'
 import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
 import type {Queue} from '../../../client/api/queue.js'
@@ -17,6 +17,8 @@ import {generateMoveName, toMoveNamePattern} from './temporary.js'
 /** Finite, because a queue without a limit requeues at its tail, and because -1 requires 4.0. */
 const raisedLimit = 1_000_000
 
+type QueueDefinition = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
+
 /** How a move deals with the delivery limit of its source. Empty if there is no limit. */
 export interface DeliveryLimitPlan {
   /** A copy of the queue's policy that raises the limit, and applies to this queue only. */
@@ -30,13 +32,12 @@ export interface DeliveryLimitPlan {
  *
  * @see https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling
  */
-export async function planDeliveryLimit(
-  client: HttpClient,
-  queue: Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>,
-): Promise<DeliveryLimitPlan> {
+export const planDeliveryLimit = async (client: HttpClient, queue: QueueDefinition): Promise<DeliveryLimitPlan> =>
+  queue.type === 'quorum' ? toDeliveryLimitPlan(queue, await fetchPolicyRules(client, queue.vhost)) : {}
+
+/** Like `planDeliveryLimit`, for a quorum queue and the policies of its virtual host. */
+export function toDeliveryLimitPlan(queue: QueueDefinition, rules: PolicyRules): DeliveryLimitPlan {
   const {vhost, name, type} = queue
-  if (type !== 'quorum') return {}
-  const rules = await fetchPolicyRules(client, vhost)
   // The policy of another move can be deleted at any time.
   const permanentPolicies = rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
   const resolve = (policies: policies.NamedPolicy[]) =>
@@ -52,7 +53,7 @@ export async function planDeliveryLimit(
   const temporaryPolicy = {
     vhost,
     name: generateMoveName(queue),
-    pattern: `${toPrefixPattern(name)}$`,
+    pattern: toExactPattern(name),
     'apply-to': 'queues',
     priority: Number(policy?.priority ?? 0) + 1,
     definition: {...policy?.definition, 'delivery-limit': raisedLimit},

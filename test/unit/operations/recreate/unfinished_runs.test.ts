@@ -139,6 +139,20 @@ describe('with an interrupted run', () => {
     broker.bind('events', 'orders', 'paid')
   }
 
+  it('resumes the deletion of a quorum queue without --allow-data-loss', async () => {
+    const {from, to} = createItem('orders')
+    const item = createItem('orders', {from: to, to: from, pending: {action: 'delete', queue: 'orders'}})
+    storeJournal({...createJournal(), items: [item]})
+    interrupt()
+    const halfDeleted = broker.addQueue('orders', [], quorum)
+    halfDeleted.overrides = {state: 'down'}
+    broker.on(/^POST \/queues\/orders\/get/, () =>
+      broker.queues.get('orders') === halfDeleted ? [400, {error: 'bad_request', reason: 'noproc'}] : undefined,
+    )
+    expect(await applyQueue('type: classic', '--replace', '--disconnect')).toMatchObject({exitCode: 0})
+    expect([broker.getPayloads('orders'), broker.leftovers]).toEqual([payloads, []])
+  })
+
   describe.each(['convert_queues', 'apply'])('%s --abort', (command) => {
     const abort = (...args: string[]) => run(command, '--abort', ...args)
 
