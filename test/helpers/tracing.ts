@@ -81,8 +81,9 @@ export function testTracing(name: string, tracing: boolean, banner: string, resu
     })
   })
 
-  it('prints its banner and does not check the node in a dry run', async () => {
-    const outcome = await run(...argv, '--url', origin, '-n', 'rabbit@two', '--dry-run')
+  it('prints its banner and checks only the node in a dry run', async () => {
+    mockOverview()
+    const outcome = await run(...argv, '--url', origin, '-n', 'rabbit@one', '--dry-run')
     expect(outcome).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: dryRunMessage})
   })
 

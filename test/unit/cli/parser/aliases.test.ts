@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {splitAlias} from '../../../../src/cli/parser/aliases.js'
-import {management} from '../../../helpers/management.js'
+import {management, mockOverview} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
 import {runVia} from '../../../helpers/via.js'
@@ -30,7 +30,7 @@ option_first = -q list_queues
 unclosed = list_queues "a
 nothing =
 mk = add_user bob
-trouble = check_alarms --dry-run -n rabbit@one
+trouble = check_alarms --dry-run
 __proto__ = list_vhosts --dry-run
 `,
 )
@@ -113,6 +113,7 @@ describe('an alias', () => {
   })
 
   it('stands for a command of the topic that was typed', async () => {
+    mockOverview()
     const stdout = 'Asking node rabbit@one to report any local resource alarms ...\n'
     expect(await run('--aliases-file', file, 'diagnostics', 'trouble')).toEqual({exitCode: 0, stdout, stderr: ''})
     expect((await run('--aliases-file', file, 'trouble')).exitCode).toBe(64)
