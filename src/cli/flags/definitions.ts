@@ -42,7 +42,7 @@ export const toAccessOptions = (
   context: Context,
   settings?: Settings,
 ): AccessOptions => ({
-  variables: flags['allow-env']?.flatMap((names) => names.split(',')),
+  variables: flags['allow-env']?.flatMap((names) => names.split(/\s*,\s*/)),
   directories: flags['allow-dir'],
   getOwnCredentials: () => listOwnCredentials(flags, context, settings),
 })

@@ -38,7 +38,31 @@ const refer = (reference: string) => define({global_parameters: [{name: 'x', val
 const refusal = (text: string) => ({exitCode: 65, stdout: '', stderr: expect.stringContaining(text)})
 const success = {exitCode: 0, stderr: ''}
 
+describe('references', () => {
+  it.each(['file:large.txt', 'env:LARGE'])('such as %s may expand to 10 MB in all files together', async (name) => {
+    const text = 'x'.repeat(100_000)
+    write('defs/large.txt', text)
+    const repeat = (file: string, count: number) =>
+      write(file, {global_parameters: [{name: file, value: Array(count).fill(`\${${name}}`)}]})
+    const validate = () => runAs('rmqctl', {LARGE: text}, 'validate', at('defs'))
+    repeat('defs/a.yaml', 100)
+    expect(await validate()).toMatchObject(success)
+    const stderr = `Error: ${repeat('defs/b.yaml', 2)}: references expand to over 10 MB in total.\n`
+    expect(await validate()).toEqual({exitCode: 65, stdout: '', stderr})
+  })
+
+  it('to a hidden file are allowed in the way that the error describes', async () => {
+    const hidden = write('defs/.key', 's3cret')
+    expect(await run('validate', refer('file:.key'), '--allow-dir', at('defs'))).toEqual(refusal('its own path'))
+    expect(await run('validate', refer('file:.key'), '--allow-dir', hidden)).toMatchObject(success)
+  })
+})
+
 describe('a variable', () => {
+  it('may follow a space in --allow-env', async () => {
+    expect(await runAs('rmqctl', {B: 'b'}, 'validate', refer('env:B'), '--allow-env', 'A, B')).toMatchObject(success)
+  })
+
   it.each(['RMQCTL_PASSWORD', 'rmqctl_Token', 'RABBITMQADMIN_PASSWORD', 'RABBITMQ_ERLANG_COOKIE', 'all_proxy'])(
     'is refused if it is %s, even with --allow-env',
     async (name) => {

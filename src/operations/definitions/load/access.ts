@@ -18,7 +18,11 @@ export interface AccessOptions {
   getOwnCredentials: () => Promise<OwnCredentials>
 }
 
-const outsideReason = 'is hidden or outside the given directories: add its directory with --allow-dir'
+const outsideReason =
+  'is hidden or outside the given directories: pass its directory to --allow-dir, or its own path if its name starts with a dot'
+
+/** The limit for all references of a command together, because a short file can repeat one many times. */
+const maxReferencedMegabytes = 10
 
 /** Decides what the definitions of one command may read. */
 export class Access {
@@ -26,6 +30,7 @@ export class Access {
   readonly #roots: string[]
   /** Those of them whose files may also be referenced. */
   readonly #referenceRoots: string[]
+  #referencedBytes = 0
 
   /**
    * @param paths the files and directories on the command line
@@ -85,6 +90,11 @@ export class Access {
         const isCopy = secrets.some((secret) => (secret.length < 12 ? value === secret : value.includes(secret)))
         if (!isCopy || isOwnPassword(path) || variables.some((name) => name === variable)) return undefined
         return `holds rmqctl's own credentials${variable ? ': if that is intended, name it in --allow-env' : ''}`
+      },
+      addBytes: (count, file) => {
+        this.#referencedBytes += count
+        if (this.#referencedBytes > maxReferencedMegabytes * 1e6)
+          throw new ToolError(`${file}: references expand to over ${maxReferencedMegabytes} MB in total.`, 'dataError')
       },
     }
   }

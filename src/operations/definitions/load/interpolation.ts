@@ -1,4 +1,6 @@
+import {existsSync, statSync} from 'node:fs'
 import {dirname, resolve} from 'node:path'
+import {ToolError} from '../../../lib/errors.js'
 import {type Json, parseNumber} from '../../../lib/json.js'
 import {readTextFileSync} from '../../../output/input.js'
 import {type DocumentPath, mapScalars} from '../kinds/values.js'
@@ -30,6 +32,8 @@ export interface ReferenceGuard {
   checkVariable(name: string): string | undefined
   checkFile(file: string): string | undefined
   checkValue(value: string, path: DocumentPath, variable?: string): string | undefined
+  /** Counts the size of a value that `file` references. @throws ToolError (65) if the total is too large */
+  addBytes(count: number, file: string): void
 }
 
 class InvalidReference extends Error {}
@@ -46,6 +50,7 @@ const referencePattern = /\$\$\{|\$\{([^{}]*)(\}?)/g
  * @param file the definitions file; relative paths are resolved against its directory
  * @param expectsString whether the value at a path must remain a string even if it looks like a number
  * @param guard `undefined` only for trusted input, such as the command line
+ * @throws ToolError (65) if the values exceed the guard's size limit
  */
 export function interpolate(
   env: NodeJS.ProcessEnv,
@@ -68,6 +73,7 @@ export function interpolate(
         replaced.push({path, text: value, reference: match})
         return isUri ? encodeURIComponent(value) : value
       } catch (error) {
+        if (error instanceof ToolError) throw error
         unresolved.push({path, message: (error as Error).message, isInvalid: error instanceof InvalidReference})
         return match
       }
@@ -85,7 +91,10 @@ export function interpolate(
     }
     const targetFile = resolve(dirname(file), target)
     refuse(variable ? guard?.checkVariable(variable) : guard?.checkFile(targetFile))
+    // A file counts before it is read, which takes time even if it is not text.
+    if (!variable && existsSync(targetFile)) guard?.addBytes(statSync(targetFile).size, file)
     const text = variable ? readVariable(env, variable) : readReferencedFile(targetFile, target)
+    if (variable) guard?.addBytes(Buffer.byteLength(text), file)
     refuse(guard?.checkValue(text, path, variable))
     return text
   }
