@@ -35,7 +35,9 @@ export async function prepareSecretCommand(
   return () =>
     runSecretCommand(context, path, args, source, Math.min(timeout, maxTimeout)).catch((error) => {
       const {code} = error as NodeJS.ErrnoException
-      throw code === undefined ? error : new ConfigError(`The command of ${source} cannot be run (${code}).`)
+      if (code === undefined) throw error
+      const hint = program.startsWith('.') ? ' Its path is relative to that file.' : ''
+      throw new ConfigError(`The command of ${source} cannot be run (${code}).${hint}`)
     })
 }
 

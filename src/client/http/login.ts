@@ -7,6 +7,8 @@ import {describeFailedLogin, isFailedLogin, type RequestAttempt} from './respons
 const confirmationDelayMs = 3000
 /** A token is renewed this long before it expires, or after half its lifetime if that is later. */
 const renewalMarginMs = 60_000
+/** How long the renewal of a refused token may keep failing. An identity provider can restart in this time. */
+const maxRenewalOutageMs = 60_000
 /** The limit on concurrent requests with credentials that may be wrong. Directories often lock at five failures. */
 const maxUnconfirmedRequests = 3
 /** How long an accepted login lifts that limit. */
@@ -32,6 +34,8 @@ export class Login {
   /** By `Date.now`, because a token also expires while the machine is suspended. */
   #renewAt = Number.POSITIVE_INFINITY
   #acceptedAt = Number.NEGATIVE_INFINITY
+  /** When the renewal of a refused token began to fail. An accepted login ends that outage. */
+  #renewalFailedAt = Number.NEGATIVE_INFINITY
   readonly #inFlight = new Set<Promise<unknown>>()
   /** The recovery from the latest failed login. All requests wait for it. */
   #recovery: Promise<void> | undefined
@@ -87,7 +91,7 @@ export class Login {
    *
    * @param probe tests the credentials. It has its own timeout, because other requests depend on its result.
    * @throws LoginRefused (77) if the broker refuses the credentials, or has done so before
-   * @throws ToolError if a refused token cannot be renewed
+   * @throws ToolError if a refused token cannot be renewed, and LoginRefused once that has lasted a minute
    */
   async send(send: Send, probe: Send): Promise<RequestAttempt> {
     if (this.#isAtLimit) {
@@ -129,12 +133,19 @@ export class Login {
   async #recover(probe: Send, message: string): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)
     if (hasWorked) await clock.sleep(confirmationDelayMs)
-    if (this.isRenewable) await this.#renew()
+    if (this.isRenewable) await this.#renew().catch((error) => this.#failRenewal(error))
     if (this.isRenewable || hasWorked) {
       const {response} = await probe(await this.getCredentials())
       if (!response || !isFailedLogin(response)) return
     }
     this.#refusal = new LoginRefused(message)
+  }
+
+  #failRenewal(error: Error): never {
+    if (this.#renewalFailedAt <= this.#acceptedAt) this.#renewalFailedAt = clock.now()
+    if (clock.now() - this.#renewalFailedAt < maxRenewalOutageMs) throw error
+    this.#refusal = new LoginRefused(`The token was refused, and could not be renewed for a minute. ${error.message}`)
+    throw this.#refusal
   }
 
   /** Keeps the previous token if there is no new one. */

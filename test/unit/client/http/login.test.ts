@@ -141,6 +141,26 @@ describe('a renewable token', () => {
     expect(fetchToken).toHaveBeenCalledTimes(2)
   })
 
+  it('is given up if it is refused and cannot be renewed for a minute without a break', async () => {
+    const {broker, fetchToken, get} = await connectWithTokens()
+    await get()
+    const failure = new ConfigError('The command failed.')
+    fetchToken.mockRejectedValue(failure)
+    for (let outage = 0; outage < 2; outage++) {
+      broker.findRefusal = () => false
+      await get()
+      broker.findRefusal = () => 'Not_Authorized'
+      await expect(get()).rejects.toBe(failure)
+      vi.advanceTimersByTime(50_000)
+      await expect(get()).rejects.toBe(failure)
+    }
+    vi.advanceTimersByTime(10_000)
+    await expect(get()).rejects.toMatchObject({exitCode: 77, message: expect.stringContaining(failure.message)})
+    fetchToken.mockClear()
+    await expect(get()).rejects.toThrow(LoginRefused)
+    expect(fetchToken).not.toHaveBeenCalled()
+  })
+
   it('is used while it cannot be renewed, until the broker refuses it', async () => {
     const {broker, fetchToken, get} = await connectWithTokens(300)
     await get()
