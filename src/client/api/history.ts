@@ -88,7 +88,7 @@ const queueHistoryQuery = {
 
 /**
  * Adds sizes, counters and the last minute of samples to some queues: `GET /api/queues/{vhost}/{name}` for each, or
- * `GET /api/queues[/{vhost}]` for more than 50.
+ * `GET /api/queues[/{vhost}]` for more than 50 or if one is not found. A queue that has been deleted is left as it is.
  *
  * @returns all queues, in the same order
  */
@@ -109,13 +109,17 @@ export async function addQueueHistories(
 }
 
 async function fetchQueueHistories(client: HttpClient, queues: readonly QueueSnapshot[]) {
-  if (queues.length > maxHistoryRequests) {
-    const vhost = String(queues[0]?.vhost)
-    const requestPath = queues.every((queue) => queue.vhost === vhost) ? path`/queues/${vhost}` : '/queues'
-    const histories = await client.list<QueueSnapshot>(requestPath, {...queueHistoryQuery, sort: ''})
-    return new Map(histories.map((history) => [keyOf(history), history]))
+  if (queues.length <= maxHistoryRequests) {
+    const fetchOne = ({vhost, name}: QueueSnapshot) =>
+      findHistory(() => client.get<QueueSnapshot>(path`/queues/${vhost}/${name}`, queueHistoryQuery))
+    const entries = await Promise.all(queues.map(async (queue) => [keyOf(queue), await fetchOne(queue)] as const))
+    // Only a listing tells a deleted queue from one that is named `..`, or before 3.13 from one that is down.
+    if (entries.every(([, history]) => history)) return new Map(entries)
   }
-  const fetchOne = ({vhost, name}: QueueSnapshot) =>
-    findHistory(() => client.get<QueueSnapshot>(path`/queues/${vhost}/${name}`, queueHistoryQuery))
-  return new Map(await Promise.all(queues.map(async (queue) => [keyOf(queue), await fetchOne(queue)] as const)))
+  const list = (requestPath: string) => client.list<QueueSnapshot>(requestPath, {...queueHistoryQuery, sort: ''})
+  const vhost = String(queues[0]?.vhost)
+  const isOneVhost = queues.every((queue) => queue.vhost === vhost)
+  const inVhost = isOneVhost ? await findHistory(() => list(path`/queues/${vhost}`)) : undefined
+  const histories = inVhost ?? (await list('/queues'))
+  return new Map(histories.map((history) => [keyOf(history), history]))
 }
