@@ -4,6 +4,7 @@ import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {findDetails} from '../client/api/queue_details.js'
 import {notFoundErrorWithHint} from '../client/api/queues.js'
+import {hasRates} from '../client/api/statistics.js'
 import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {describeQueue} from '../operations/diagnostics/queue.js'
 import {takeQueueSnapshot} from '../operations/diagnostics/queue_snapshot.js'
@@ -30,8 +31,11 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
     const {vhost} = this.flags
     const details = await findDetails(this.client, vhost, this.args.queue)
     if (!details) throw await notFoundErrorWithHint(this.client, vhost, this.args.queue)
-    const snapshot = await takeQueueSnapshot(this.client, details)
-    const description = describeQueue(snapshot, details)
+    const [snapshot, collectsRates] = await Promise.all([
+      takeQueueSnapshot(this.client, details),
+      hasRates(this.client),
+    ])
+    const description = describeQueue(snapshot, details, collectsRates)
     const connectionArgs = toConnectionArgs(this.invocation.options)
     const report = {...description, findings: prependCommandFlags(description.findings, connectionArgs)}
     const object = queueDescriptionToJson(report)

@@ -58,15 +58,16 @@ const answers: Record<string, unknown> = {
   '/api/operator-policies/orders': [],
 }
 
-function serve() {
+function serve(overrides?: typeof answers) {
   const api = management().persist()
   api
     .get('/api/queues/orders')
     .query(({page}) => page === '1')
     .reply(200, {items: [queue]})
-  for (const [path, body] of Object.entries(answers))
+  for (const [path, body] of Object.entries({...answers, ...overrides}))
     api
       .get(path)
+      .optionally(overrides !== undefined)
       .query(true)
       .reply(200, body as object)
 }
@@ -82,6 +83,20 @@ describe('describe_queue', () => {
     const json = JSON.parse((await run('describe_queue', 'remote', '--formatter', 'json')).stdout)
     expect(json).toMatchObject({state: 'down', rates: '', consumers: ''})
     expect(json.messages).not.toEqual(expect.any(Number))
+  })
+
+  it.each([
+    ['a queue without statistics', {}, 'basic', 'unknown', ''],
+    ['a broker that collects none', {consumers: 0}, 'none', 'unknown', ''],
+    ['an unused queue', {consumers: 0}, 'basic', '0.0 published', {publish: 0}],
+  ])('tells unknown rates from 0 for %s', async (_, statistics, mode, text, rates) => {
+    serve({
+      '/api/queues/orders/invoices': statistics,
+      '/api/overview': {rabbitmq_version: '4.3.6', node: 'rabbit@one', rates_mode: mode, object_totals: {queues: 5000}},
+    })
+    expect((await run('describe_queue', '-p', vhost, name)).stdout).toContain(`per second     ${text}`)
+    const {stdout} = await run('describe_queue', '-p', vhost, name, '--formatter', 'json')
+    expect(JSON.parse(stdout)).toMatchObject({rates})
   })
 
   it('shows all about a queue to people', async () => {

@@ -40,6 +40,10 @@ export const areCollected = async (client: HttpClient): Promise<boolean> =>
 export const hasStatistics = async (client: HttpClient) =>
   !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats
 
+/** Whether message rates are collected, which `management.rates_mode = none` turns off: `GET /api/overview`. */
+export const hasRates = async (client: HttpClient) =>
+  (await client.get<{rates_mode?: string}>('/overview', {columns: 'rates_mode'})).rates_mode !== 'none'
+
 /**
  * Checks that management statistics are enabled: `GET /api/overview`. Without them, most endpoints omit fields or whole
  * objects instead of failing, so call it before reporting that something is absent.

@@ -17,8 +17,10 @@ import {formatPolicyBlocker} from './health/policies.js'
 /** The data that `describe_queue` prints. */
 export interface QueueDescription {
   queue: QueueDetails
-  /** Whether its consumers and rates are known, which takes a running queue and statistics. */
+  /** Whether its consumers are known, which takes a running queue and statistics. */
   hasKnownActivity: boolean
+  /** If so, a missing rate is 0: the broker omits the rates of events that have not occurred. */
+  hasKnownRates: boolean
   retention: Retention
   /**
    * The change in queue length over the last minute, in messages per second. Negative if the queue is shrinking;
@@ -45,9 +47,10 @@ export interface ConsumerDescription {
 }
 
 /** Describes a queue, including the findings of `queueRules`. Sends no requests. */
-export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueDescription {
+export function describeQueue(snapshot: Snapshot, details: QueueDetails, collectsRates: boolean): QueueDescription {
   const {vhost, name, type} = details
   const hasKnownActivity = isAvailable(details) && !snapshot.lacksStatistics
+  const hasStatistics = details.message_stats !== undefined || details.consumers !== undefined
   const listed = snapshot.queues.find((candidate) => candidate.name === name)
   // A new queue has no statistics, and so no count, until its first consumer would be listed too.
   const queue: QueueSnapshot = hasKnownActivity
@@ -69,6 +72,7 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
   return {
     queue: details,
     hasKnownActivity,
+    hasKnownRates: hasKnownActivity && hasStatistics && collectsRates,
     retention,
     ...(growth !== undefined && {growth}),
     ...(policy && {policy: policy.name}),

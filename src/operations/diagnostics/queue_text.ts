@@ -57,7 +57,7 @@ function toSummaryEntries(description: QueueDescription): DescriptionListItem[] 
     growth === undefined ? undefined : ['growth', formatGrowth(growth)],
     [
       'per second',
-      description.hasKnownActivity
+      description.hasKnownRates
         ? `${formatPerSecond(publish)} published, ${formatPerSecond(deliver)} delivered, ${formatPerSecond(ack)} acknowledged`
         : 'unknown',
     ],
@@ -144,7 +144,7 @@ export function queueDescriptionToJson(description: QueueDescription): JsonObjec
   const {consumer_details: _consumers, messages_details: _lengths, message_stats: _stats, ...queueFields} = queue
   return {
     ...(queueFields as unknown as JsonObject),
-    rates: description.hasKnownActivity ? {...getRates(queue), messages: growth ?? null} : null,
+    rates: description.hasKnownRates ? {...getRates(queue), messages: growth ?? null} : null,
     policy: policy ?? null,
     operator_policy: operatorPolicy ?? null,
     effective_policy_definition: description.policyDefinition,
