@@ -6,6 +6,6 @@ export const trustJournalFlag = {
     multiple: true,
     helpValue: '<checksum>',
     summary:
-      'Confirm the recovery of an interrupted run whose journal rmqctl cannot verify; the refusal shows the checksum',
+      'Confirm the recovery of an interrupted run that rmqctl cannot verify, or that the command does not select; the refusal shows the checksum',
   }),
 }

@@ -38,7 +38,7 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   if (!via) {
     if (reason === undefined) throw new ConfigError('--via-always needs --via, RMQCTL_VIA or the profile key via.')
     throw new ToolError(
-      `${name} must run ${tool} on the node, because ${reason}: set --via, RMQCTL_VIA or the profile key via, for example --via ${shellQuote('ssh {host} {command}')}.`,
+      `${name} must run ${tool} on the node, because ${reason}: add an option such as --via ${shellQuote('ssh {host} {command}')}, or set via in the profile or environment (RMQCTL_VIA) that supplies the URL.`,
       'unavailable',
     )
   }

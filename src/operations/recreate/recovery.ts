@@ -80,7 +80,10 @@ async function findDistrustReason(client: HttpClient, stored: StoredJournal, {in
   if (!(await isVerified(client, stored)))
     return `its journal cannot be verified: an earlier version of rmqctl or any policymaker may have written it (if it is forged, run clear_global_parameter ${stored.name})`
   const unselected = stored.journal.items.find((item) => !includes(item))
-  return unselected && `this command does not select the ${unselected.kind} ${quoteName(unselected.name)}`
+  return (
+    unselected &&
+    `this command does not select the ${unselected.kind} ${quoteName(unselected.name)} (to resume the replacement, run its command again)`
+  )
 }
 
 /** Reads the state of the items of a journal, with one listing for each kind. */

@@ -417,7 +417,10 @@ describe('with an interrupted run', () => {
       interrupt()
       broker.addQueue('other', [], classic)
       const refusal = await rerun()
-      expect(refusal).toMatchObject({exitCode: 2, stderr: expect.stringContaining("does not select the queue 'other'")})
+      expect(refusal).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining("does not select the queue 'other' (to resume"),
+      })
       expect(await rerun(...readConfirmation(refusal))).toMatchObject({exitCode: 0})
       expect(['orders', 'other'].map((name) => broker.queues.get(name)?.type)).toEqual(['quorum', 'classic'])
     })
