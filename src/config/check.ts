@@ -48,6 +48,7 @@ export async function checkProfiles(context: Context, profiles: Profiles): Promi
         message: `${file} must contain only tables, one for each profile.`,
       })
   }
+  findings.push(...checkInheritedUrl(profiles))
   findings.push(...(await checkCurrentProfile(profiles)))
   findings.push(...(await checkRabbitmqadminProfiles(context, profiles)))
   return findings
@@ -106,6 +107,16 @@ export async function checkProfile(
     findings.push({profile, status: 'warning', message})
   }
   return findings
+}
+
+/** Warns about the profiles that cannot use the API, because they do not inherit the URL of the default profile. */
+function checkInheritedUrl({tables}: Profiles): ConfigFinding[] {
+  const defaults = tables.get('default')
+  if (!isTable(defaults) || defaults.url === undefined) return []
+  const message = 'It sets via or node, so it does not inherit the url of the default profile: add a url to it.'
+  return [...tables]
+    .filter(([, table]) => isTable(table) && !table.url && !table.via_always && (table.via || table.node))
+    .map(([profile]) => ({profile, status: 'warning', message}))
 }
 
 const credentialKeys: readonly SettingKey[] = [

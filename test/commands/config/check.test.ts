@@ -24,6 +24,13 @@ async function check(text: string, mode = 0o600, ...words: string[]) {
 }
 
 describe('config check', () => {
+  it('warns about a profile that does not inherit the default URL', async () => {
+    const {rows} = await check('[default]\nurl = "https://x"\n[a]\nvia = "sh"\n[b]\nvhost = "b"')
+    expect(rows.filter(([, , status]) => status !== 'ok')).toEqual([
+      ['a', '', 'warning', expect.stringContaining('add a url')],
+    ])
+  })
+
   it('accepts settings that can be used', async () => {
     writeFileSync(join(config.folder, 'password'), 's3cret\n')
     const text = `[a]
