@@ -38,6 +38,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/temporary_shovels': ['3.13.7', '4.2.5', '4.3'],
   'safety/untrusted_journals': ['3.10.8', '4.2.5', '4.3'],
   'safety/upgrade': ['3.13.7'],
+  'safety/without_rates': ['3.10.8', '4.2.5'],
 
   'cluster/doctor': ['3.13.7'],
   'cluster/failover': ['3.10.8'],

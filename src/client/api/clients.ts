@@ -7,6 +7,7 @@ import * as consumers from './consumers.js'
 import * as exchanges from './exchanges.js'
 import {countPolls, findPollingChannels, pollFields} from './polling.js'
 import * as queues from './queues.js'
+import {hasRates} from './statistics.js'
 
 /** A client that consumes from a queue, or may poll it or publish to it. */
 export interface QueueClient {
@@ -138,13 +139,15 @@ const toQueueClient = ({user, name, connection_details: connection}: Channel): Q
 /**
  * Lists the clients that may be publishing to the default exchange of a virtual host:
  * `GET /api/exchanges/{vhost}/amq.default` and `GET /api/channels`. The API does not report the target queue. Returns
- * an empty array if the exchange has not been used.
+ * an empty array if the exchange has not been used. If the broker collects no message rates, every client may.
  */
 export async function listDefaultExchangePublishers(client: HttpClient, vhost: string): Promise<QueueClient[]> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}
-  if (!stats?.publish_in) return []
+  const isUsed = Boolean(stats?.publish_in)
+  if (!isUsed && (await hasRates(client))) return []
   return (await channels.list(client, [...channelFields, 'message_stats.publish']))
-    .filter((channel) => channel.vhost === vhost && channel.message_stats?.publish && isRealUser(channel.user))
+    .filter((channel) => channel.vhost === vhost && isRealUser(channel.user))
+    .filter((channel) => !isUsed || channel.message_stats?.publish)
     .map(toQueueClient)
 }
 

@@ -22,7 +22,7 @@ import {listWithTotals} from './queues.js'
 import {bindingFields} from './routing.js'
 import * as session from './session.js'
 import type * as shovels from './shovels.js'
-import {hasStatistics} from './statistics.js'
+import {hasRates, hasStatistics} from './statistics.js'
 
 /**
  * A point-in-time view of the parts of a cluster that are visible to the user. Rates cover the last 20 seconds and are
@@ -51,6 +51,8 @@ export interface Snapshot {
   hidden: string[]
   /** Whether statistics are disabled, so that consumers, channels, rates and the details of nodes are unknown. */
   lacksStatistics?: boolean
+  /** Whether `management.rates_mode` is `none`. */
+  lacksRates?: boolean
   /** Whether it has only what concerns one queue, and so may lack the queues that dead-letter to that one. */
   isPartial?: boolean
 }
@@ -152,7 +154,11 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
  * @param vhost defaults to all virtual hosts visible to the user
  */
 export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<Snapshot> {
-  const [caller, hasStats] = await Promise.all([session.whoami(client), hasStatistics(client)])
+  const [caller, hasStats, collectsRates] = await Promise.all([
+    session.whoami(client),
+    hasStatistics(client),
+    hasRates(client),
+  ])
   const hidden: string[] = []
   const ifVisible = <T>(resource: string, request: Promise<T[]>) => listIfVisible(resource, request, hidden)
   const list = createSnapshotLists(client, vhost, hidden)
@@ -182,6 +188,7 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
     ...{version, alarms, nodes, consumers, connections, exchanges, bindings, policies, operatorPolicies},
     hidden: hidden.sort(),
     lacksStatistics: !hasStats,
+    lacksRates: !collectsRates,
     unsynchronisedQueues,
     queues: queuesWithConsumers,
     channels,

@@ -8,6 +8,7 @@ import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
 import {describeOutage, sumOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import * as session from '../../../client/api/session.js'
+import {hasRates} from '../../../client/api/statistics.js'
 import {listWithUnknownBindings} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
@@ -170,9 +171,10 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
   const alternateExchanges = changes.some(({kind}) => kind === exchange)
     ? await listAlternateExchanges(client, name)
     : new Set()
-  const hasPublishActivity = async ({kind, item}: Change) =>
+  const mayHavePublishers = async ({kind, item}: Change) =>
     kind === exchange &&
-    (await exchanges.find(client, name, String(item.name)))?.message_stats?.publish_in !== undefined
+    ((await exchanges.find(client, name, String(item.name)))?.message_stats?.publish_in !== undefined ||
+      !(await hasRates(client)))
   const deliveryLimitRisks = await findDeliveryLimitRisks(client, name, changes)
   const startedAt = clock.now()
   for (const change of changes) {
@@ -185,7 +187,7 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
     const risks = receivesDeadLetters ? ['messages dead-lettered during the replacement may be lost'] : []
     if (change.kind === exchange && alternateExchanges.has(change.item.name))
       risks.push('messages routed during the replacement may be lost, because it is an alternate exchange')
-    else if (await hasPublishActivity(change)) risks.push('messages published during the replacement may be lost')
+    else if (await mayHavePublishers(change)) risks.push('messages published during the replacement may be lost')
     for (const liveBinding of change.bindings ?? [])
       for (const [argument, reason] of findUnpublishableHeaders(liveBinding.arguments as JsonObject))
         risks.push(`a binding cannot be restored exactly, because its argument '${argument}' ${reason}`)

@@ -4,7 +4,7 @@ import {lacksStatistics} from '../../../client/api/nodes.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {formatSize} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster_view.js'
-import type {DiagnosticRule} from '../finding.js'
+import type {DiagnosticRule, RuleFinding} from '../finding.js'
 import {isBlocked} from './clients.js'
 
 export const alarmRule: DiagnosticRule<ClusterView> = {
@@ -77,11 +77,16 @@ export const noStatisticsRule: DiagnosticRule<ClusterView> = {
       const message = `Consumers, clients, rates and network partitions were not checked: ${statisticsDisabledReason}`
       return [{objects: [], message}]
     }
-    return snapshot.nodes.filter(lacksStatistics).map(({name}) => ({
-      objects: [{kind: 'node', name}],
-      message:
-        'reports no statistics, so its version, clients and network partitions were not checked: make sure that rabbitmq_management_agent runs on it',
-    }))
+    const findings = snapshot.nodes.filter(lacksStatistics).map(
+      ({name}): RuleFinding => ({
+        objects: [{kind: 'node', name}],
+        message:
+          'reports no statistics, so its version, clients and network partitions were not checked: make sure that rabbitmq_management_agent runs on it',
+      }),
+    )
+    if (snapshot.lacksRates)
+      findings.push({objects: [], message: 'Message rates were not checked, because management.rates_mode is none'})
+    return findings
   },
 }
 
