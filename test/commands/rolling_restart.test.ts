@@ -549,7 +549,10 @@ Notes:
     })
 
     it('that has taken over stops this one', async () => {
-      afterRestartOf('mq1', () => cluster.globalParameters.set(rival, rivalJournal()))
+      afterRestartOf('mq1', () => {
+        cluster.users.set(rival, {name: rival, tags: ['checksum']})
+        cluster.globalParameters.set(rival, rivalJournal())
+      })
       expect(await restartAll(...via())).toMatchObject({
         exitCode: 3,
         stderr: expect.stringContaining('another rolling restart'),
@@ -561,6 +564,12 @@ Notes:
     it('that a policymaker has made up does not stop this one', async () => {
       cluster.users.clear()
       cluster.globalParameters.set('rmqctl-restarting-x', {a: 1})
+      afterRestartOf('mq1', () => cluster.globalParameters.set(rival, rivalJournal()))
+      expect(await restartAll()).toMatchObject({exitCode: 0})
+      expect([cluster.events, cluster.users.size]).toEqual([allRestarts, 0])
+    })
+
+    it('whose journal a policymaker has deleted and writes again does not stop this one', async () => {
       afterRestartOf('mq1', () => cluster.globalParameters.set(rival, rivalJournal()))
       expect(await restartAll()).toMatchObject({exitCode: 0})
       expect([cluster.events, cluster.users.size]).toEqual([allRestarts, 0])

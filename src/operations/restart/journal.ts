@@ -153,7 +153,10 @@ export class RestartJournal {
   /** Takes the lease, and replaces the journals of the predecessors. @throws RivalRun */
   async open(): Promise<void> {
     await this.save()
-    for (const {name} of this.predecessors) await this.#delete(name)
+    // With a checksum store that has lost its journal, a policymaker could pose as another run.
+    const stores = (await users.list(this.client, ['name'])).filter(({name}) => name.startsWith(prefix))
+    for (const name of new Set([...this.predecessors, ...stores].map(({name}) => name)))
+      if (name !== this.name) await this.#delete(name)
     this.#timer = setInterval(() => {
       // While a node restarts, the API may be unreachable.
       if (!this.#pendingWrite) this.save().catch(() => {})
@@ -174,10 +177,7 @@ export class RestartJournal {
     clearInterval(this.#timer)
     await this.#pendingWrite?.catch(() => {})
     if (keepsProgress && !this.#isLost) return this.#write(null)
-    // A run that was killed between two requests may have left a checksum store without a journal.
-    const storeNames =
-      this.#isLost || !this.#timer ? [] : (await users.list(this.client, ['name'])).map(({name}) => name)
-    for (const name of new Set([...storeNames, this.name])) if (name.startsWith(prefix)) await this.#delete(name)
+    await this.#delete(this.name)
   }
 
   async #write(heartbeat: number | null): Promise<void> {
