@@ -57,7 +57,10 @@ export const createPolicyStore = (client: HttpClient, vhost: string, name: strin
 const findIfVisible = <T>(request: Promise<T>): Promise<T | undefined> =>
   ignoreNotFound(request).catch((error) => (isForbidden(error) ? undefined : Promise.reject(error)))
 
-/** Writes the versions of one journal so that, whichever request fails, the broker has the stored version's checksum. */
+/**
+ * Writes the versions of one journal so that, whichever request fails, the broker has the stored version's checksum.
+ * Earlier checksums are removed, because a policymaker could write their versions again.
+ */
 export class ChecksumWriter {
   /** The checksums of the versions that the broker may have. */
   #candidates: string[]
@@ -70,12 +73,17 @@ export class ChecksumWriter {
 
   /** Stores a checksum if it has changed, and then calls `writeJournal`. Calls must not overlap. */
   async write(store: ChecksumStore, checksum: string, writeJournal: () => Promise<unknown>): Promise<void> {
-    if (checksum !== this.#lastStored) {
-      this.#candidates = [...new Set([...this.#candidates, checksum])]
-      await store.write(this.#candidates)
-      this.#lastStored = checksum
-    }
+    await this.#store(store, [...new Set([...this.#candidates, checksum])])
     await writeJournal()
-    this.#candidates = [checksum]
+    await this.#store(store, [checksum])
+  }
+
+  async #store(store: ChecksumStore, checksums: string[]): Promise<void> {
+    this.#candidates = checksums
+    if (checksums.join() === this.#lastStored) return
+    // A request that fails may still take effect.
+    this.#lastStored = undefined
+    await store.write(checksums)
+    this.#lastStored = checksums.join()
   }
 }

@@ -1,4 +1,4 @@
-import {afterEach, beforeAll, describe, expect, it} from 'vitest'
+import {afterEach, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
 import {checksumOf, type Journal} from '../../src/operations/recreate/journal.js'
 import type {Broker} from '../helpers/broker/index.js'
@@ -6,9 +6,16 @@ import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {applySuggestion} from '../helpers/live/doctor.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {createUnreadableValue, createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {getConnectionLimit, ids, listJournalNames, readConfirmation, runUntil} from './interruptions.js'
+import {
+  createConsumedQueue,
+  getConnectionLimit,
+  ids,
+  listJournalNames,
+  readConfirmation,
+  runUntil,
+} from './interruptions.js'
 
 let broker: Broker
 /** The same broker, for a policymaker whose only virtual host is `team`. */
@@ -24,7 +31,8 @@ beforeAll(async () => {
 })
 afterEach(async () => {
   for (const {name} of await sendRequest(tenant, 'GET', '/global-parameters?columns=name'))
-    if (name.startsWith('rmqctl-')) await sendRequest(tenant, 'DELETE', `/global-parameters/${name}`)
+    if (name.startsWith('rmqctl-'))
+      await sendRequest(tenant, 'DELETE', `/global-parameters/${encodeURIComponent(name)}`)
 })
 
 const journalName = 'rmqctl-replacing-x'
@@ -94,8 +102,19 @@ describe('a journal that a tenant writes', () => {
     await sendRequest(broker, 'DELETE', '/user-limits/tenant/max-connections')
   })
 
+  it('adds no line to the output', async () => {
+    await forge(1, `${journalName}%0Aforged`)
+    await forgeWithChecksum({vhost: 'team', items: [{...toItem('team'), name: 'a\nforged'}], keptOut: []})
+    for (const args of [['doctor'], ['apply', '--abort']]) {
+      const {stdout, stderr} = await rmqctl(...args, '-p', 'team')
+      expect(stdout + stderr).toContain('forged')
+      expect.soft(stdout + stderr).not.toMatch(/^forged/m)
+    }
+  })
+
   it.each([
     ['malformed', '{"a":1}'],
+    ['for a vhost too long for a URL', JSON.stringify({vhost: '€'.repeat(1024), items: [], keptOut: [{user: 'a'}]})],
     ['nested too deeply to parse', `${'['.repeat(12_000)}1.0${']'.repeat(12_000)}`],
   ])('stops no command if it is %s', async (label, json) => {
     await createVhost(broker, label)
@@ -126,6 +145,31 @@ describe('the journal of an interrupted run', () => {
     await forge(value, name)
     expect(await rmqctl('convert_queues', '-p', 'altered')).toMatchObject({exitCode: 0})
     expect(await drainQueue(broker, 'altered', 'orders')).toEqual(ids)
+  })
+
+  it('does not accept a deletion that a tenant adds', async () => {
+    await createOrders('pending')
+    await runUntil(broker, ['convert_queues', '-p', 'pending'], /^PUT \/api\/exchanges\/.*-back/, (kill) => kill())
+    const [name] = await listJournalNames(tenant)
+    const {value} = await sendRequest(tenant, 'GET', `/global-parameters/${name}`)
+    await forge({...value, items: [{...value.items[0], pending: {action: 'delete', queue: 'orders'}}]}, name)
+    expect(await rmqctl('apply', '--abort', '-p', 'pending')).toMatchObject({exitCode: 2})
+  })
+
+  it('is not followed once a tenant has restored its previous version', async () => {
+    await createConsumedQueue(broker, 'replayed')
+    const args = ['convert_queues', '-p', 'replayed']
+    await runUntil(broker, [...args, '--disconnect'], /^DELETE \/api\/connections/, (kill) => kill())
+    const [name] = await listJournalNames(tenant)
+    const {value} = await sendRequest(tenant, 'GET', `/global-parameters/${name}`)
+    await forge({...value, keptOut: [{user: 'replayed'}]}, name)
+    const abort = async () => [
+      (await rmqctl(...args, '--abort')).exitCode,
+      await getConnectionLimit(broker, 'replayed'),
+    ]
+    expect(await abort()).toEqual([2, 0])
+    await forge(value, name)
+    expect(await abort()).toEqual([0, 7])
   })
 
   it('is reconstructed by --abort once a tenant has deleted it', async () => {
@@ -188,6 +232,21 @@ describe('a shovel', () => {
     expect(await runRmqctl(broker, [...apply, '-'], {...asRmqctl, stdin})).toMatchObject({exitCode: 0})
     expect(await sendRequest(broker, 'GET', path)).toMatchObject({value})
     expect(await drainQueue(broker, 'exported', 'orders')).toEqual(ids)
+  })
+
+  it('that is too large to read stops no command in another vhost', async () => {
+    await createOrders('neighbour')
+    const path = '/parameters/shovel/team/large'
+    const value = {'src-uri': toRemoteUri('far'), 'src-queue': 'x', 'dest-uri': 'amqp:///team', 'reconnect-delay': 0}
+    await sendRequest(tenant, 'PUT', path, {value: {...value, 'src-queue-args': createUnreadableValue()}})
+    onTestFinished(() => sendRequest(tenant, 'DELETE', path))
+    for (const command of ['convert_queues', 'list_parameters'])
+      expect(await rmqctl(command, '-p', 'neighbour')).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, 'neighbour', 'orders')).toEqual(ids)
+    expect(await rmqctl('list_parameters', '-p', 'team')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining(path),
+    })
   })
 
   it('whose remote end has the same names is left alone', async () => {

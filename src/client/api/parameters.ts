@@ -20,9 +20,25 @@ export interface GlobalParameter {
   value: Json
 }
 
-/** Lists the runtime parameters of all virtual hosts visible to the user: `GET /api/parameters`. */
-export const list = (client: HttpClient) =>
-  client.list<Parameter>('/parameters', {}, {component: 'string', name: 'string'})
+/**
+ * Lists the runtime parameters of all virtual hosts visible to the user: `GET /api/parameters`. Any policymaker can make
+ * that response too large or too deep to read; they then come from `GET /api/parameters/{component}/{vhost}/{name}`.
+ *
+ * @param requiredVhosts those whose parameters must be readable; `undefined` for all. Other unreadable ones are omitted.
+ * @throws ToolError (69) with the path of a required parameter that is unreadable
+ */
+export async function list(client: HttpClient, requiredVhosts?: readonly string[]): Promise<Parameter[]> {
+  const shape = {component: 'string', name: 'string'} as const
+  const all = await ifReadable(client.list<Parameter>('/parameters', {}, shape))
+  if (all) return all
+  const result: Parameter[] = []
+  for (const each of await client.list<Parameter>('/parameters', {columns: 'vhost,component,name'}, shape)) {
+    const isRequired = requiredVhosts?.includes(each.vhost) ?? true
+    const parameter = await (isRequired ? find(client, each) : ifReadable(find(client, each)))
+    if (parameter) result.push(parameter)
+  }
+  return result
+}
 
 /**
  * Lists the runtime parameters of a virtual host, filtered from `GET /api/parameters`.
@@ -31,7 +47,7 @@ export const list = (client: HttpClient) =>
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listInVhost(client: HttpClient, vhost: string): Promise<Parameter[]> {
-  const parameters = (await list(client)).filter((parameter) => parameter.vhost === vhost)
+  const parameters = (await list(client, [vhost])).filter((parameter) => parameter.vhost === vhost)
   if (parameters.length === 0) await assertVhostExists(client, vhost)
   return parameters
 }

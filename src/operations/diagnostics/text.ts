@@ -6,6 +6,7 @@ import {pluralize} from '../../lib/text.js'
 import {red, yellow} from '../../output/colors.js'
 import {getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
 import {wrapText} from '../../output/width.js'
 import {type Finding, type FindingSubject, isError, type Severity} from './finding.js'
 
@@ -47,7 +48,7 @@ export function formatFindings(findings: readonly Finding[], {width, colorize, i
       for (const line of otherLines) lines.push(indent + line)
       for (const client of truncateClientList(clients.map(formatApplication), isVerbose))
         for (const line of wrapText(client, Math.max(20, width - categoryWidth - 2))) lines.push(`${indent}  ${line}`)
-      if (command) lines.push(`${indent}  ${formatCommand(command)}`)
+      if (command) lines.push(`${indent}  ${escapeLineForTerminal(formatCommand(command))}`)
     }
     const omittedCount = ruleFindings.length - visibleFindings.length
     if (omittedCount > 0)

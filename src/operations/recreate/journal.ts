@@ -80,14 +80,9 @@ export const listJournals = async (client: HttpClient): Promise<StoredJournal[]>
 /** Whether a journal asks for nothing. It is empty while its checksum store is created or deleted. */
 export const isEmpty = ({items, keptOut}: Journal): boolean => items.length === 0 && keptOut.length === 0
 
-/** Omits the owner and the pending requests, which change often. A recovery checks the latter against the broker. */
+/** Omits the owner, which decides nothing in a recovery. */
 export const checksumOf = ({name, journal}: StoredJournal): string =>
-  computeChecksum({
-    ...journal,
-    name,
-    owner: undefined,
-    items: journal.items.map((item) => ({...item, pending: undefined})),
-  })
+  computeChecksum({...journal, name, owner: undefined})
 
 /** Only an administrator may change the limits of a user and the settings of a virtual host. */
 export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
@@ -98,6 +93,21 @@ export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJourn
 /** Whether a journal was written by a user who could make its changes without it. False for 1.0.0-rc.3 and earlier. */
 export const isVerified = async (client: HttpClient, stored: StoredJournal): Promise<boolean> =>
   isEmpty(stored.journal) || (await checksumStoreOf(client, stored).read()).includes(checksumOf(stored))
+
+/**
+ * Returns a journal if it is verified, or else a later version that is: an active run may have replaced the journal and
+ * its checksum since it was read.
+ */
+export async function findVerified(
+  client: HttpClient,
+  stored: StoredJournal,
+  retries = 5,
+): Promise<StoredJournal | undefined> {
+  if (await isVerified(client, stored)) return stored
+  const latest = (await listJournals(client)).find(({name}) => name === stored.name)
+  if (!latest || retries === 0 || checksumOf(latest) === checksumOf(stored)) return undefined
+  return findVerified(client, latest, retries - 1)
+}
 
 /** Quotes a name from a journal, so that it cannot add a line to the output. */
 export const quoteName = (name: string): string => `'${escapeLineForTerminal(name)}'`

@@ -19,6 +19,8 @@ export function isJournal(value: unknown): boolean {
 
 function isItem({kind, vhost, name, from, to, bindings = [], pending}: JsonObject): boolean {
   if ((kind !== 'queue' && kind !== 'exchange') || !isName(name) || isRmqctlObject(name)) return false
+  // The broker would strip the newlines and act on another object.
+  if (/[\r\n]/.test(name)) return false
   const isOwnBinding = (binding: JsonObject) =>
     binding.vhost === vhost &&
     binding.destination === name &&
@@ -50,7 +52,7 @@ function isDefinition(value: Value): boolean {
 
 /** Whether a value can be a segment of a request's path. */
 const isName = (value: Value): value is string =>
-  typeof value === 'string' && !['', '.', '..'].includes(value) && value.length <= 1024
+  typeof value === 'string' && !['', '.', '..'].includes(value) && Buffer.byteLength(value) <= 1024
 
 const isInteger = (value: Value) => typeof value === 'bigint' || Number.isInteger(value)
 

@@ -9,7 +9,7 @@ import {escapeLineForTerminal} from '../../output/terminal.js'
 import {listBlockedUsers} from './block_clients.js'
 import {matchesExchange} from './exchange.js'
 import {type ItemRef, type ReplacementItem, temporaryObjectName} from './item.js'
-import {checksumOf, describeJournal, isVerified, type Journal, quoteName, type StoredJournal} from './journal.js'
+import {checksumOf, describeJournal, findVerified, type Journal, quoteName, type StoredJournal} from './journal.js'
 import {definitionFields, matchesDefinition} from './queues/definition.js'
 
 /** The objects that a command line names. */
@@ -52,9 +52,11 @@ export interface UnfinishedRun extends StoredJournal {
  */
 export async function inspectRun(
   client: HttpClient,
-  stored: StoredJournal,
+  listed: StoredJournal,
   selection: Selection,
 ): Promise<UnfinishedRun> {
+  const verified = await findVerified(client, listed)
+  const stored = verified ?? listed
   const {journal} = stored
   const vhostNames = (await vhosts.list(client, ['name'])).map(({name}) => name)
   const hasVhost = vhostNames.includes(journal.vhost)
@@ -68,16 +70,16 @@ export async function inspectRun(
   return {
     ...stored,
     checksum: checksumOf(stored),
-    distrustReason: await findDistrustReason(client, stored, selection),
+    distrustReason: findDistrustReason(stored, verified !== undefined, selection),
     objects: hasVhost ? await inspectObjects(client, journal) : [],
     leaseVhost: hasVhost ? journal.vhost : (vhostNames[0] ?? journal.vhost),
     blockedUsers: isAdministrator ? await listBlockedUsers(client, journal.keptOut) : [],
   }
 }
 
-async function findDistrustReason(client: HttpClient, stored: StoredJournal, {includes}: Selection) {
+function findDistrustReason(stored: StoredJournal, isVerified: boolean, {includes}: Selection) {
   if (stored.isReconstructed) return 'its journal is missing, so check list_user_limits for users that it has blocked'
-  if (!(await isVerified(client, stored)))
+  if (!isVerified)
     return `its journal cannot be verified: an earlier version of rmqctl or any policymaker may have written it (if it is forged, run clear_global_parameter ${stored.name})`
   const unselected = stored.journal.items.find((item) => !includes(item))
   return (

@@ -12,8 +12,8 @@ import {
   checksumOf,
   checksumStoreOf,
   describeJournal,
+  findVerified,
   isEmpty,
-  isVerified,
   type Journal,
   journalPrefix,
   journalPurpose,
@@ -195,7 +195,7 @@ async function listConflicts(client: HttpClient, {name, journal}: StoredJournal)
   const conflicts: StoredJournal[] = []
   for (const other of await listJournals(client)) {
     if (other.name === name || !areConflicting(journal, other.journal)) continue
-    if (other.journal.vhost === journal.vhost || (await isVerified(client, other))) conflicts.push(other)
+    if (other.journal.vhost === journal.vhost || (await findVerified(client, other))) conflicts.push(other)
   }
   return conflicts
 }

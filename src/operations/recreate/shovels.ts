@@ -16,9 +16,9 @@ import {quoteName} from './journal.js'
 /** The runtime parameter of a dynamic shovel. Its value may contain passwords. */
 export type Shovel = parameters.Parameter
 
-/** Lists the dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters`. */
+/** Lists the readable dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters`. */
 export const listShovels = async (client: HttpClient): Promise<Shovel[]> =>
-  (await parameters.list(client)).filter(({component}) => component === 'shovel')
+  (await parameters.list(client, [])).filter(({component}) => component === 'shovel')
 
 const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost && a.name === b.name
 

@@ -19,3 +19,7 @@ export async function createVhost(broker: Broker, vhost: string, users = ['guest
   for (const user of users)
     await sendRequest(broker, 'PUT', `/permissions/${segment}/${user}`, {configure: '.*', write: '.*', read: '.*'})
 }
+
+/** Returns an object that the broker stores, but that has more distinct fields than rmqctl reads in a response. */
+export const createUnreadableValue = () =>
+  Object.fromEntries(Array.from({length: 20_000}, (_, index) => [`field-${index}`, 'x'.repeat(40)]))

@@ -44,7 +44,7 @@ export const parameter: Kind = {
   normalize: ({vhost, component, name, value}) =>
     ({vhost, component, name, value: unwrapSingleUris(value ?? {})}) as JsonObject,
   async list(client, vhosts) {
-    const liveParameters = (await parameters.list(client)) as unknown as JsonObject[]
+    const liveParameters = (await parameters.list(client, vhosts)) as unknown as JsonObject[]
     return liveParameters
       .filter((item) => vhosts.includes(String(item.vhost)) && !excludedComponents.has(String(item.component)))
       .map((item) => parameter.normalize(item))

@@ -25,7 +25,7 @@ export async function finishEarlierMoves(client: HttpClient, source: ResourceRef
   const selectNames = (objects: {name: string}[]) => objects.map(({name}) => name).filter((name) => pattern.test(name))
   // The policymakers of other virtual hosts can give their parameters any name.
   const isSourceShovel = ({vhost, component}: parameters.Parameter) => vhost === source.vhost && component === 'shovel'
-  const listShovels = async () => selectNames((await parameters.list(client)).filter(isSourceShovel))
+  const listShovels = async () => selectNames((await parameters.list(client, [source.vhost])).filter(isSourceShovel))
   const [exchangeNames, queueNames, policyNames, shovelNames] = await Promise.all([
     exchanges.list(client, vhost, ['name']).then(selectNames),
     queues.listByPrefix(client, vhost, 'rmqctl-move-').then(selectNames),

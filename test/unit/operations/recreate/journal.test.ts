@@ -1,5 +1,6 @@
-import {it} from 'vitest'
+import {expect, it} from 'vitest'
 
+import {checksumOf, findVerified} from '../../../../src/operations/recreate/journal.js'
 import {ReplacementRun} from '../../../../src/operations/recreate/run.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 
@@ -25,4 +26,15 @@ it('notes of a run are written again after a failure', async () => {
     mayWrite = true
     await job.saveJournal()
   })
+})
+
+it('a journal that an active run has rewritten since it was read is not taken for a forged one', async () => {
+  const name = 'rmqctl-replacing-x'
+  const listed = {name, journal: {vhost: '/', items: [], keptOut: [{user: 'app'}]}}
+  const latest = {name, journal: {...listed.journal, keptOut: [{user: 'app', limit: 7}]}}
+  const port = await servers.http(({url = ''}, response) => {
+    const body = url.includes('global') ? [{name, value: latest.journal}] : {name, tags: [checksumOf(latest)]}
+    return response.writeHead(200, brokerHeaders).end(JSON.stringify(body))
+  })
+  expect(await findVerified(open(`http://127.0.0.1:${port}`), listed)).toEqual(latest)
 })
