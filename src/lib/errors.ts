@@ -63,10 +63,13 @@ export class ToolError extends Error {
   }
 }
 
-/** Problems in the input (65), one per line. */
+/** Problems, one per line. By default they are in the input (65). */
 export class ProblemList extends ToolError {
-  constructor(readonly lines: readonly string[]) {
-    super(lines.join('\n'), 'dataError', {layout: lines.length > 1 ? 'block' : 'inline'})
+  constructor(
+    readonly lines: readonly string[],
+    exit: ExitName = 'dataError',
+  ) {
+    super(lines.join('\n'), exit, {layout: lines.length > 1 ? 'block' : 'inline'})
   }
 }
 

@@ -54,7 +54,7 @@ export class Io {
   readonly redactor: Redactor
   /** The secrets that can appear only in requests, and in the broker's reasons for rejecting them. */
   readonly requestRedactor: Redactor
-  /** Whether messages may quote a definitions file. Each is then escaped as one line, also in a log. */
+  /** Whether messages may quote a definitions file or a tenant's shovel. Each is then escaped as one line, also in a log. */
   hasUntrustedInput = false
   /** The `Io` of the process, for prompts and notices that must not be buffered. */
   readonly root: Io

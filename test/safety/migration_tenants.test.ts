@@ -1,8 +1,8 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {createUnreadableValue, createVhost, sendRequest} from '../helpers/live/requests.js'
 import {blue, green, runMigrate, useClusters} from './migration_clusters.js'
 
 useClusters()
@@ -96,6 +96,26 @@ describe('a policymaker of one virtual host on the new cluster', {timeout: 600_0
     expect(await listShovelUsers()).toEqual([])
   })
 
+  it('cannot stop the migration of another one with parameters that are too large to read', async () => {
+    const large = createUnreadableValue()
+    await asTenant('PUT', marker, {value: large})
+    const value = {'src-uri': 'amqp://127.0.0.1:1', 'src-queue': 'x', 'dest-uri': 'amqp:///own', 'reconnect-delay': 0}
+    await asTenant('PUT', shovelPath('own'), {value: {...value, 'src-queue-args': large}})
+    for (const step of [['start'], ['switch', '--all'], ['finish']]) await migrate(...step, '-p', 'other')
+  })
+
+  it('cannot add a line to the output with the name of a shovel', async () => {
+    await migrate('start', '-p', 'own')
+    const value = {...(await fetchShovel('own')), 'src-queue': 'jobs\nforged'}
+    await asTenant('PUT', `${shovelPath('own')}%0Aforged`, {value})
+    for (const step of [['status'], ['finish'], ['switch', '--rollback', '--match', 'forged']]) {
+      await migrate('switch', '-p', 'own', 'jobs')
+      const {text} = await runMigrate(...step, '-p', 'own')
+      expect(text).toContain('forged')
+      expect(text).not.toMatch(/^forged/m)
+    }
+  })
+
   it('loses the shared user of a migration that 1.0.0-rc.3 has started', async () => {
     const user = 'rmqctl-migrate-mjhx0k2a-9f31c2d4'
     await migrate('start', '--no-create-user')
@@ -116,5 +136,23 @@ describe('a policymaker of one virtual host on the new cluster', {timeout: 600_0
     }
     expect(await listShovelUsers()).toEqual([])
     expect(await callApi(green, 'GET', marker)).toMatchObject({status: 404})
+  })
+})
+
+describe('the migration of one virtual host', {timeout: 600_000}, () => {
+  it('copies no global parameter, which any policymaker may have written', async () => {
+    const path = '/global-parameters/mqtt_port_to_vhost_mapping'
+    await sendRequest(blue, 'PUT', path, {value: {1883: 'own'}})
+    onTestFinished(() => sendRequest(blue, 'DELETE', path))
+    await migrate('start', '-p', 'other')
+    expect(await callApi(green, 'GET', path)).toMatchObject({status: 404})
+  })
+
+  it('keeps a user that only has the prefix of the shovel users', async () => {
+    const user = 'rmqctl-migrate-ops'
+    await sendRequest(blue, 'PUT', `/users/${user}`, {password: 's3cret', tags: 'administrator'})
+    await sendRequest(blue, 'PUT', `/permissions/other/${user}`, {configure: '.*', write: '.*', read: '.*'})
+    await migrate('start', '-p', 'other')
+    expect(await listShovelUsers()).toContain(user)
   })
 })

@@ -16,6 +16,7 @@ import {fetchMigrationTarget, OldCluster} from '../../operations/migrate/cluster
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
 import {fetchLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
 import {vhost} from '../parser/flags.js'
 import {ApiCommand} from './api.js'
 import type {PlanFlags} from './plan_runner.js'
@@ -90,6 +91,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   protected override async preflight() {
     await preflightMigration(this.old, this.client, this.step)
+    this.io.hasUntrustedInput = true
     this.stored = await fetchLinks(this.old, this.client, this.selectedVhost)
     for (const {vhost, name} of this.stored.ignored)
       this.warn(`shovel '${name}' in vhost '${vhost}' is not part of the migration from ${this.old.name}.`)
@@ -113,7 +115,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   /** Prints the closing sentence, to stderr if stdout is JSON. */
   protected printConclusion(sentence: string): void {
     if (this.formatterName === 'json') this.io.warn(sentence)
-    else this.io.log(sentence)
+    else this.io.log(escapeLineForTerminal(sentence))
   }
 
   /**

@@ -36,9 +36,10 @@ export default class Plan extends MigrationCommand<typeof Plan> {
     }
     const {rabbitmq_version: version} = await overview.get(this.client)
     const findings = await findApplicationChanges(this.old.client, version)
-    if (findings.length > 0)
-      this.io.warn(
-        `On RabbitMQ ${version}:\n${formatFindings(findings, createFindingStyle(this.io.stderr, false)).trimEnd()}`,
-      )
+    if (findings.length === 0) return
+    this.io.warn(`On RabbitMQ ${version}:`)
+    // A warning is escaped as one line, including its colours.
+    const report = formatFindings(findings, {...createFindingStyle(this.io.stderr, false), colorize: String})
+    for (const line of report.trimEnd().split('\n')) this.io.warn(line)
   }
 }

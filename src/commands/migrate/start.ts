@@ -3,7 +3,7 @@ import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migr
 import {planFlags} from '../../cli/base/plan_runner.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import {isPartialFailure, ToolError, UsageError} from '../../lib/errors.js'
+import {isPartialFailure, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
 import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
   findRejectionRisk,
@@ -117,7 +117,7 @@ export default class Start extends MigrationCommand<typeof Start> {
     this.printConclusion(
       `${queues.length === 1 ? '1 queue is' : `${queues.length} queues are`} connected. Messages published on the new cluster are forwarded to ${old.name}.`,
     )
-    if (blockers.length > 0) throw new ToolError(blockers.join('\n'), 'partial')
+    if (blockers.length > 0) throw new ProblemList(blockers, 'partial')
   }
 
   private async connectVhost(vhost: string, queues: readonly QueuePair[], links: readonly MigrationLink[]) {

@@ -15,6 +15,7 @@ import {connect} from '../../config/connect.js'
 import type {ConnectionFlags} from '../../config/layers.js'
 import type {Settings} from '../../config/resolve.js'
 import {ToolError} from '../../lib/errors.js'
+import {toCanonicalJson} from '../../lib/json.js'
 import type {Context} from '../../output/context.js'
 import type {MigrationTarget} from './definitions.js'
 
@@ -76,10 +77,12 @@ export class OldCluster {
 /** The cluster ID alone does not identify a cluster, because importing definitions copies it. */
 async function fetchClusterIdentity(client: HttpClient) {
   const [globalParameters, members] = await Promise.all([
-    parameters.listGlobal(client),
+    parameters.listGlobalByPrefix(client, 'internal_cluster_id'),
     nodes.list(client, ['name', 'running', 'os_pid', 'uptime']),
   ])
-  return {id: globalParameters.find(({name}) => name === 'internal_cluster_id')?.value ?? null, nodes: members}
+  // Any policymaker can replace it with a value of another type.
+  const id = toCanonicalJson(globalParameters.find(({name}) => name === 'internal_cluster_id')?.value)
+  return {id, nodes: members}
 }
 
 /** How much the uptime of one node may differ between two responses, which are not simultaneous. */

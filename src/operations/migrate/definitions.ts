@@ -9,7 +9,8 @@ import {resolveDefaultType} from '../behaviour/clients.js'
 import {describePreservingPolicies} from '../behaviour/policies.js'
 import {listPossibleSettings} from '../behaviour/settings.js'
 import {toExport} from '../definitions/apply/undo.js'
-import {exchange, operatorPolicy, parameter, policy, queue, user, vhost} from '../definitions/kinds/index.js'
+import {globalParameter} from '../definitions/kinds/global_parameters.js'
+import {exchange, kinds, operatorPolicy, parameter, policy, queue, user, vhost} from '../definitions/kinds/index.js'
 import type {DefinitionItem, Kind} from '../definitions/kinds/kind.js'
 import {toPolicyRules} from '../definitions/kinds/policies.js'
 import {toQueueDefinition} from '../definitions/kinds/queues.js'
@@ -60,7 +61,9 @@ export async function translateDefinitions(
   selectedVhost?: string,
 ): Promise<TranslatedDefinitions> {
   const notes: string[] = []
-  const allItems = await fetchUserDefinedItems(clusters.old, selectedVhost)
+  // Global parameters affect all virtual hosts, and the policymakers of any of them can write them.
+  const selectedKinds = kinds.filter((kind) => kind !== globalParameter || selectedVhost === undefined)
+  const allItems = await fetchUserDefinedItems(clusters.old, selectedVhost, selectedKinds)
   await assertAllBindingsListed(
     clusters.old,
     allItems.flatMap(({kind, item}) => (kind === vhost ? [String(item.name)] : [])),

@@ -13,6 +13,9 @@ import type {PasswordCredentials} from './clusters.js'
 const hash = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 24)
 const toVhostPrefix = (vhost: string) => `${migrationPrefix}${hash(vhost)}-`
 
+/** Also matches the names of 1.0.0-rc.3 and earlier. An operator's own user may have the prefix too. */
+const generatedNamePattern = new RegExp(`^${migrationPrefix}([0-9a-f]{24}-[0-9a-f]{24}|[0-9a-z]{8}-[0-9a-f]{8})$`)
+
 export interface ShovelUser {
   name: string
   /** The virtual hosts in which it has permissions. Up to 1.0.0-rc.3, one user served all of them. */
@@ -23,7 +26,7 @@ export interface ShovelUser {
 export async function listShovelUsers(oldClient: HttpClient): Promise<ShovelUser[]> {
   const [allUsers, grants] = await Promise.all([users.list(oldClient, ['name']), permissions.list(oldClient)])
   return allUsers
-    .filter(({name}) => name.startsWith(migrationPrefix))
+    .filter(({name}) => generatedNamePattern.test(name))
     .map(({name}) => ({name, vhosts: grants.filter(({user}) => user === name).map(({vhost}) => vhost)}))
 }
 

@@ -65,7 +65,7 @@ export interface StoredLinks {
  * @throws ToolError (64) if a selected virtual host of the old cluster is linked to another cluster
  */
 export async function fetchLinks(old: OldCluster, newClient: HttpClient, onlyVhost?: string): Promise<StoredLinks> {
-  const candidates = (await parameters.list(newClient)).filter(
+  const candidates = (await parameters.list(newClient, onlyVhost === undefined ? undefined : [onlyVhost])).filter(
     ({vhost, component, name}) =>
       component === 'shovel' && name.startsWith(migrationPrefix) && (onlyVhost ?? vhost) === vhost,
   )

@@ -134,11 +134,14 @@ describe('migrate start', () => {
     ['is not migrating', {'/api/exchanges': []}],
     [
       'is migrating elsewhere',
-      {'/api/users': [{name: 'rmqctl-migrate-2'}], '/api/permissions': [{vhost: '/', user: 'rmqctl-migrate-2'}]},
+      {
+        '/api/users': [{name: 'rmqctl-migrate-mjhx0k2a-22222222'}],
+        '/api/permissions': [{vhost: '/', user: 'rmqctl-migrate-mjhx0k2a-22222222'}],
+      },
     ],
   ])('refuses a third cluster that %s', async (_, blue) => {
     const shovel = createMigrationShovel('a', 'new')
-    shovel.value['src-uri'] = 'amqp://rmqctl-migrate-1:s3cret@old:5672/%2F'
+    shovel.value['src-uri'] = 'amqp://rmqctl-migrate-mjhx0k2a-11111111:s3cret@old:5672/%2F'
     mockClusters({blue: {...blue, '/api/vhosts': [{name: '/'}]}, green: {'/api/parameters': [shovel]}})
     for (const words of [['start'], ['switch', '--all'], ['status'], ['finish']])
       expect([words, await runMigrate(...words)]).toMatchObject([
@@ -147,15 +150,18 @@ describe('migrate start', () => {
       ])
   })
 
-  it('refuses to connect a cluster with itself', async () => {
-    const same = {
-      '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
-      '/api/nodes': [{name: 'rabbit@one', running: true, os_pid: '1', uptime: 5000}],
-    }
-    mockClusters({blue: same, green: same})
-    expect(await runMigrate('start')).toMatchObject({
-      exitCode: 64,
-      stderr: expect.stringContaining('http://blue:15672 is the new cluster itself'),
-    })
-  })
+  it.each(['x', {set: 'by a policymaker'}])(
+    'refuses to connect a cluster with itself if its ID is %j',
+    async (value) => {
+      const same = {
+        '/api/global-parameters': [{name: 'internal_cluster_id', value}],
+        '/api/nodes': [{name: 'rabbit@one', running: true, os_pid: '1', uptime: 5000}],
+      }
+      mockClusters({blue: same, green: same})
+      expect(await runMigrate('start')).toMatchObject({
+        exitCode: 64,
+        stderr: expect.stringContaining('http://blue:15672 is the new cluster itself'),
+      })
+    },
+  )
 })

@@ -54,10 +54,14 @@ export async function fetchLiveState(
  *
  * @param onlyVhost the only virtual host to read; default: all
  */
-export async function fetchUserDefinedItems(client: HttpClient, onlyVhost?: string): Promise<DefinitionItem[]> {
+export async function fetchUserDefinedItems(
+  client: HttpClient,
+  onlyVhost?: string,
+  selectedKinds: readonly Kind[] = kinds,
+): Promise<DefinitionItem[]> {
   const vhostNames = onlyVhost === undefined ? await listVhostNames(client) : [onlyVhost]
   const isSelected = ({kind, item}: DefinitionItem) => kind !== vhost || vhostNames.includes(String(item.name))
-  const live = await fetchLiveState(client, kinds, vhostNames)
+  const live = await fetchLiveState(client, selectedKinds, vhostNames)
   return live
     .list()
     .filter(({kind, item}) => !kind.isBuiltIn?.(item) && item.exclusive !== true)
@@ -66,7 +70,7 @@ export async function fetchUserDefinedItems(client: HttpClient, onlyVhost?: stri
 
 /** Fetches all objects in a virtual host except built-in ones, exclusive queues and rmqctl's internal objects. */
 export const fetchVhostContents = async (client: HttpClient, name: string): Promise<DefinitionItem[]> =>
-  (await fetchUserDefinedItems(client, name)).filter(({kind}) => isInVhost(kind))
+  (await fetchUserDefinedItems(client, name, kinds.filter(isInVhost))).filter(({kind}) => isInVhost(kind))
 
 /** Lists the names of all virtual hosts: `GET /api/vhosts`. */
 export const listVhostNames = async (client: HttpClient): Promise<string[]> =>
