@@ -5,6 +5,7 @@ import {ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {removeLinks} from '../../operations/migrate/links.js'
 import {findNonEmptyQueue, listConnectedApplications} from '../../operations/migrate/progress.js'
+import {listVhostsLinkedElsewhere} from '../../operations/migrate/stored_links.js'
 
 export default class Finish extends MigrationCommand<typeof Finish> {
   static override summary = 'Finish a migration and remove its shovels'
@@ -31,6 +32,12 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     if (unswitched)
       throw createRefusalError(
         `'${unswitched.name}' in vhost '${unswitched.vhost}' is still active on ${old.name}: run migrate switch`,
+      )
+    const foreignVhosts = await listVhostsLinkedElsewhere(clients, this.stored)
+    const foreignVhost = foreignVhosts.find((vhost) => (explicitVhost ?? vhost) === vhost)
+    if (foreignVhost !== undefined)
+      throw createRefusalError(
+        `vhost '${foreignVhost}' has migration exchanges only on ${old.name}: check --to, select another virtual host with --vhost, or run migrate start again`,
       )
     await this.assertNoClients()
     const nonEmpty = await findNonEmptyQueue(old.client, explicitVhost)

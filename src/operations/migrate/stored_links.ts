@@ -10,7 +10,7 @@ import type {ResourceRef} from '../messages/move/counts.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import type {OldCluster} from './clusters.js'
 import {isUserOf, listShovelUsers} from './shovel_users.js'
-import type {ClusterSide} from './sides.js'
+import type {ClusterClients, ClusterSide} from './sides.js'
 
 /**
  * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to its active cluster.
@@ -97,12 +97,24 @@ export async function fetchLinks(old: OldCluster, newClient: HttpClient, onlyVho
  * there is none, exchanges in its virtual host.
  */
 async function fetchLinkPredicate(oldClient: HttpClient): Promise<(link: MigrationLink) => boolean> {
-  const [allUsers, allExchanges] = await Promise.all([listShovelUsers(oldClient), exchanges.listAll(oldClient)])
-  const preparedVhosts = new Set(
-    allExchanges.filter(({name}) => name.startsWith(migrationPrefix)).map(({vhost}) => vhost),
-  )
+  const [allUsers, preparedVhosts] = await Promise.all([listShovelUsers(oldClient), listPreparedVhosts(oldClient)])
   return ({vhost, oldUri: {username}}) => {
     const vhostUsers = username.startsWith(migrationPrefix) ? allUsers.filter((user) => isUserOf(user, vhost)) : []
     return vhostUsers.length > 0 ? vhostUsers.some(({name}) => name === username) : preparedVhosts.has(vhost)
   }
+}
+
+async function listPreparedVhosts(client: HttpClient): Promise<Set<string>> {
+  const allExchanges = await exchanges.listAll(client)
+  return new Set(allExchanges.filter(({name}) => name.startsWith(migrationPrefix)).map(({vhost}) => vhost))
+}
+
+/**
+ * Lists the virtual hosts that only the old cluster has migration objects for, so that they may be migrating to a third
+ * one. An interrupted `migrate finish` leaves none, because it deletes the exchanges of the new cluster last.
+ */
+export async function listVhostsLinkedElsewhere(clusters: ClusterClients, {links}: StoredLinks): Promise<string[]> {
+  const [oldVhosts, newVhosts] = await Promise.all([listPreparedVhosts(clusters.old), listPreparedVhosts(clusters.new)])
+  for (const {vhost} of links) newVhosts.add(vhost)
+  return [...oldVhosts].filter((vhost) => !newVhosts.has(vhost))
 }

@@ -20,6 +20,12 @@ describe('migrate finish', () => {
       "'a' in vhost '/' is still active on http://blue:15672: run migrate switch",
     ],
     [
+      'a migration to a third cluster',
+      [],
+      {'/api/exchanges': [{vhost: 'web', name: 'rmqctl-migrate-a', type: 'fanout'}]},
+      "vhost 'web' has migration exchanges only on http://blue:15672: check --to, select another virtual host with --vhost, or run migrate start again",
+    ],
+    [
       'a client',
       [createMigrationShovel('a', 'new')],
       {'/api/connections': [{...connection, user_provided_name: 'shop'}]},
@@ -61,7 +67,8 @@ describe('migrate finish', () => {
 
   it('changes neither cluster with --print-curl', async () => {
     const exchange = {vhost: '/', name: 'rmqctl-migrate-a', type: 'fanout'}
-    mockClusters({blue: {'/api/exchanges': [exchange], '/api/exchanges/%2F/rmqctl-migrate-a': exchange}, green: {}})
+    const responses = {'/api/exchanges': [exchange], '/api/exchanges/%2F/rmqctl-migrate-a': exchange}
+    mockClusters({blue: responses, green: responses})
     let isChanged = false
     nock('http://blue:15672')
       .delete(/./)
