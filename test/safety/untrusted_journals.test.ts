@@ -243,10 +243,12 @@ describe('a shovel', () => {
     for (const command of ['convert_queues', 'list_parameters'])
       expect(await rmqctl(command, '-p', 'neighbour')).toMatchObject({exitCode: 0})
     expect(await drainQueue(broker, 'neighbour', 'orders')).toEqual(ids)
-    expect(await rmqctl('list_parameters', '-p', 'team')).toMatchObject({
-      exitCode: 69,
-      stderr: expect.stringContaining(path),
-    })
+    const changedFile = file({queues: [{name: 'orders', arguments: {'x-note': 'new'}}]})
+    for (const args of [['list_parameters'], ['apply', changedFile, '--replace']])
+      expect(await rmqctl(...args, '-p', 'team')).toMatchObject({
+        exitCode: 69,
+        stderr: expect.stringContaining(path),
+      })
   })
 
   it('whose remote end has the same names is left alone', async () => {

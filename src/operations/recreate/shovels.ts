@@ -16,9 +16,18 @@ import {quoteName} from './journal.js'
 /** The runtime parameter of a dynamic shovel. Its value may contain passwords. */
 export type Shovel = parameters.Parameter
 
-/** Lists the readable dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters`. */
-export const listShovels = async (client: HttpClient): Promise<Shovel[]> =>
-  (await parameters.list(client, [])).filter(({component}) => component === 'shovel')
+/**
+ * Lists the dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters`.
+ *
+ * @throws ToolError (69) if one in the virtual host of an object is too large to read. Those of other tenants are omitted.
+ */
+export const listShovels = async (client: HttpClient, objects: readonly ResourceRef[]): Promise<Shovel[]> =>
+  (
+    await parameters.list(
+      client,
+      objects.map(({vhost}) => vhost),
+    )
+  ).filter(({component}) => component === 'shovel')
 
 const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost && a.name === b.name
 
@@ -63,7 +72,7 @@ export async function listShovelsToStop(
 ): Promise<Shovel[]> {
   if (!items.some(({kind}) => kind === 'queue')) return []
   const result: Shovel[] = []
-  for (const shovel of await listShovels(client)) {
+  for (const shovel of await listShovels(client, items)) {
     const item = items.find((each) => mustStop(shovel, each))
     if (!item) continue
     if (!planned.some(isSameShovel(shovel))) throw new ToolError(`${describeUnmanagedShovel(shovel, item)}.`, 'differs')
@@ -74,7 +83,7 @@ export async function listShovelsToStop(
 
 /** Creates the shovels that this process has deleted, unless someone has done so. Requires the administrator tag. */
 export async function restoreShovels(client: HttpClient, stoppedShovels: readonly Shovel[]): Promise<void> {
-  const liveShovels = stoppedShovels.length > 0 ? await listShovels(client) : []
+  const liveShovels = stoppedShovels.length > 0 ? await listShovels(client, []) : []
   const missingShovels = stoppedShovels.filter((shovel) => !liveShovels.some(isSameShovel(shovel)))
   // An administrator can import a shovel without permissions in its virtual host.
   if (missingShovels.length > 0) await bulk.create(client, 'parameters', missingShovels as unknown as JsonObject[])
@@ -120,7 +129,7 @@ export async function finishPendingMoves(client: HttpClient, items: readonly Ite
   if (!items.some(({kind}) => kind === 'queue')) return
   const isPending = (shovel: Shovel) =>
     items.some((item) => isTemporaryShovel(shovel, item) && usesItem(shovel, item, 'local'))
-  await awaitAll((await listShovels(client)).filter(isPending).map((shovel) => finishMove(client, shovel)))
+  await awaitAll((await listShovels(client, [])).filter(isPending).map((shovel) => finishMove(client, shovel)))
 }
 
 async function finishMove(client: HttpClient, {vhost, name, value}: Shovel): Promise<void> {

@@ -21,8 +21,9 @@ export async function addShovelEffects(
 ): Promise<string[]> {
   const replacements = changes.filter(({kind, action}) => kind === queue && action === 'replace')
   if (replacements.length === 0) return []
+  const queues = replacements.map(({item}) => toResourceRef(item))
   // The preflight check refuses a user who may not list shovels.
-  const shovels = (await listShovels(client).catch(ignoreStatus(401, 403))) ?? []
+  const shovels = (await listShovels(client, queues).catch(ignoreStatus(401, 403))) ?? []
   const managedKeys = new Set([...listedItems, ...changes].map(({kind, item}) => keyOf(kind, item)))
   const notes: string[] = []
   for (const change of replacements) {
