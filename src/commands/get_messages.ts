@@ -5,13 +5,14 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {concatPayloads, countRemainingRequeues, formatMessage, toMessageRow} from '../cli/views/messages.js'
 import {QueueNotFound} from '../client/api/broker_errors.js'
 import * as messages from '../client/api/messages.js'
-import {getEffectiveDefinition} from '../client/api/policy_rules.js'
 import * as queues from '../client/api/queues.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
 import {assertDeadLettersArrive, requeuesAtTail} from '../operations/messages/move/capacity.js'
+import type {DeliveryLimitPlan} from '../operations/messages/move/delivery_limit.js'
+import {type Peek, planPeek, withPeeks} from '../operations/messages/peek.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
 
@@ -19,7 +20,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Inspect messages in a queue, or back them up'
   static override description =
-    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. Before RabbitMQ 4.3, each get counts toward the delivery limit; a warning is printed when a message approaches it'
+    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. Before RabbitMQ 4.3, each get counts toward the delivery limit, so a temporary policy raises the limit meanwhile, which requires the policymaker tag'
   static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
@@ -44,7 +45,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     }),
     'allow-data-loss': Flags.boolean({
       summary:
-        'Allow removing messages that cannot be restored exactly from JSON, removing from a quorum queue without a delivery limit, or rejecting while the dead-letter queue is down',
+        'Allow fetching from a quorum queue whose delivery limit cannot be raised, removing messages that cannot be restored exactly from JSON, removing from a quorum queue without a delivery limit, or rejecting while the dead-letter queue is down',
     }),
     'output-file': Flags.string({
       helpValue: '<file>',
@@ -112,19 +113,36 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
     if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, vhost, queue)
     const ackMode = remove ? 'remove' : reject ? 'reject' : 'keep'
-    if (ackMode !== 'keep' && !this.recording) return this.drain(queue, ackMode)
-    const received = await messages.get(this.client, {vhost, name}, {count, ackMode, truncate})
-    await this.printMessages(received)
-    const remainingRequeues =
-      ackMode === 'keep' ? await countRemainingRequeues(this.client, queue, received) : undefined
+    const plan = await planPeek(this.client, queue)
+    if (plan.dropReason && !this.flags['allow-data-loss'])
+      throw new ToolError(
+        `nothing was fetched: ${plan.dropReason}. To fetch them anyway, add --allow-data-loss.`,
+        'differs',
+      )
+    let received: messages.ReceivedMessage[] = []
+    await withPeeks(this.client, this.context, plan, async (peek) => {
+      if (ackMode !== 'keep' && !this.recording) return this.drain(queue, ackMode, peek)
+      received = await peek(() => messages.get(this.client, queue, {count, ackMode, truncate}))
+      await this.printMessages(received)
+    })
+    if (ackMode === 'keep') await this.warnOfDeliveryLimit(queue, received, plan)
+  }
+
+  private async warnOfDeliveryLimit(
+    queue: queues.Queue,
+    received: messages.ReceivedMessage[],
+    {dropReason}: DeliveryLimitPlan,
+  ) {
+    const {name} = queue
+    const remainingRequeues = await countRemainingRequeues(this.client, queue, received)
     if (remainingRequeues === undefined) return
-    if (remainingRequeues < 0)
+    if (remainingRequeues < 0 && dropReason)
       this.io.warn(
         `Warning: '${name}' has dropped or dead-lettered the messages that were at its delivery limit. This output may be their only copy.`,
       )
     else if (remainingRequeues < 6)
       this.io.warn(
-        `Warning: each get counts toward the delivery limit. After ${remainingRequeues} more, the broker may drop or dead-letter a message from '${name}'.`,
+        `Warning: each get counts toward the delivery limit. After ${Math.max(0, remainingRequeues)} more requeues, the broker may drop or dead-letter a message from '${name}'.`,
       )
   }
 
@@ -149,18 +167,15 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   /** Removes messages, each of them after it was printed. */
-  private async drain(queue: queues.Queue, ackMode: 'remove' | 'reject'): Promise<void> {
+  private async drain(queue: queues.Queue, ackMode: 'remove' | 'reject', peek: Peek): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = this.file ? 'json_stream' : raw || this.isText ? 'text' : this.formatterName
-    // No request may fail between a peek and the saving of the messages that it has dropped.
-    if (queue.type === 'quorum' && !isLossy)
-      queue.effective_policy_definition = await getEffectiveDefinition(this.client, queue)
     await backUpMessages(this.client, this.context, {
       ...{vhost, name: this.args.queue, count, ackMode},
       isChunked: ['text', 'table', 'json_stream'].includes(format),
       isBackup: ackMode === 'remove' && format.startsWith('json') && !isLossy,
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
-      wasDropped: async (message) => Number(await countRemainingRequeues(this.client, queue, [message])) < 0,
+      peek,
       file: this.file,
       print: (received) => this.printMessages(received),
     })

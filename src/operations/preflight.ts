@@ -106,7 +106,8 @@ const tagsByAccessLevel: Readonly<Record<AccessLevel, readonly string[]>> = {
   management: ['administrator', 'policymaker', 'monitoring', 'management'],
 }
 
-const checkTag: Check = async (client, {purpose, tag}) => {
+/** Returns which tag the user lacks, as a clause, or `undefined`: `GET /api/whoami`. */
+export const checkTag: Check = async (client, {purpose, tag}) => {
   if (tag === undefined) return undefined
   const {name, tags} = await session.whoami(client)
   const hasTag = session.parseTags(tags).some((each) => tagsByAccessLevel[tag].includes(each))

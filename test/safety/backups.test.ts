@@ -40,7 +40,8 @@ async function declare(name: string, type = 'classic') {
   await callApi(broker, 'DELETE', `/queues/${v}/${encodeURIComponent(name)}`)
   // This is the default from 4.0 on. 3.10.8 does not need a limit.
   const needsLimit = type === 'quorum' && isVersionAtLeast('3.13') && !isVersionAtLeast('4.0')
-  await rmqctl('declare_queue', '--type', type, ...(needsLimit ? ['--argument', 'x-delivery-limit=20'] : []), name)
+  if (needsLimit) await rmqctl('set_policy', name, `^${name}$`, '{"delivery-limit": 20}')
+  await rmqctl('declare_queue', '--type', type, name)
 }
 
 const backup = ['get_messages', '-q', '-p', vhost, '--remove', '--formatter', 'json_stream', '--count']

@@ -4,7 +4,7 @@ import {describe, expect, vi} from 'vitest'
 import {drainQueue, fillQueue, rejectAll, requeueHead} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 import {it} from './isolated_vhost.js'
 
@@ -18,6 +18,19 @@ const policy = {
 }
 const drainBoth = async (vhost: string) =>
   [...(await drainQueue(broker, vhost, source)), ...(await drainQueue(broker, vhost, 'to'))].sort()
+
+const isPeekCounted = !isVersionAtLeast('4.3')
+
+/** Declares both queues, with 100 messages in the source that are at the limit of its policy. */
+async function fillToLimit(vhost: string, args = {}): Promise<void> {
+  const segment = encodeURIComponent(vhost)
+  const queue = {durable: true, arguments: {'x-queue-type': 'quorum', ...args}}
+  await sendRequest(broker, 'PUT', `/policies/${segment}/limit`, policy)
+  await sendRequest(broker, 'PUT', `/queues/${segment}/${encodeURIComponent(source)}`, queue)
+  await sendRequest(broker, 'PUT', `/queues/${segment}/to`, {durable: true})
+  await fillQueue(broker, vhost, source, 100)
+  await requeueHead(broker, vhost, source, 100, 1)
+}
 
 describe.concurrent('messages at the delivery limit of a quorum queue', () => {
   it.for([
@@ -92,12 +105,82 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     expect(await sendRequest(broker, 'GET', `/policies/${segment}`)).toMatchObject([policy])
   })
 
-  it('are reported if get_messages drops them', async ({own: {vhost, rmqctl, declare}}) => {
-    await declare(source, '--type', 'quorum', '--argument', 'x-delivery-limit=1')
-    await fillQueue(broker, vhost, source, 1)
-    await requeueHead(broker, vhost, source, 1, 1)
-    const {stdout, stderr} = await rmqctl('get_messages', '--raw', source)
-    expect(stdout).toBe('0')
-    expect(await drainQueue(broker, vhost, source)).toEqual(stderr.includes('their only copy') ? [] : ['0'])
+  const peeks = {
+    get_messages: (vhost: string) => ['get_messages', '-p', vhost, '--count', '100', source],
+    'rabbitmqadmin get': (vhost: string) => [
+      '--script-name',
+      'rabbitmqadmin',
+      '-V',
+      vhost,
+      'get',
+      `queue=${source}`,
+      'count=100',
+    ],
+  }
+
+  for (const [name, toArgs] of Object.entries(peeks)) {
+    it(`survive ${name}`, async ({own: {vhost, segment}}) => {
+      await fillToLimit(vhost)
+      expect(await runRmqctl(broker, toArgs(vhost), asRmqctl)).toMatchObject({exitCode: 0})
+      expect(await drainBoth(vhost)).toEqual(ids(100))
+      expect(await sendRequest(broker, 'GET', `/policies/${segment}`)).toMatchObject([policy])
+    })
+
+    it(`survive ${name} if an argument sets the limit`, async ({own: {vhost}}) => {
+      await fillToLimit(vhost, {'x-delivery-limit': 1})
+      const {stderr} = await runRmqctl(broker, toArgs(vhost), asRmqctl)
+      expect(await drainBoth(vhost)).toEqual(ids(100))
+      expect(stderr).toMatch(isPeekCounted ? /cannot be raised.*--allow-data-loss/ : /^$/)
+    })
+  }
+
+  it('are fetched without the policymaker tag only with --allow-data-loss', async ({own, onTestFinished}) => {
+    const {vhost, segment} = own
+    await fillToLimit(vhost)
+    await sendRequest(broker, 'PUT', '/users/peeker', {password: 's3cret', tags: 'management'})
+    onTestFinished(() => sendRequest(broker, 'DELETE', '/users/peeker'))
+    await sendRequest(broker, 'PUT', `/permissions/${segment}/peeker`, {configure: '', write: '', read: '.*'})
+    const url = Object.assign(new URL(broker.url), {username: 'peeker', password: 's3cret'}).href
+    const get = (...flags: string[]) => own.rmqctl('get_messages', '--url', url, '--raw', source, ...flags)
+    const refusal = {exitCode: 2, stderr: expect.stringMatching(/needs the policymaker tag.*--allow-data-loss/)}
+    expect(await get()).toMatchObject(isPeekCounted ? refusal : {exitCode: 0})
+    const {stdout, stderr} = await get('--allow-data-loss')
+    expect(stderr.includes('their only copy')).toBe(isPeekCounted)
+    expect(await drainBoth(vhost)).toEqual(ids(100).filter((id) => !isPeekCounted || id !== stdout))
+  })
+
+  it('survive a backup whose output is closed', async ({own: {vhost, segment}}) => {
+    await fillToLimit(vhost)
+    const child = spawnRmqctl(broker, [...peeks.get_messages(vhost), '--remove', '--formatter', 'json'], asRmqctl)
+    child.stdout.destroy()
+    await once(child, 'exit')
+    expect(await drainBoth(vhost)).toEqual(ids(100))
+    expect(await sendRequest(broker, 'GET', `/policies/${segment}`)).toMatchObject([policy])
+  })
+})
+
+describe.concurrent('the policy that a killed command leaves behind', () => {
+  async function addLeftover(segment: string, ageHours: number): Promise<string> {
+    const name = `rmqctl-move-${(Date.now() - ageHours * 3_600_000).toString(36)}-01234567-89abcdef`
+    await sendRequest(broker, 'PUT', `/policies/${segment}/${name}`, {...policy, pattern: '^other$'})
+    return name
+  }
+
+  it('is reported by doctor', async ({own: {vhost, segment, rmqctl}}) => {
+    const name = await addLeftover(segment, 0)
+    const {findings} = JSON.parse((await rmqctl('doctor', '--formatter', 'json')).stdout)
+    const {command} = findings.find(({rule}: {rule: string}) => rule === 'temporary-policy')
+    expect(command).toBe(`rmqctl clear_policy -p '${vhost}' ${name}`)
+    await rmqctl('clear_policy', name)
+    expect(await sendRequest(broker, 'GET', `/policies/${segment}`)).toEqual([])
+  })
+
+  it('is deleted after a day by a move out of another queue', async ({own: {vhost, segment, rmqctl}}) => {
+    await fillToLimit(vhost)
+    await addLeftover(segment, 25)
+    const recent = await addLeftover(segment, 23)
+    await rmqctl('move_messages', source, 'to')
+    const remaining: {name: string}[] = await sendRequest(broker, 'GET', `/policies/${segment}`)
+    expect(remaining.map(({name}) => name).sort()).toEqual(['limit', recent])
   })
 })

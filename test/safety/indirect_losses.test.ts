@@ -135,8 +135,9 @@ describe.concurrent('requeue_messages', () => {
 })
 
 describe.concurrent('a backup', () => {
-  it('saves the messages that its peeks push over the delivery limit', async ({own: {vhost, rmqctl, declare}}) => {
-    await declare('jobs', '--type', 'quorum', ...withArguments('delivery-limit=1'))
+  it('keeps the messages that its peeks push over the delivery limit', async ({own: {vhost, rmqctl, declare}}) => {
+    await rmqctl('set_policy', 'limit', '^jobs$', '{"delivery-limit": 1}')
+    await declare('jobs', '--type', 'quorum')
     await fillQueue(broker, vhost, 'jobs', 8)
     await fillQueue(broker, vhost, 'jobs', 12, {headers: {unrestorable: null}})
     const saved: string[] = []

@@ -1,10 +1,14 @@
 import {open, rm} from 'node:fs/promises'
 import type {ReceivedMessage} from '../../client/api/messages.js'
+import type {Queue} from '../../client/api/queue.js'
 import {assertSupported} from '../../client/api/versions.js'
+import {type HttpClient, path} from '../../client/http/client.js'
 import {validateList, validateObject} from '../../client/http/validate.js'
 import type {JsonObject} from '../../lib/json.js'
 import {pluralize} from '../../lib/text.js'
 import {RecoveryBuffer} from '../../operations/messages/backup/recovery_buffer.js'
+import type {ResourceRef} from '../../operations/messages/move/counts.js'
+import {planPeek, withPeeks} from '../../operations/messages/peek.js'
 import type {Context} from '../../output/context.js'
 import {flushDurably} from '../../output/delivery.js'
 import {readBytes} from '../../output/input_streams.js'
@@ -46,7 +50,10 @@ export async function getMessages(session: AdminSession, args: readonly string[]
     const {value, source} = await session.send(path, async (client) => {
       if (ackmode === 'reject_requeue_false') await assertSupported(client, ['messageRejection'])
       // 3.6 reads `requeue`, and later versions `ackmode`.
-      return client.postAndRead(path, {...body, requeue: isRequeued})
+      const request = () => client.postAndRead(path, {...body, requeue: isRequeued})
+      if (!isRequeued) return request()
+      const plan = await planSafePeek(client, {vhost: String(body.vhost), name: String(body.queue)})
+      return withPeeks(client, context, plan, (peek) => peek(request))
     })
     return validateList<JsonObject>(value, {}, source)
   }
@@ -57,6 +64,14 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   }
   if (isRequeued) await printMessages(fetchMessages)
   else await withRecoveryFile(context, String(body.queue), fetchMessages, printMessages)
+}
+
+/** @throws AdminCommandError if the queue may drop the messages. rabbitmqadmin has no option to allow that. */
+async function planSafePeek(client: HttpClient, queueRef: ResourceRef) {
+  const queue = await client.get<Queue>(path`/queues/${queueRef.vhost}/${queueRef.name}`, {columns: 'type,arguments'})
+  const plan = await planPeek(client, {...queue, ...queueRef})
+  if (!plan.dropReason) return plan
+  throw new AdminCommandError(`${plan.dropReason}. To fetch them anyway, run rmqctl get_messages --allow-data-loss.`)
 }
 
 type FetchMessages = () => Promise<JsonObject[]>

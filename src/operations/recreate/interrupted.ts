@@ -10,7 +10,7 @@ import {clock} from '../../lib/clock.js'
 import {isForbidden} from '../../lib/errors.js'
 import {formatList} from '../../lib/text.js'
 import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
-import {isRmqctlObject, isTemporary} from '../messages/move/temporary.js'
+import {isRmqctlObject, isTemporary, isUnusedMovePolicy} from '../messages/move/temporary.js'
 import {temporaryObjectName} from './item.js'
 import {describeJournal, isEmpty, isVerified, type Journal, readJournals, type UnusableJournal} from './journal.js'
 import {isLeaseHeld} from './lease.js'
@@ -66,17 +66,32 @@ const interruptedDeletionRule: DiagnosticRule<readonly deletionMarks.DeletionMar
     })),
 }
 
+/** A warning, because a backup has no shovel, and neither has a move between two chunks. */
+const temporaryPolicyRule: DiagnosticRule<Snapshot> = {
+  name: 'temporary-policy',
+  category: 'leak',
+  find: ({policies, shovels}) =>
+    policies
+      .filter((policy) => isUnusedMovePolicy(policy, shovels ?? []))
+      .map(({vhost, name, pattern}) => ({
+        objects: [{kind: 'policy', vhost, name}],
+        message: `overrides the policy and the delivery limit of the queue that matches ${JSON.stringify(pattern)}. Unless rmqctl is moving or fetching its messages now, an interrupted command left it behind`,
+        command: ['clear_policy', '-p', vhost, name],
+      })),
+}
+
 /** The rules that `findInterrupted` runs. */
 export const interruptionRules = [
   interruptedReplacementRule,
   unverifiedJournalRule,
   leftoverMessagesRule,
   interruptedDeletionRule,
+  temporaryPolicyRule,
 ]
 
 /**
  * Returns `doctor` findings for interrupted replacements that no run is finishing, messages left in temporary queues,
- * and interrupted exchange deletions.
+ * interrupted exchange deletions, and temporary policies.
  *
  * @param vhost the virtual host to check; `undefined` for all
  */
@@ -103,6 +118,7 @@ export async function findInterrupted(client: HttpClient, snapshot: Snapshot, vh
     ...runRules([unverifiedJournalRule], unusable),
     ...runRules([leftoverMessagesRule], leftovers),
     ...runRules([interruptedDeletionRule], await listStaleDeletionMarks(client, vhost)),
+    ...runRules([temporaryPolicyRule], snapshot),
   ]
 }
 

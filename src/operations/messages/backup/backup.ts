@@ -40,7 +40,7 @@ export async function backUpMessages(
     savesToFile: file !== undefined,
     findBlocker: async (message) => {
       if (isOrderUnsafe && message.message_count > 0)
-        return `the quorum queue '${name}' has no delivery limit, so it requeues messages at its tail, and others would be removed before they are printed. Move them to a classic queue with move_messages, set a delivery-limit, or add --allow-data-loss.`
+        return `the quorum queue '${name}' has no delivery limit, so it requeues messages at its tail, and others would be removed before they are printed. Move them to a classic queue with move_messages, set a delivery-limit policy, or add --allow-data-loss.`
       const reason = isBackup && (await findRestoreBlocker(message, async () => (await session.whoami(client)).name))
       return reason
         ? `the next message of '${name}' could not be restored: ${reason}. Use move_messages to keep it intact, or add --allow-data-loss.`

@@ -5,6 +5,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
+import type {Peek} from '../peek.js'
 import {RecoveryBuffer} from './recovery_buffer.js'
 
 type Received = messages.ReceivedMessage
@@ -22,22 +23,14 @@ export interface DrainOptions {
   savesToFile: boolean
   /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
   findBlocker: (message: Received) => Promise<string | undefined>
-  /** Whether requeueing a fetched message has exceeded the delivery limit, so that it has left the queue. */
-  wasDropped: (message: Received) => Promise<boolean>
+  peek: Peek
 }
 
 interface PeekResult {
   /** The messages before the first one that has a blocker. */
   chunk: Received[]
   blocker?: string
-  /** Those of the other messages that the peek has made the broker drop. They must be saved despite the blocker. */
-  dropped?: Received[]
 }
-
-const describeDropped = ({length}: readonly Received[]): string =>
-  length === 0
-    ? ''
-    : ` The output also has ${pluralize(length, 'message')} that reached the delivery limit and left the queue, possibly including this one.`
 
 const chunkLimits = {messages: 100, bytes: 8_000_000}
 
@@ -86,12 +79,12 @@ export class Drain {
         chunkSize = 1
         continue
       }
-      const {chunk, blocker, dropped = []} = peeked
-      await this.#save([...chunk, ...dropped])
+      const {chunk, blocker} = peeked
+      await this.#save(chunk)
       if (this.#isStopped) await new Promise(() => {})
       const removedCount = chunk.length > 0 ? await this.#remove(chunk.length) : 0
       // Another peek would count toward the delivery limit of messages that are not saved.
-      if (blocker) throw this.#addProgressToError(new ToolError(blocker + describeDropped(dropped), 'dataError'))
+      if (blocker) throw this.#addProgressToError(new ToolError(blocker, 'dataError'))
       if (removedCount === 0) return
       chunkSize = isChunked ? nextChunkSize(chunkSize, chunk) : count
     }
@@ -99,15 +92,12 @@ export class Drain {
 
   /** Fetches and requeues messages. */
   async #peek(count: number): Promise<PeekResult | 'too large'> {
-    const {isChunked, findBlocker, wasDropped} = this.options
+    const {isChunked, findBlocker, peek} = this.options
     try {
-      const peeked = await messages.get(this.client, this.options, {count, ackMode: 'keep'})
+      const peeked = await peek(() => messages.get(this.client, this.options, {count, ackMode: 'keep'}))
       for (const [index, message] of peeked.entries()) {
         const blocker = await findBlocker(message)
-        if (!blocker) continue
-        const dropped: Received[] = []
-        for (const each of peeked.slice(index)) if (await wasDropped(each)) dropped.push(each)
-        return {chunk: peeked.slice(0, index), blocker, dropped}
+        if (blocker) return {chunk: peeked.slice(0, index), blocker}
       }
       return {chunk: peeked}
     } catch (error) {

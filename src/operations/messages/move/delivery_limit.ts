@@ -1,6 +1,7 @@
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import {toExactPattern} from '../../../client/api/byte_pattern.js'
 import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../../../client/api/effective_policy.js'
+import * as parameters from '../../../client/api/parameters.js'
 import * as policies from '../../../client/api/policies.js'
 import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
 import type {Queue} from '../../../client/api/queue.js'
@@ -9,7 +10,7 @@ import {Retention} from '../../../client/api/retention.js'
 import * as shovels from '../../../client/api/shovels.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {fetchFreshDepth, type ResourceRef} from './counts.js'
-import {generateMoveName, toMoveNamePattern} from './temporary.js'
+import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} from './temporary.js'
 
 // A shovel requeues the messages that it has prefetched when it ends or fails, and those that the destination rejects.
 // The delivery counts of a quorum queue's messages are unknown, so any requeue may exceed its delivery limit.
@@ -62,12 +63,19 @@ export function toDeliveryLimitPlan(queue: QueueDefinition, rules: PolicyRules):
   return {dropReason: `${risk} because a queue argument or an operator policy sets it`}
 }
 
-/** Sets the temporary policy unless it exists. Call it before each shovel: a later move deletes that of a paused one. */
+/**
+ * Sets the temporary policy unless it exists, and deletes the abandoned ones in its virtual host. Call it before each
+ * shovel or peek: a later move deletes the policy of a paused command.
+ */
 export async function raiseDeliveryLimit(client: HttpClient, {temporaryPolicy}: DeliveryLimitPlan): Promise<void> {
   if (!temporaryPolicy) return
   const {vhost, name, ...policy} = temporaryPolicy
   const existing = await policies.listInVhost(client, 'policies', vhost)
-  if (!existing.some((each) => each.name === name)) await policies.set(client, 'policies', vhost, name, policy)
+  if (existing.some((each) => each.name === name)) return
+  await policies.set(client, 'policies', vhost, name, policy)
+  for (const abandoned of existing.filter((each) => isAbandoned(each.name, 'move')))
+    if (isUnusedMovePolicy(abandoned, await parameters.listInVhost(client, vhost)))
+      await clearTemporaryPolicy(client, {temporaryPolicy: abandoned})
 }
 
 /** Deletes the temporary policy, unless the shovel still exists and so may requeue messages. */
@@ -80,5 +88,10 @@ export async function restoreDeliveryLimit(
   if (!temporaryPolicy || (await shovels.isDefined(client, vhost, shovelName))) return
   // The queue learns asynchronously that the shovel has ended, and only then requeues its messages.
   if (await queues.exists(client, vhost, source.name)) await fetchFreshDepth(client, source)
-  await ignoreNotFound(policies.clear(client, 'policies', vhost, temporaryPolicy.name))
+  await clearTemporaryPolicy(client, source)
+}
+
+/** Deletes the temporary policy if it exists. */
+export async function clearTemporaryPolicy(client: HttpClient, {temporaryPolicy: policy}: DeliveryLimitPlan) {
+  if (policy) await ignoreNotFound(policies.clear(client, 'policies', policy.vhost, policy.name))
 }

@@ -41,6 +41,15 @@ export const generateMoveName = ({vhost, name}: {vhost: string; name: string}): 
 export const toMoveNamePattern = ({vhost, name}: {vhost: string; name: string}): RegExp =>
   new RegExp(`^${prefix}move-[0-9a-z]+-[0-9a-f]{8}-${hashQueue(vhost, name)}\\b`)
 
+/** Returns whether a policy has a name from `generateMoveName`, and none of the shovels is named after the same queue. */
+export function isUnusedMovePolicy(
+  policy: {vhost: string; name: string},
+  shovels: readonly {vhost?: string; name: string}[],
+): boolean {
+  const [, hash] = /^rmqctl-move-[0-9a-z]+-[0-9a-f]{8}-([0-9a-f]{8})$/.exec(policy.name) ?? []
+  return hash !== undefined && !shovels.some(({vhost, name}) => vhost === policy.vhost && name.endsWith(hash))
+}
+
 /**
  * Returns whether a name generated for this purpose is older than `maxTemporaryAgeMs`, which means that its run was
  * killed.

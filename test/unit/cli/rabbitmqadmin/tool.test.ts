@@ -47,6 +47,10 @@ function api(answer: (request: IncomingMessage, response: ServerResponse) => voi
 }
 
 const empty = () => api((_, response) => response.writeHead(200, brokerHeaders).end('[]'))
+const queueWith = (messages: object[]) =>
+  api(({method}, response) =>
+    response.writeHead(200, brokerHeaders).end(JSON.stringify(method === 'GET' ? {type: 'classic'} : messages)),
+  )
 const done = () => api((_, response) => response.writeHead(204).end())
 
 describe('rabbitmqadmin connects', () => {
@@ -147,7 +151,7 @@ describe('rabbitmqadmin changes only what was named', () => {
   })
 
   it('does not take a message that it could not write', async () => {
-    const {requests, listener} = empty()
+    const {requests, listener} = queueWith([])
     const port = String(await servers.http(listener))
     const get = (file: string) => admin(['-P', port, '-V', 'v', 'get', 'queue=q', `payload_file=${file}`])
     expect(await get('/nonexistent/file')).toMatchObject({
@@ -172,7 +176,7 @@ describe('rabbitmqadmin keeps bytes', () => {
 
   it('in a file', async () => {
     const message = {payload: bytes.toString('base64'), payload_encoding: 'base64', payload_bytes: 6, exchange: 'e'}
-    const {listener} = api((_, response) => response.writeHead(200, brokerHeaders).end(JSON.stringify([message])))
+    const {listener} = queueWith([message])
     const port = String(await servers.http(listener))
     const {stdout} = await admin(['-P', port, '-V', 'v', '-f', 'kvp', 'get', 'queue=q', 'payload_file=bytes'])
     expect(readFileSync(join(folder, 'bytes'))).toEqual(bytes)

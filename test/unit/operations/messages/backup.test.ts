@@ -54,7 +54,7 @@ describe('a backup to a file', () => {
       isChunked: true,
       isBackup: true,
       isOrderUnsafe: false,
-      wasDropped: async () => false,
+      peek: (request) => request(),
       print,
     })
 

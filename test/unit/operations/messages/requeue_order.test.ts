@@ -7,9 +7,23 @@ import {run} from '../../../helpers/run.js'
 mockNetwork()
 
 /** Mocks a quorum queue whose first message has `behind` others behind it. Returns the `ackmode` of each request for messages. */
-function mockQueue(release: string | undefined, queue: object, behind = 1): string[] {
+function mockQueue(release: string, queue: object, behind = 1, policies: object[] = []): string[] {
   const ackModes: string[] = []
-  if (release) mockOverview(release)
+  mockOverview(release)
+  const scope = management().persist()
+  const responses = {
+    nodes: [],
+    whoami: {name: 'guest', tags: ['policymaker']},
+    'policies/%2F': policies,
+    'operator-policies/%2F': [],
+  }
+  for (const [path, body] of Object.entries(responses))
+    scope.get(`/api/${path}`).query(true).optionally().reply(200, body)
+  for (const method of ['PUT', 'DELETE'])
+    scope
+      .intercept(/rmqctl-move-/, method)
+      .optionally()
+      .reply(204)
   management()
     .get('/api/queues/%2F/jobs')
     .query(true)
@@ -40,20 +54,16 @@ describe('get_messages --remove from a quorum queue', () => {
   })
 
   it('reads the policies if the queue has no statistics', async () => {
-    const ackModes = mockQueue('4.0.5', {effective_policy_definition: undefined})
-    const policy = {name: 'unlimited', pattern: '^jobs$', 'apply-to': 'queues', priority: 0}
-    management()
-      .get('/api/policies/%2F')
-      .reply(200, [{...policy, vhost: '/', definition: {'delivery-limit': -1}}])
-      .get('/api/operator-policies/%2F')
-      .reply(200, [])
+    const policy = {vhost: '/', name: 'unlimited', pattern: '^jobs$', 'apply-to': 'queues', priority: 0}
+    const policies = [{...policy, definition: {'delivery-limit': -1}}]
+    const ackModes = mockQueue('4.0.5', {effective_policy_definition: undefined}, 1, policies)
     expect(await remove()).toMatchObject({exitCode: 65, stderr: expect.stringContaining('has no delivery limit')})
     expect(ackModes).toEqual(['ack_requeue_true'])
   })
 
   it.each([
     ['3.10.8', {}],
-    ['3.13.7', {arguments: {'x-delivery-limit': 20}}],
+    ['4.3.6', {arguments: {'x-delivery-limit': 20}}],
     ['3.13.7', {effective_policy_definition: {'delivery-limit': 20}}],
     ['4.2.5', {}],
   ])('removes a message on %s with %j', async (release, queue) => {
@@ -69,7 +79,7 @@ describe('get_messages --remove from a quorum queue', () => {
   })
 
   it('removes a message without a delivery limit with --allow-data-loss', async () => {
-    const ackModes = mockQueue(undefined, {})
+    const ackModes = mockQueue('3.13.7', {})
     expect(await remove('--allow-data-loss')).toMatchObject({exitCode: 0})
     expect(ackModes).toEqual(readAndRemoved)
   })
