@@ -101,6 +101,17 @@ describe('a replacement', () => {
       stdout: expect.stringContaining('delivery-limit of an operator policy'),
     })
   })
+
+  it('counts the messages of its temporary queue without exceeding a delivery limit', async ({own}) => {
+    const {vhost, rmqctl, declare} = own
+    await rmqctl('set_operator_policy', '--apply-to', 'queues', 'o', '.*', '{"delivery-limit":1}')
+    await declare('jobs')
+    await fillQueue(broker, vhost, 'jobs', 30)
+    const file = writeDefinitions({queues: [{name: 'jobs', arguments: {'x-max-length': 100}}]})
+    await expect.poll(async () => (await rmqctl('diff', file)).stdout).not.toContain('--disconnect')
+    expect(await rmqctl('apply', '--replace', file)).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(30))
+  })
 })
 
 describe.concurrent('requeue_messages', () => {

@@ -8,7 +8,7 @@ import {
   mayOverflow,
   type QueueLimits,
 } from '../../messages/move/capacity.js'
-import {fetchDepth, fetchMessageBytes} from '../../messages/move/counts.js'
+import {fetchDepth, fetchMessageBytes, fetchMovableCount} from '../../messages/move/counts.js'
 import {isReplaced, toPlannedQueue} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 import {countReady} from './moves.js'
@@ -50,8 +50,7 @@ export async function prepareCapacityCheck(group: QueueGroup, destination: 'plan
     members,
     ({item, queue}) => (destination === 'live' && queue) || toPlannedQueue(item.name, item.to),
   )
-  const rejecting = members.filter((member) => newLimits(member).retention.mayReject)
-  const tempLimits = await fetchLimitsOf(group, rejecting, ({tempQueue: {name}}) => ({
+  const tempLimits = await fetchLimitsOf(group, members, ({tempQueue: {name}}) => ({
     name,
     type: 'quorum',
     arguments: {'x-delivery-limit': deliveryLimit},
@@ -63,12 +62,14 @@ export async function prepareCapacityCheck(group: QueueGroup, destination: 'plan
     if (!hasTempQueue || (item.allowsLoss && isPlanned)) return undefined
     const limits = newLimits(member)
     // A shovel requeues rejected messages, and an operator policy can limit how often the temporary queue allows that.
-    const dropsRejected =
-      rejecting.includes(member) && tempLimits(member).retention.limit('delivery-limit') < deliveryLimit
+    const hasDeliveryLimit = tempLimits(member).retention.limit('delivery-limit') < deliveryLimit
+    const dropsRejected = hasDeliveryLimit && limits.retention.mayReject
     if (!dropsRejected && limits.retention.listDroppingLimits(oldLimits(member).retention).length === 0)
       return undefined
     const bytes = () => fetchMessageBytes(client, tempQueue, member.movedAt)
-    const incoming = {messages: await countReady(client, tempQueue), bytes}
+    // `countReady` is faster, but requeues a message too.
+    const messages = await (hasDeliveryLimit ? fetchMovableCount : countReady)(client, tempQueue)
+    const incoming = {messages, bytes}
     if (incoming.messages === 0) return undefined
     const current =
       destination === 'planned'

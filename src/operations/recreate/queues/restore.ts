@@ -3,6 +3,7 @@ import {QueueUnavailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import {listUnavailable} from '../../../client/api/unavailable_queues.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
+import {fetchMovableCount} from '../../messages/move/counts.js'
 import {moveBindings} from '../bindings.js'
 import {LeftoverMessagesError} from '../rollback.js'
 import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
@@ -38,7 +39,7 @@ export async function restoreQueues(
     // Messages are moved before bindings, to preserve their order.
     if (!reason && (member.hasBacklog || (await countReady(client, tempQueue)) > 0)) await moveBacklog(member)
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name)
-    if (reason) throw createLeftoverError(member, reason, await countReady(client, tempQueue))
+    if (reason) throw createLeftoverError(member, reason, await fetchMovableCount(client, tempQueue))
     await moveRemainingMessages(group, member)
   })
 }
