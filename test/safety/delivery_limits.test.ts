@@ -130,7 +130,7 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
       await fillToLimit(vhost, {'x-delivery-limit': 1})
       const {stderr} = await runRmqctl(broker, toArgs(vhost), asRmqctl)
       expect(await drainBoth(vhost)).toEqual(ids(100))
-      expect(stderr).toMatch(isPeekCounted ? /cannot be raised.*--allow-data-loss/ : /^$/)
+      expect(stderr).toMatch(/cannot be raised.*--allow-data-loss/)
     })
   }
 

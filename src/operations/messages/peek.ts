@@ -12,14 +12,18 @@ import {
 } from './move/delivery_limit.js'
 import {withRouteCleanup} from './move/route.js'
 
-// A peek fetches messages and requeues them. Before 4.3, a quorum queue drops those that are at its delivery limit.
+// A peek fetches messages and requeues them. A quorum queue drops those that are at its delivery limit.
+
+/** 4.3 does not count requeues, but a peek of 100 messages still drops all after the 33rd if they are at the limit. */
+const maxUncountedMessages = 30
 
 /** Sends a request that requeues messages. */
 export type Peek = <T>(request: () => Promise<T>) => Promise<T>
 
-/** Determines how to keep a queue from dropping the messages of a peek. Changes nothing. */
-export async function planPeek(client: HttpClient, queue: Queue): Promise<DeliveryLimitPlan> {
-  if (queue.type !== 'quorum' || (await clusterSupports(client, 'uncountedRequeues'))) return {}
+/** Determines how to keep a queue from dropping the `count` messages of a peek. Changes nothing. */
+export async function planPeek(client: HttpClient, queue: Queue, count: number): Promise<DeliveryLimitPlan> {
+  if (queue.type !== 'quorum') return {}
+  if (count <= maxUncountedMessages && (await clusterSupports(client, 'uncountedRequeues'))) return {}
   const plan = await planDeliveryLimit(client, queue)
   const reason = plan.temporaryPolicy && (await checkTag(client, {purpose: 'raise it meanwhile', tag: 'policymaker'}))
   return reason ? {dropReason: `'${queue.name}' may drop requeued messages at its delivery limit, and ${reason}`} : plan
