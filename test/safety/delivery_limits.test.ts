@@ -116,6 +116,15 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
       `queue=${source}`,
       'count=100',
     ],
+    'rabbitmqadmin get with a rejection': (vhost: string) => [
+      '--script-name',
+      'rabbitmqadmin',
+      '-V',
+      vhost,
+      'get',
+      `queue=${source}`,
+      'ackmode=reject_requeue_true',
+    ],
   }
 
   for (const [name, toArgs] of Object.entries(peeks)) {

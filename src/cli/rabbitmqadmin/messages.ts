@@ -52,7 +52,9 @@ export async function getMessages(session: AdminSession, args: readonly string[]
       // 3.6 reads `requeue`, and later versions `ackmode`.
       const request = () => client.postAndRead(path, {...body, requeue: isRequeued})
       if (!isRequeued) return request()
-      const plan = await planSafePeek(client, {vhost: String(body.vhost), name: String(body.queue)}, Number(count))
+      // Every version counts a rejection toward the delivery limit, however few messages are fetched.
+      const peekSize = ackmode === 'reject_requeue_true' ? Number.POSITIVE_INFINITY : Number(count)
+      const plan = await planSafePeek(client, {vhost: String(body.vhost), name: String(body.queue)}, peekSize)
       return withPeeks(client, context, plan, (peek) => peek(request))
     })
     return validateList<JsonObject>(value, {}, source)
