@@ -8,6 +8,7 @@ import {afterAll, describe, expect} from 'vitest'
 import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {runUntil} from './interruptions.js'
 import {it} from './isolated_vhost.js'
 import {waitForConsumers, waitForMessages} from './statistics.js'
 
@@ -86,32 +87,42 @@ describe('a replacement', () => {
     await connection.close()
   })
 
-  it('does not exhaust the delivery limit of its temporary queue', async ({own: {vhost, rmqctl, declare}}) => {
+  it('is refused if its temporary queue would have a delivery limit', async ({own: {vhost, rmqctl, declare}}) => {
     await rmqctl('set_operator_policy', '--apply-to', 'queues', 'o', '.*', '{"delivery-limit":3}')
     await declare('jobs')
     await fillQueue(broker, vhost, 'jobs', 30)
-    const file = writeDefinitions({
-      queues: [{name: 'jobs', arguments: {'x-max-length': 5, 'x-overflow': 'reject-publish'}}],
-    })
+    const file = writeDefinitions({queues: [{name: 'jobs', arguments: {'x-note': 'new'}}]})
     await expect.poll(async () => (await rmqctl('diff', file)).stdout).not.toContain('--disconnect')
-    const {exitCode, stdout} = await rmqctl('apply', '--replace', file)
-    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(30))
-    expect({exitCode, stdout}).toEqual({
+    expect(await rmqctl('apply', '--replace', file)).toMatchObject({
       exitCode: 2,
-      stdout: expect.stringContaining('delivery-limit of an operator policy'),
+      stdout: expect.stringContaining('also matches rmqctl-queue-*'),
     })
   })
 
-  it('counts the messages of its temporary queue without exceeding a delivery limit', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
-    await rmqctl('set_operator_policy', '--apply-to', 'queues', 'o', '.*', '{"delivery-limit":1}')
-    await declare('jobs')
-    await fillQueue(broker, vhost, 'jobs', 30)
-    const file = writeDefinitions({queues: [{name: 'jobs', arguments: {'x-max-length': 100}}]})
-    await expect.poll(async () => (await rmqctl('diff', file)).stdout).not.toContain('--disconnect')
-    expect(await rmqctl('apply', '--replace', file)).toMatchObject({exitCode: 0})
-    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(30))
-  })
+  it.for([
+    [
+      'rejects messages',
+      {'x-max-length': 5, 'x-overflow': 'reject-publish'},
+      2,
+      'delivery-limit of an operator policy',
+    ],
+    ['has a length limit to check', {'x-max-length': 100}, 0, '1 replaced'],
+  ] as const)(
+    'does not exhaust a delivery limit that its temporary queue gets meanwhile, if the new queue %s',
+    async ([, args, exitCode, text], {own: {vhost, rmqctl, declare}}) => {
+      await declare('jobs')
+      await fillQueue(broker, vhost, 'jobs', 30)
+      const file = writeDefinitions({queues: [{name: 'jobs', arguments: args}]})
+      await expect.poll(async () => (await rmqctl('diff', file)).stdout).not.toContain('--disconnect')
+      const setLimit = async () => {
+        await rmqctl('set_operator_policy', '--apply-to', 'queues', 'o', '.*', '{"delivery-limit":1}')
+      }
+      const command = ['apply', '-p', vhost, '--replace', file]
+      const outcome = await runUntil(broker, command, /^PUT \/api\/queues\/.*rmqctl-queue-/, setLimit)
+      expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(30))
+      expect(outcome).toEqual({exitCode, output: expect.stringContaining(text)})
+    },
+  )
 })
 
 describe.concurrent('requeue_messages', () => {

@@ -1,4 +1,5 @@
 import * as clients from '../../../client/api/clients.js'
+import type {PolicyRules} from '../../../client/api/effective_policy.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import * as federation from '../../../client/api/federation.js'
 import {findUnpublishableHeaders} from '../../../client/api/message_losses.js'
@@ -17,9 +18,9 @@ import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors
 import type {JsonObject} from '../../../lib/json.js'
 import {emptyVolume, fetchQueueLimits, findLossReason, type QueueLimits} from '../../messages/move/capacity.js'
 import {fetchMessageBytes} from '../../messages/move/counts.js'
-import {toDeliveryLimitPlan} from '../../messages/move/delivery_limit.js'
 import {listBlockedUsers} from '../../recreate/block_clients.js'
 import {listJournals} from '../../recreate/journal.js'
+import {planReplacementLimits} from '../../recreate/queues/delivery_limits.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
 import {addBehaviour} from './behaviour.js'
@@ -155,9 +156,10 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
 
 /** Records the risks of a replacement that blocking clients cannot prevent. */
 async function addRisks(client: HttpClient, name: string, changes: readonly Change[]): Promise<void> {
-  const [caller, liveQueues] = await Promise.all([
+  const [caller, liveQueues, rules] = await Promise.all([
     session.whoami(client),
     queues.list(client, name, ['name', 'type', 'arguments']),
+    fetchPolicyRules(client, name),
   ])
   const {name: username} = caller
   const limits = await fetchQueueLimits(client, name, liveQueues)
@@ -175,7 +177,7 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
     kind === exchange &&
     ((await exchanges.find(client, name, String(item.name)))?.message_stats?.publish_in !== undefined ||
       !(await hasRates(client)))
-  const deliveryLimitRisks = await findDeliveryLimitRisks(client, name, changes)
+  const queuesByName = new Map(liveQueues.map((liveQueue) => [liveQueue.name, liveQueue]))
   const startedAt = clock.now()
   for (const change of changes) {
     const blocksCurrentUser = change.blockedUsers?.includes(username)
@@ -195,7 +197,7 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
       risks.push('it may expire with its messages and bindings while its clients are blocked')
     const overflow = await findRequeueOverflow(client, change, limits, startedAt)
     if (overflow) risks.push(`disconnecting its consumers requeues their unacknowledged messages, but ${overflow}`)
-    const deliveryLimitRisk = deliveryLimitRisks.get(change)
+    const deliveryLimitRisk = findDeliveryLimitRisk(change, queuesByName.get(String(change.item.name)), rules)
     if (deliveryLimitRisk) risks.push(deliveryLimitRisk)
     if (change.kind === queue && !session.canMonitor(caller))
       risks.push(
@@ -211,22 +213,10 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
   }
 }
 
-/** Finds the quorum queues that have messages, and a delivery limit that the replacement cannot raise. */
-async function findDeliveryLimitRisks(client: HttpClient, vhost: string, changes: readonly Change[]) {
-  const risks = new Map<Change, string | undefined>()
-  const moved = changes.filter((each) => keepsMessages(each) && each.live?.type === 'quorum' && each.messages !== 0)
-  if (moved.length === 0) return risks
-  const rules = await fetchPolicyRules(client, vhost)
-  for (const change of moved) {
-    const oldQueue = {
-      vhost,
-      name: String(change.item.name),
-      type: 'quorum',
-      arguments: change.live?.arguments as JsonObject,
-    } as const
-    risks.set(change, toDeliveryLimitPlan(oldQueue, rules).dropReason)
-  }
-  return risks
+/** Returns, as a clause, why a delivery limit that the replacement cannot raise may drop messages. */
+function findDeliveryLimitRisk(change: Change, liveQueue: queues.Queue | undefined, rules: PolicyRules) {
+  if (change.kind !== queue || !liveQueue || !keepsMessages(change) || change.messages === 0) return undefined
+  return planReplacementLimits({...liveQueue, vhost: vhostNameOf(change)}, rules).dropReason
 }
 
 /**

@@ -1,16 +1,20 @@
+import {type PolicyRules, resolvePossiblePolicies} from '../../../client/api/effective_policy.js'
 import * as policies from '../../../client/api/policies.js'
 import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
+import type {Queue} from '../../../client/api/queue.js'
 import * as queues from '../../../client/api/queues.js'
+import {Retention} from '../../../client/api/retention.js'
 import {groupValues} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {computeChecksum} from '../../checksums.js'
 import {fetchCountIfKnown} from '../../messages/move/counts.js'
-import {toDeliveryLimitPlan} from '../../messages/move/delivery_limit.js'
-import type {ItemRef, ReplacementItem} from '../item.js'
+import {type DeliveryLimitPlan, toDeliveryLimitPlan} from '../../messages/move/delivery_limit.js'
+import {type ItemRef, temporaryObjectName} from '../item.js'
 import type {ReplacementRun} from '../run.js'
 import {definitionFields} from './definition.js'
+import {deliveryLimit} from './temporary_policy.js'
 
 // Closing a consumer's connection requeues messages, and so does a shovel that fails. An old quorum queue would drop
 // those that are at its delivery limit.
@@ -18,7 +22,23 @@ import {definitionFields} from './definition.js'
 /** Keeps a pattern of names with 255 bytes within the size limit of PCRE. */
 const maxQueuesPerPolicy = 100
 
-const wasQuorumQueue = ({from}: ReplacementItem): boolean => from.arguments['x-queue-type'] === 'quorum'
+/** Like `planDeliveryLimit`, for a queue of any type that is to be replaced, and for its temporary queue. */
+export function planReplacementLimits(
+  queue: Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>,
+  rules: PolicyRules,
+): DeliveryLimitPlan {
+  const {name, type} = queue
+  if (type === 'stream') return {}
+  const plan = type === 'quorum' ? toDeliveryLimitPlan(queue, rules) : {}
+  const tempQueue = {type: 'quorum', arguments: {'x-delivery-limit': deliveryLimit}} as const
+  const target = {queue: temporaryObjectName({kind: 'queue', name}), type: tempQueue.type}
+  const isLimited = resolvePossiblePolicies(target, {...rules, policies: []}).some(
+    (policy) => new Retention(tempQueue, policy, rules.version).limit('delivery-limit') < deliveryLimit,
+  )
+  if (isLimited)
+    plan.dropReason ??= `the temporary queue of '${name}' may drop requeued messages, because an operator policy with a delivery-limit also matches rmqctl-queue-*`
+  return plan
+}
 
 /**
  * Raises the delivery limits of the old quorum queues among some items, with copies of their policies. They are
@@ -30,15 +50,15 @@ export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: rea
   const {client, journal} = run
   const {vhost} = journal
   const changedNames = new Set(changedItems.map(({name}) => name))
-  const items = journal.items.filter((item) => wasQuorumQueue(item) && changedNames.has(item.name))
+  const items = journal.items.filter((item) => item.kind === 'queue' && changedNames.has(item.name))
   if (items.length === 0) return
   const rules = await fetchPolicyRules(client, vhost)
   const liveQueues = new Map((await queues.list(client, vhost, definitionFields)).map((queue) => [queue.name, queue]))
   const copies: policies.NamedPolicy[] = []
   await consumeConcurrently(items, async (item) => {
     const queue = liveQueues.get(item.name)
-    if (queue?.type !== 'quorum') return
-    const {temporaryPolicy, dropReason} = toDeliveryLimitPlan({...queue, vhost}, rules)
+    if (!queue) return
+    const {temporaryPolicy, dropReason} = planReplacementLimits({...queue, vhost}, rules)
     if (temporaryPolicy) copies.push(temporaryPolicy)
     if (dropReason && !item.allowsLoss && (await fetchCountIfKnown(client, item)) !== 0)
       throw new ToolError(`${dropReason}. To replace it anyway, add --allow-data-loss.`, 'differs')
