@@ -30,6 +30,11 @@ const prepared: Record<string, string> = {
     ${isNew}
     export RMQCTL_URL=https://mq.example`,
   'docs/getting-started.md': isNew,
+  'docs/guides/definitions.md': `
+    rmqctl add_vhost reports
+    rmqctl set_permissions --vhost reports guest '.*' '.*' '.*'
+    rmqctl declare_queue --vhost reports daily
+    rmqctl set_parameter --vhost reports shovel export '{"src-uri": "amqp:///reports", "src-queue": "daily", "dest-uri": "amqp:///reports", "dest-exchange": "amq.fanout"}'`,
   'docs/guides/replace-rabbitmqctl.md': queues,
   'docs/guides/troubleshooting.md': queues,
   'docs/guides/upgrade.md': queues,
@@ -54,7 +59,7 @@ for (const [page, text] of Object.entries(pages)) {
       expect(await guide.run(prepared[page] ?? '')).toMatchObject({exitCode: 0})
     })
     afterEach(async () => {
-      for (const path of ['/vhosts/orders', '/queues/%2F/invoices', '/users/billing'])
+      for (const path of ['/vhosts/orders', '/vhosts/reports', '/queues/%2F/invoices', '/users/billing'])
         await callApi(broker, 'DELETE', path)
       guide.remove()
     })
