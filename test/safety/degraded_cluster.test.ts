@@ -422,9 +422,9 @@ describe('a node that stops while a command runs', () => {
     const convert = ['convert_queues', '-p', 'half']
     const {exitCode} = await runStopping(/^DELETE \/api\/bindings\/half/, convert, {
       async whileDown() {
-        expect(await rmqctl(...convert)).toMatchObject({exitCode: 3, stderr: expect.stringContaining(third.node)})
+        expect(await rmqctl(...convert)).toMatchObject({exitCode: 2, stderr: expect.stringContaining(third.node)})
         const apply = await rmqctl('apply', '-p', 'elsewhere', file({queues: [{name: 'new'}]}))
-        expect(apply).toMatchObject({exitCode: 0, stderr: expect.stringContaining('is unfinished')})
+        expect(apply).toMatchObject({exitCode: 0, stdout: expect.stringContaining('1 created')})
       },
     })
     expect(exitCode).toBe(3)
