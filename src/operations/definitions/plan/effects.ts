@@ -21,11 +21,12 @@ import {fetchMessageBytes} from '../../messages/move/counts.js'
 import {listBlockedUsers} from '../../recreate/block_clients.js'
 import {listJournals} from '../../recreate/journal.js'
 import {planReplacementLimits} from '../../recreate/queues/delivery_limits.js'
+import {findStaleReplicaRisk, listDownNodes} from '../../recreate/queues/members.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
 import {addBehaviour} from './behaviour.js'
 import {findDeadLetterLosses} from './dead_letter_effects.js'
-import {fetchVhostContents} from './live_state.js'
+import {fetchVhostContents, toResourceRef} from './live_state.js'
 import {type Change, keepsMessages, type Plan, vhostNameOf} from './plan.js'
 import {addPolicyEffects} from './policy_effects.js'
 import {fetchQueueUsage, mayLoseData, type QueueUsage} from './usage.js'
@@ -48,6 +49,7 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
       const replacements = queueRemovals.filter(({action}) => action === 'replace')
       // Without statistics, the plan can be shown, and its preflight refuses the replacements.
       if (replacements.length > 0) {
+        await addReplicaObjections(client, replacements)
         await addBlockedUsers(client, vhostName, replacements).catch(ignoreError(StatisticsDisabled))
         await addBehaviour(client, vhostName, vhostChanges).catch(ignoreError(StatisticsDisabled))
       }
@@ -101,6 +103,15 @@ async function addFederationRisks(client: HttpClient, vhostName: string, changes
   for (const change of updates.filter(({item}) => liveExchanges.some((each) => each.policy === item.name))) {
     change.risks = ['its exchange federation links restart, which may delete their buffered messages']
     change.needs.push('allow-data-loss')
+  }
+}
+
+async function addReplicaObjections(client: HttpClient, replacements: readonly Change[]): Promise<void> {
+  const quorumQueues = replacements.filter((change) => keepsMessages(change) && change.live?.type === 'quorum')
+  const downNodes = quorumQueues.length > 0 ? await listDownNodes(client) : []
+  for (const change of quorumQueues) {
+    const risk = await findStaleReplicaRisk(client, toResourceRef(change.item), downNodes)
+    if (risk) change.objection ??= risk
   }
 }
 

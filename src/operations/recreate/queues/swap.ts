@@ -10,6 +10,7 @@ import {assertAsPlanned, definitionFields, isReplaced, toPlannedQueue} from './d
 import {drainUntil, isEmptyAndUnused} from './drain.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 import {prepareCapacityCheck} from './limits.js'
+import {findStaleReplicaRisk, listDownNodes} from './members.js'
 
 /** A queue that looked empty and unbound is not. It is unchanged, and must be replaced with a temporary queue. */
 export class TemporaryQueueNeededError extends ToolError {}
@@ -53,6 +54,8 @@ async function deleteIfUnused(group: QueueGroup, member: QueueReplacement): Prom
   const {client, vhost} = group
   const {item, queue} = member
   await assertAsPlanned(client, item, await queues.get(client, vhost, item.name, definitionFields))
+  const risk = queue?.type === 'quorum' && (await findStaleReplicaRisk(client, item, await listDownNodes(client)))
+  if (risk) throw new ToolError(`${risk}.`, 'unavailable')
   if ((await listBindingCopies(client, item, item.name)).length > 0) return false
   if (!(await isEmptyAndUnused(group, member))) return false
   try {

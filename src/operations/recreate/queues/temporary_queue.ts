@@ -11,6 +11,7 @@ import {declareQueue} from './declare.js'
 import {hasOldQueue} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 import {fetchLimitsOf, shareDeadLetterPredicate} from './limits.js'
+import {fetchGroupSizeArguments} from './members.js'
 import {countReady} from './moves.js'
 import {deliveryLimit, setTemporaryPolicy} from './temporary_policy.js'
 
@@ -43,12 +44,17 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
         'unavailable',
       )
   })
+  const groupSize = await fetchGroupSizeArguments(group.client)
   await group.forEachJournaled(
     members,
     ({tempQueue}) => ({action: 'create', queue: tempQueue.name}),
     async (member) => {
       const overflow = oldLimits(member).retention.dropsOldest ? {} : {'x-overflow': 'reject-publish'}
-      const declaration = {durable: true, auto_delete: false, arguments: {...toArguments(member), ...overflow}}
+      const declaration = {
+        durable: true,
+        auto_delete: false,
+        arguments: {...toArguments(member), ...overflow, ...groupSize},
+      }
       await declareQueue(group, member, member.tempQueue.name, declaration)
       member.hasTempQueue = true
     },

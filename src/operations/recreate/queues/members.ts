@@ -1,0 +1,37 @@
+import * as nodes from '../../../client/api/nodes.js'
+import * as queues from '../../../client/api/queues.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import type {JsonObject} from '../../../lib/json.js'
+import type {ResourceRef} from '../../messages/move/counts.js'
+
+// A node that is down keeps its replica of a deleted quorum queue. When it returns, that replica joins a new queue of the
+// same name with the old Raft log, and loses messages (seen on 4.2.5).
+// See https://github.com/rabbitmq/rabbitmq-server/issues/12366.
+
+const defaultGroupSize = 3
+
+/** Lists the nodes that are down. Users without the monitoring tag see none, and need --allow-data-loss anyway. */
+export const listDownNodes = async (client: HttpClient): Promise<string[]> =>
+  ((await nodes.listStates(client)) ?? []).filter(({running}) => !running).map(({name}) => name)
+
+/** Returns why a quorum queue must not be deleted and declared again now, as a clause, or `undefined`. */
+export async function findStaleReplicaRisk(
+  client: HttpClient,
+  {vhost, name}: ResourceRef,
+  downNodes: readonly string[],
+) {
+  if (downNodes.length === 0) return undefined
+  const {members = downNodes} = await queues.get(client, vhost, name, ['members'])
+  const node = members.find((member) => downNodes.includes(member))
+  return (
+    node &&
+    `'${name}' has a replica on node ${node}, which is down and would corrupt the new queue when it returns: start the node, or remove that replica with queues delete_member`
+  )
+}
+
+/** Returns the arguments that keep a temporary queue off the nodes that are down. The broker prefers running ones. */
+export async function fetchGroupSizeArguments(client: HttpClient): Promise<JsonObject> {
+  const states = (await nodes.listStates(client)) ?? []
+  const runningCount = states.filter(({running}) => running).length
+  return runningCount < states.length ? {'x-quorum-initial-group-size': Math.min(defaultGroupSize, runningCount)} : {}
+}
