@@ -129,6 +129,27 @@ describe('move_messages', () => {
       await expectPartialMove("the shovel is not moving messages out of 'a'")
     })
 
+    it.each([
+      ['never starts', 0],
+      ['stalls', 30],
+    ])('does not take new messages for the progress of one that %s', async (_, unacknowledged) => {
+      broker.on(/^POST \/definitions/, ({parameters}) => {
+        if (broker.startedShovels.length === 0) return undefined
+        for (const {name} of parameters as {name: string}[]) broker.shovels.set(name, {})
+        return [204]
+      })
+      let published = 0
+      broker.on(/^GET \/queues/, () => {
+        const source = broker.queues.get('a')
+        if (!source || broker.shovels.size === 0 || published === 1000) return
+        published++
+        source.overrides = {messages: 500 + published, messages_ready: 500 + published - unacknowledged}
+      })
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 3})
+      expect(published).toBeLessThan(1000)
+      expect(broker.leftovers).toEqual([])
+    })
+
     it('exits with 65 if the source is deleted', async () => {
       broker.on(/^GET \/parameters\/shovel/, () => void broker.queues.delete('a'))
       expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 65})

@@ -98,8 +98,7 @@ export async function fetchMessageBytes(
 }
 
 /** Returns whether the total and ready counts are both equal. */
-export const isSameDepth = (a: QueueDepth, b: QueueDepth) =>
-  a.messages === b.messages && a.messages_ready === b.messages_ready
+const isSameDepth = (a: QueueDepth, b: QueueDepth) => a.messages === b.messages && a.messages_ready === b.messages_ready
 
 /** Returns the number of ready messages in a queue, capped at `max`. */
 export async function fetchMovableCount(

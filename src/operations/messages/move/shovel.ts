@@ -6,7 +6,7 @@ import {clock} from '../../../lib/clock.js'
 import {HttpError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
-import {fetchDepth, isSameDepth, type QueueDepth, type ResourceRef} from './counts.js'
+import {fetchDepth, type QueueDepth, type ResourceRef} from './counts.js'
 import {MoveInProgressError, type TemporaryRoute} from './route.js'
 
 export interface ShovelOutcome {
@@ -61,6 +61,8 @@ const idleTimeoutMs = ({type, messages}: QueueDepth): number => (type === 'class
  * How long a shovel may hold unacknowledged messages without progress. After a broker crash it may hang indefinitely.
  */
 const stallTimeoutMs = 15_000
+/** How long the source may only grow. Publishers that are faster than a shovel make it look like a stalled one. */
+const outpacedTimeoutMs = 120_000
 /** How long to wait for an unavailable broker. */
 const outageTimeoutMs = 120_000
 
@@ -108,6 +110,7 @@ export async function waitForShovel(
   const outcome = {isStarved: false, wasDisrupted: false}
   let lastDepth = initialDepth
   let changedAt = clock.now()
+  let consumedAt = clock.now()
   let countedAt = clock.now()
   let downSince: number | undefined
   let outage = ''
@@ -125,7 +128,11 @@ export async function waitForShovel(
       if (chunk.signal?.aborted || clock.now() - downSince > outageTimeoutMs)
         throw moveInProgressError(pollResult, shovel)
     } else {
-      if (downSince !== undefined || !isSameDepth(pollResult, lastDepth)) changedAt = clock.now()
+      // Messages that were unacknowledged before the shovel started belong to other consumers.
+      const isIdle = pollResult.messages_unacknowledged <= initialDepth.messages_unacknowledged
+      if (downSince !== undefined || showsConsumption(lastDepth, pollResult)) changedAt = consumedAt = clock.now()
+      const mayBeOutpaced = !isIdle && pollResult.messages > lastDepth.messages
+      if (mayBeOutpaced && clock.now() - consumedAt < outpacedTimeoutMs) changedAt = clock.now()
       downSince = undefined
       lastDepth = pollResult
       chunk.onProgress?.(pollResult.messages_ready)
@@ -133,8 +140,6 @@ export async function waitForShovel(
         await removeShovel(client, shovel)
         return {...outcome, wasCancelled: true}
       }
-      // Messages that were unacknowledged before the shovel started belong to other consumers.
-      const isIdle = pollResult.messages_unacknowledged <= initialDepth.messages_unacknowledged
       const unchangedMs = clock.now() - changedAt
       // The broker does not restart every shovel that fails midway (seen on 3.13.7). Such a shovel counts as stalled.
       const mayHaveRun = outcome.wasDisrupted || pollResult.messages < initialDepth.messages
@@ -156,6 +161,10 @@ export async function waitForShovel(
     poll(check, {until: isDefined, intervalMs: pollDelayMs}),
   )) as ShovelOutcome
 }
+
+/** Whether the counts have changed in a way that publishers alone cannot cause. */
+const showsConsumption = (before: QueueDepth, after: QueueDepth): boolean =>
+  after.messages < before.messages || after.messages_unacknowledged !== before.messages_unacknowledged
 
 const toShovelDefinition = ({source, route, size, initialDepth}: ChunkOptions): shovels.ShovelDefinition => ({
   'src-protocol': 'amqp091',
