@@ -22,11 +22,15 @@ export async function blockClients(
     limit: limit !== undefined && isBlockingLimit(getLimit(user)) ? limit : getLimit(user),
   }))
   await saveJournal()
+  for (const {user} of journal.keptOut) await limits.setForUser(client, user, {[connectionLimitName]: 0})
+  await disconnectClients(client, journal)
+}
+
+/** Closes the connections of the users that a run has blocked. */
+export async function disconnectClients(client: HttpClient, {keptOut}: Journal): Promise<void> {
+  if (keptOut.length === 0) return
   const reason = await connections.toCloseReason(client, 'rmqctl is replacing queues: reconnect in a few seconds')
-  for (const {user} of journal.keptOut) {
-    await limits.setForUser(client, user, {[connectionLimitName]: 0})
-    await connections.closeForUser(client, user, reason)
-  }
+  for (const {user} of keptOut) await connections.closeForUser(client, user, reason)
 }
 
 /** Selects the users that a run has blocked and whose connection limit is still 0: `GET /api/user-limits`. */

@@ -4,6 +4,7 @@ import * as queues from '../../../client/api/queues.js'
 import {ToolError} from '../../../lib/errors.js'
 import {isTemporary} from '../../messages/move/temporary.js'
 import {listBindingCopies} from '../bindings.js'
+import {disconnectClients} from '../block_clients.js'
 import type {PendingRequest} from '../item.js'
 import {declareQueue} from './declare.js'
 import {assertAsPlanned, definitionFields, isReplaced, toPlannedQueue} from './definition.js'
@@ -22,6 +23,8 @@ export class TemporaryQueueNeededError extends ToolError {}
 export async function swapQueues(group: QueueGroup): Promise<void> {
   const members = group.members.filter((member) => !isReplaced(member))
   if (members.length === 0) return
+  // A connection can escape the block while a node is unresponsive (seen on 4.2.5).
+  await disconnectClients(group.client, group.context.run.journal)
   const findCapacityProblem = await prepareCapacityCheck(group, 'planned')
   const isLeaving = (name: string) => isTemporary(name) || members.some(({item}) => item.name === name)
   const placement = await Placement.fetch(group.client, group.vhost, isLeaving)

@@ -139,6 +139,15 @@ describe('with an interrupted run', () => {
     broker.bind('events', 'orders', 'paid')
   }
 
+  it('closes the connections of blocked users again before it deletes the queue', async () => {
+    interruptAtStart()
+    expect(await rerun()).toMatchObject({exitCode: 0})
+    const deletions = broker.writes.flatMap(
+      (write) => /^DELETE \/(connections|bindings|queues\/orders)/.exec(write)?.[1] ?? [],
+    )
+    expect(deletions).toEqual(['connections', 'bindings', 'connections', 'queues/orders', 'bindings'])
+  })
+
   it('resumes the deletion of a quorum queue without --allow-data-loss', async () => {
     const {from, to} = createItem('orders')
     const item = createItem('orders', {from: to, to: from, pending: {action: 'delete', queue: 'orders'}})
