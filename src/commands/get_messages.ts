@@ -104,8 +104,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const {vhost, count, remove, reject, truncate} = this.flags
     const name = this.args.queue
     await queues.assertNodeRunning(this.client, vhost, name)
-    const fields = ['type', 'arguments', 'effective_policy_definition']
-    const found = await queues.get(this.client, vhost, name, fields).catch(async (error) => {
+    const found = await queues.get(this.client, vhost, name, ['type', 'arguments']).catch(async (error) => {
       throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(this.client, vhost, name) : error
     })
     const queue = {...found, vhost, name}

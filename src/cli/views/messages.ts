@@ -1,13 +1,12 @@
 import type {ReceivedMessage} from '../../client/api/messages.js'
 import * as overview from '../../client/api/overview.js'
-import {getEffectiveDefinition} from '../../client/api/policy_rules.js'
 import type {Queue} from '../../client/api/queue.js'
-import {Retention} from '../../client/api/retention.js'
 import {supports} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Row} from '../../lib/erlang/term.js'
 import type {JsonObject} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
+import {fetchPossibleDeliveryLimits} from '../../operations/messages/move/delivery_limit.js'
 import {fromJson} from '../../output/columns.js'
 import {alignColumns} from '../../output/layout.js'
 
@@ -57,9 +56,9 @@ export async function countRemainingRequeues(
 ): Promise<number | undefined> {
   if (queue.type !== 'quorum' || messages.length === 0) return undefined
   const {rabbitmq_version: version} = await overview.get(client)
-  const definition = await getEffectiveDefinition(client, queue)
-  const limit = new Retention(queue, {definition}, version).limit('delivery-limit')
-  if (!Number.isFinite(limit) || supports(version, 'uncountedRequeues')) return undefined
+  if (supports(version, 'uncountedRequeues')) return undefined
+  const limit = Math.min(...new Set(await fetchPossibleDeliveryLimits(client, queue)))
+  if (!Number.isFinite(limit)) return undefined
   const deliveryCounts = messages.map(({properties}) =>
     Number((properties as {headers?: JsonObject}).headers?.['x-delivery-count'] ?? 0),
   )

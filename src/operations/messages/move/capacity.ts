@@ -1,7 +1,7 @@
 import {findDeadLetterRoute} from '../../../client/api/dead_letters.js'
 import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import * as overview from '../../../client/api/overview.js'
-import {fetchPolicyRules, getEffectiveDefinition} from '../../../client/api/policy_rules.js'
+import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {type Count, describeOutage, sumOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
@@ -13,6 +13,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {formatDuration, formatSize} from '../../../lib/numbers.js'
 import {fetchFreshDepth} from './counts.js'
+import {fetchPossibleDeliveryLimits} from './delivery_limit.js'
 
 type QueueDefinition = Pick<Queue, 'name' | 'type' | 'arguments'>
 
@@ -232,6 +233,7 @@ async function sumBytesIfLimited(retention: Retention, ...volumes: MessageVolume
 export async function requeuesAtTail(client: HttpClient, queue: Queue): Promise<boolean> {
   if (queue.type !== 'quorum') return false
   const {rabbitmq_version: version} = await overview.get(client)
-  const retention = new Retention(queue, {definition: await getEffectiveDefinition(client, queue)}, version)
-  return supports(version, 'requeueAtTail') && !Number.isFinite(retention.limit('delivery-limit'))
+  return (
+    supports(version, 'requeueAtTail') && !(await fetchPossibleDeliveryLimits(client, queue)).every(Number.isFinite)
+  )
 }

@@ -28,6 +28,22 @@ export interface DeliveryLimitPlan {
   dropReason?: string
 }
 
+/** Omits the policies of other moves, which can be deleted at any time. */
+const listPermanentPolicies = (queue: QueueDefinition, rules: PolicyRules) =>
+  rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
+
+/**
+ * Returns the delivery limit of a quorum queue under each policy that may apply, with `Infinity` for no limit. Reads the
+ * policies, because the queue's `effective_policy_definition` lags by up to one statistics interval.
+ */
+export async function fetchPossibleDeliveryLimits(client: HttpClient, queue: QueueDefinition): Promise<number[]> {
+  const rules = await fetchPolicyRules(client, queue.vhost)
+  const permanentRules = {...rules, policies: listPermanentPolicies(queue, rules)}
+  return resolvePossiblePolicies({queue: queue.name, type: queue.type}, permanentRules).map((policy) =>
+    new Retention(queue, policy, rules.version).limit('delivery-limit'),
+  )
+}
+
 /**
  * Determines how to keep a queue from dropping requeued messages. Changes nothing.
  *
@@ -39,8 +55,7 @@ export const planDeliveryLimit = async (client: HttpClient, queue: QueueDefiniti
 /** Like `planDeliveryLimit`, for a quorum queue and the policies of its virtual host. */
 export function toDeliveryLimitPlan(queue: QueueDefinition, rules: PolicyRules): DeliveryLimitPlan {
   const {vhost, name, type} = queue
-  // The policy of another move can be deleted at any time.
-  const permanentPolicies = rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
+  const permanentPolicies = listPermanentPolicies(queue, rules)
   const resolve = (policies: policies.NamedPolicy[]) =>
     resolvePossiblePolicies({queue: name, type}, {...rules, policies})
   const isLimited = (policy: EffectivePolicy) =>

@@ -39,24 +39,42 @@ function mockQueue(release: string, queue: object, behind = 1, policies: object[
   return ackModes
 }
 
+const limitPolicy = (limit: number) => ({
+  vhost: '/',
+  name: 'limit',
+  pattern: '^jobs$',
+  'apply-to': 'queues',
+  priority: 0,
+  definition: {'delivery-limit': limit},
+})
+
 const remove = (...options: string[]) => run('-q', 'get_messages', 'jobs', '--remove', '--raw', ...options)
 const readAndRemoved = ['ack_requeue_true', 'ack_requeue_false']
+
+describe('get_messages from a quorum queue', () => {
+  it('warns of the delivery limit while the statistics still show a temporary policy', async () => {
+    mockQueue('4.2.5', {effective_policy_definition: {'delivery-limit': 1_000_000}}, 1, [limitPolicy(3)])
+    const result = await run('-q', 'get_messages', 'jobs', '--raw')
+    expect(result).toEqual({exitCode: 0, stdout: 'one', stderr: expect.stringContaining('After 2 more requeues')})
+  })
+})
 
 describe('get_messages --remove from a quorum queue', () => {
   it.each([
     ['3.13.7', {}],
     ['4.2.5', {arguments: {'x-delivery-limit': -1}}],
-    ['4.2.5', {effective_policy_definition: {'delivery-limit': -1}}],
   ])('removes nothing on %s with %j, where a requeued message goes to the tail', async (release, queue) => {
     const ackModes = mockQueue(release, queue)
     expect(await remove()).toEqual({exitCode: 65, stdout: '', stderr: expect.stringContaining('has no delivery limit')})
     expect(ackModes).toEqual(['ack_requeue_true'])
   })
 
-  it('reads the policies if the queue has no statistics', async () => {
-    const policy = {vhost: '/', name: 'unlimited', pattern: '^jobs$', 'apply-to': 'queues', priority: 0}
-    const policies = [{...policy, definition: {'delivery-limit': -1}}]
-    const ackModes = mockQueue('4.0.5', {effective_policy_definition: undefined}, 1, policies)
+  it.each([
+    ['current', {'delivery-limit': -1}],
+    ['stale', {'delivery-limit': 20}],
+    ['missing', undefined],
+  ])('removes nothing if a policy disables the limit and the statistics are %s', async (_, definition) => {
+    const ackModes = mockQueue('4.0.5', {effective_policy_definition: definition}, 1, [limitPolicy(-1)])
     expect(await remove()).toMatchObject({exitCode: 65, stderr: expect.stringContaining('has no delivery limit')})
     expect(ackModes).toEqual(['ack_requeue_true'])
   })
@@ -64,10 +82,15 @@ describe('get_messages --remove from a quorum queue', () => {
   it.each([
     ['3.10.8', {}],
     ['4.3.6', {arguments: {'x-delivery-limit': 20}}],
-    ['3.13.7', {effective_policy_definition: {'delivery-limit': 20}}],
     ['4.2.5', {}],
   ])('removes a message on %s with %j', async (release, queue) => {
     const ackModes = mockQueue(release, queue)
+    expect(await remove()).toEqual({exitCode: 0, stdout: 'one', stderr: ''})
+    expect(ackModes).toEqual(readAndRemoved)
+  })
+
+  it('removes a message right after a policy has set a limit', async () => {
+    const ackModes = mockQueue('3.13.7', {}, 1, [limitPolicy(20)])
     expect(await remove()).toEqual({exitCode: 0, stdout: 'one', stderr: ''})
     expect(ackModes).toEqual(readAndRemoved)
   })
