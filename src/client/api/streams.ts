@@ -5,7 +5,8 @@ import {type HttpClient, path} from '../http/client.js'
 import type {ResponseShape} from '../http/validate.js'
 import {ignoreNotFound, PluginDisabled, StreamUnavailable} from './broker_errors.js'
 import {type Connection, markDuplicateNames} from './connections.js'
-import {getEffectiveDefinition} from './policy_rules.js'
+import {resolveEffectivePolicy} from './effective_policy.js'
+import {fetchPolicyRules} from './policy_rules.js'
 import * as queues from './queues.js'
 import {assertStatistics} from './statistics.js'
 import {parseMaxAgeMs} from './stream_arguments.js'
@@ -127,13 +128,14 @@ export async function getTracking(client: HttpClient, vhost: string, name: strin
  */
 export async function getRetention(client: HttpClient, vhost: string, name: string): Promise<StreamRetention> {
   await assertSupported(client, ['streams'])
-  const fields = ['type', 'arguments', 'policy', 'effective_policy_definition']
-  const queue = await queues.get(client, vhost, name, fields)
+  const queue = await queues.get(client, vhost, name, ['type', 'arguments'])
   if (queue.type !== 'stream')
     throw new ToolError(`queue '${name}' is not a stream: retention applies only to streams.`, 'unavailable')
-  const definition = await getEffectiveDefinition(client, {...queue, vhost, name})
+  // The stream's `effective_policy_definition` lags behind a policy change.
+  const rules = await fetchPolicyRules(client, vhost)
+  const {policy, definition} = resolveEffectivePolicy({queue: name, type: queue.type}, rules)
   const age = definition['max-age'] ?? queue.arguments['x-max-age']
-  return {policy: queue.policy || undefined, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}
+  return {policy: policy?.name, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}
 }
 
 interface StreamRetention {

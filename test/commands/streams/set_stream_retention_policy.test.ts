@@ -7,8 +7,19 @@ import {run} from '../../helpers/run.js'
 const words = ['streams', 'set_stream_retention_policy', 's', '7D']
 const banner = 'Setting retention policy of stream queue s to 7D ...'
 const get = (name = 's', vhost = '%2F') =>
-  management().get(`/api/queues/${vhost}/${name}`).query({columns: 'type,arguments,policy,effective_policy_definition'})
-const stream = (more: object = {}) => ({type: 'stream', arguments: {}, effective_policy_definition: [], ...more})
+  management().get(`/api/queues/${vhost}/${name}`).query({columns: 'type,arguments'})
+
+/** Mocks a stream, and the policy `p` if `policy` gives its definition. */
+function mockStream({policy, ...queue}: {arguments?: object; policy?: object} = {}, name = 's', vhost = '%2F') {
+  mockOverview('4.2.5')
+  const policies = policy
+    ? [{vhost: '/', name: 'p', pattern: '', 'apply-to': 'queues', priority: 0, definition: policy}]
+    : []
+  management().get(`/api/policies/${vhost}`).reply(200, policies)
+  management().get(`/api/operator-policies/${vhost}`).reply(200, [])
+  return get(name, vhost).reply(200, {type: 'stream', arguments: {}, ...queue})
+}
+
 const reason = 'Error: the management API can set the retention of a stream only with a policy: '
 const missing = (status: number) =>
   management()
@@ -21,25 +32,26 @@ describe('set_stream_retention_policy', () => {
     argv: words,
     banner,
     firstRequest: get,
-    arrange: () => get().reply(200, stream({arguments: {'x-max-age': '7D'}})),
+    requestsVersion: true,
+    arrange: () => mockStream({arguments: {'x-max-age': '7D'}}),
   })
 
   for (const [age, queue] of Object.entries({
     '168h': {arguments: {'x-max-age': '7D'}},
-    '7D': {arguments: {'x-max-age': '1D'}, effective_policy_definition: {'max-age': '7D'}, policy: 'p'},
-    '1M': {effective_policy_definition: {'max-age': '30D'}},
-    '1Y': {effective_policy_definition: {'max-age': '365D'}},
-    '60m': {effective_policy_definition: {'max-age': '3600s'}},
+    '7D': {arguments: {'x-max-age': '1D'}, policy: {'max-age': '7D'}},
+    '1M': {policy: {'max-age': '30D'}},
+    '1Y': {policy: {'max-age': '365D'}},
+    '60m': {policy: {'max-age': '3600s'}},
   })) {
     it(`succeeds for ${age} if the stream has ${JSON.stringify(queue)}`, async () => {
-      get().reply(200, stream(queue))
+      mockStream(queue)
       expect(await run(...words.slice(0, 3), age, '-q')).toEqual({exitCode: 0, stdout: '', stderr: ''})
     })
   }
 
-  for (const queue of [{}, {policy: '', arguments: {'x-max-age': '6D'}}]) {
+  for (const queue of [{}, {arguments: {'x-max-age': '6D'}}]) {
     it(`names the policy to set if none is in force, for a stream with ${JSON.stringify(queue)}`, async () => {
-      get().reply(200, stream(queue))
+      mockStream(queue)
       expect(await run(...words)).toEqual({
         exitCode: 69,
         stdout: `${banner}\n`,
@@ -49,19 +61,19 @@ describe('set_stream_retention_policy', () => {
   }
 
   it('quotes that policy for a shell, and escapes its pattern', async () => {
-    get(specialChars.segment, specialChars.segment).reply(200, stream())
+    mockStream({}, specialChars.segment, specialChars.segment)
     const name = ['-p', specialChars.name, specialChars.name]
     const {stderr} = await run('streams', 'set_stream_retention_policy', ...name, '7D')
     expect(stderr).toContain(
       `-p '${specialChars.name}' '${specialChars.name}-retention' '^ä/b "c" #1\\?&%2F$' '{"max-age"`,
     )
-    get("it's").reply(200, stream())
+    mockStream({}, "it's")
     const quoted = await run('streams', 'set_stream_retention_policy', "it's", '7D')
     expect(quoted.stderr).toContain(` 'it'\\''s-retention' '^it'\\''s$' `)
   })
 
   it('names the policy in force instead of replacing it', async () => {
-    get().reply(200, stream({policy: 'p', effective_policy_definition: {'max-age': '6D'}}))
+    mockStream({policy: {'max-age': '6D'}})
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
     expect(stderr).toBe(`${reason}set "max-age" to "7D" in the policy 'p', which applies to it.\n`)
