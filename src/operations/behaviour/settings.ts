@@ -105,7 +105,7 @@ export const listChangedSettings = (before: EffectiveSettings, after: EffectiveS
 export async function fetchQueueStates(client: HttpClient, vhost: string): Promise<Map<string, QueueState>> {
   const [liveQueues, rules] = await Promise.all([
     queues.list(client, vhost, ['name', 'type', 'durable', 'auto_delete', 'arguments', 'policy']),
-    fetchPolicyRules(client, vhost).then(withoutMigration),
+    fetchPolicyRules(client, vhost).then(withoutTemporaryPolicies),
   ])
   return new Map(
     liveQueues.map(({policy, ...queue}) => [queue.name, {queue: policy ? {...queue, policy} : queue, rules}]),
@@ -113,7 +113,7 @@ export async function fetchQueueStates(client: HttpClient, vhost: string): Promi
 }
 
 /** Omits the operator policies that exist only during a migration. */
-export const withoutMigration = (rules: PolicyRules): PolicyRules => ({
+export const withoutTemporaryPolicies = (rules: PolicyRules): PolicyRules => ({
   ...rules,
   operatorPolicies: rules.operatorPolicies.filter(({name}) => !name.startsWith(migrationPrefix)),
 })

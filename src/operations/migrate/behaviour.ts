@@ -9,7 +9,7 @@ import type {BehaviourChange} from '../behaviour/change.js'
 import {fetchHasRelaxedChecks} from '../behaviour/clients.js'
 import {compareBehaviour} from '../behaviour/compare.js'
 import {derivePreservingPolicies} from '../behaviour/policies.js'
-import {fetchQueueStates, type QueueState, withoutMigration} from '../behaviour/settings.js'
+import {fetchQueueStates, type QueueState, withoutTemporaryPolicies} from '../behaviour/settings.js'
 import {operatorPolicy, policy, queue} from '../definitions/kinds/index.js'
 import type {DefinitionItem, Kind} from '../definitions/kinds/kind.js'
 import {toPolicyRules} from '../definitions/kinds/policies.js'
@@ -102,7 +102,7 @@ async function fetchExisting(client: HttpClient, {name, exists}: TranslatedVhost
     return {queues: new Map<string, QueueState>(), rules: toPolicyRules([], [], version)}
   }
   const [queues, rules] = await Promise.all([fetchQueueStates(client, name), fetchPolicyRules(client, name)])
-  return {queues, rules: withoutMigration(rules)}
+  return {queues, rules: withoutTemporaryPolicies(rules)}
 }
 
 function addMissingPolicies(existing: PolicyRules, translated: PolicyRules): PolicyRules {

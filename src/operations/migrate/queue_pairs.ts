@@ -6,7 +6,7 @@ import * as queues from '../../client/api/queues.js'
 import {Routing} from '../../client/api/routing.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareSettings, compareTypes} from '../behaviour/compare.js'
-import {type QueueState, withoutMigration} from '../behaviour/settings.js'
+import {type QueueState, withoutTemporaryPolicies} from '../behaviour/settings.js'
 import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from '../messages/move/capacity.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {isRmqctlObject} from '../messages/move/temporary.js'
@@ -35,7 +35,7 @@ interface PairedQueue extends QueueLimits {
 async function fetchPairedQueues(client: HttpClient, vhost: string): Promise<Map<string, PairedQueue>> {
   const [allQueues, rules, consumingClients, consumerCounts] = await Promise.all([
     queues.listWithCounts(client, vhost, ['arguments', 'durable', 'auto_delete', 'exclusive']),
-    fetchPolicyRules(client, vhost).then(withoutMigration),
+    fetchPolicyRules(client, vhost).then(withoutTemporaryPolicies),
     listReceiversByQueue(client, vhost),
     countByQueue(client, vhost),
   ])

@@ -12,7 +12,7 @@ import {
   listChangedSettings,
   listPossibleSettings,
   type QueueState,
-  withoutMigration,
+  withoutTemporaryPolicies,
 } from '../../behaviour/settings.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toQueueDefinition} from '../kinds/queues.js'
@@ -43,7 +43,7 @@ export async function addBehaviour(client: HttpClient, vhostName: string, change
     fetchActivity(client, vhostName),
     fetchDeclarationRules(client, vhostName, changes),
   ])
-  const rules = withoutMigration(rulesAfter)
+  const rules = withoutTemporaryPolicies(rulesAfter)
   for (const change of changes.filter(({kind, action}) => kind === queue && action === 'replace')) {
     const [before, queueActivity] = [states.get(String(change.item.name)), activity.get(String(change.item.name))]
     if (!before || !queueActivity) continue

@@ -11,7 +11,7 @@ import {fetchActivity} from '../../behaviour/activity.js'
 import {fetchHasRelaxedChecks, resolveDefaultType} from '../../behaviour/clients.js'
 import {compareBehaviour} from '../../behaviour/compare.js'
 import {derivePreservingPolicies, describePreservingPolicies, type QueueTransition} from '../../behaviour/policies.js'
-import {fetchQueueStates, withoutMigration} from '../../behaviour/settings.js'
+import {fetchQueueStates, withoutTemporaryPolicies} from '../../behaviour/settings.js'
 import {isTemporary} from '../../messages/move/temporary.js'
 import {type Journal, listJournals} from '../../recreate/journal.js'
 import {describeOrphans} from '../../recreate/lost_journal.js'
@@ -84,7 +84,7 @@ async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, opt
   const [liveQueues, states, rules, activity, hasRelaxedChecks] = await Promise.all([
     listQueues(client, vhostInfo),
     fetchQueueStates(client, name),
-    fetchPolicyRules(client, name).then(withoutMigration),
+    fetchPolicyRules(client, name).then(withoutTemporaryPolicies),
     fetchActivity(client, name),
     fetchHasRelaxedChecks(client),
   ])
