@@ -8,6 +8,7 @@ import {applySuggestion} from '../helpers/live/doctor.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createUnreadableValue, createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 import {
   createConsumedQueue,
   getConnectionLimit,
@@ -159,7 +160,12 @@ describe('the journal of an interrupted run', () => {
   it('is not followed once a tenant has restored its previous version', async () => {
     await createConsumedQueue(broker, 'replayed')
     const args = ['convert_queues', '-p', 'replayed']
-    await runUntil(broker, [...args, '--disconnect'], /^DELETE \/api\/connections/, (kill) => kill())
+    await runUntil(
+      broker,
+      [...args, 'orders', '--disconnect', '--ignore-clients'],
+      /^DELETE \/api\/connections/,
+      (kill) => kill(),
+    )
     const [name] = await listJournalNames(tenant)
     const {value} = await sendRequest(tenant, 'GET', `/global-parameters/${name}`)
     await forge({...value, keptOut: [{user: 'replayed'}]}, name)
@@ -234,7 +240,8 @@ describe('a shovel', () => {
     expect(await drainQueue(broker, 'exported', 'orders')).toEqual(ids)
   })
 
-  it('that is too large to read stops no command in another vhost', async () => {
+  // 3.10.8 rejects unknown queue arguments in a shovel.
+  it.runIf(isVersionAtLeast('4.0'))('that is too large to read stops no command in another vhost', async () => {
     await createOrders('neighbour')
     const path = '/parameters/shovel/team/large'
     const value = {'src-uri': toRemoteUri('far'), 'src-queue': 'x', 'dest-uri': 'amqp:///team', 'reconnect-delay': 0}
