@@ -1,5 +1,6 @@
 import {beforeAll, describe, expect, it} from 'vitest'
 
+import {generateMoveName} from '../../src/operations/messages/move/temporary.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
@@ -48,6 +49,27 @@ describe('a quorum queue whose messages are at its delivery limit', () => {
     await runUntil(broker, await createQueue('aborted'), /^PUT \/api\/exchanges\/.*-out/, (kill) => kill())
     expect(await runRmqctl(broker, ['apply', '--abort'], asRmqctl)).toMatchObject({exitCode: 0})
     await expectIntact('aborted')
+  })
+
+  it('keeps them when its replacement is killed and run again', async () => {
+    const args = await createQueue('resumed')
+    await runUntil(broker, args, /^PUT \/api\/exchanges\/.*-out/, (kill) => kill())
+    expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({exitCode: 0})
+    await expectIntact('resumed')
+  })
+
+  it('is protected from a destructive policy that a temporary policy overrides for now', async () => {
+    const vhost = 'masked'
+    await createQueue(vhost)
+    const copy = {...policy, priority: 1, definition: {'delivery-limit': 1_000_000}}
+    await sendRequest(broker, 'PUT', `/policies/${vhost}/${generateMoveName({vhost, name: 'orders'})}`, copy)
+    const policies = [{...policy, vhost, name: 'limit', definition: {...policy.definition, 'max-length': 1}}]
+    const {exitCode, stdout} = await runRmqctl(
+      broker,
+      ['apply', writeDefinitionsFile(JSON.stringify({policies}))],
+      asRmqctl,
+    )
+    expect([exitCode, stdout]).toEqual([2, expect.stringContaining('--allow-data-loss')])
   })
 
   it('is not replaced if an argument sets the limit', async () => {

@@ -11,7 +11,7 @@ import {Retention, retentionLimits} from '../../client/api/retention.js'
 import {supports} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
-import {migrationPrefix} from '../messages/move/temporary.js'
+import {isPolicyOverride, migrationPrefix} from '../messages/move/temporary.js'
 /** The definition of a queue, which need not exist yet. */
 export type QueueDefinition = Pick<Queue, 'name' | 'type' | 'durable' | 'auto_delete' | 'arguments'>
 
@@ -78,7 +78,7 @@ export function resolveQueueSettings(
 /** Lists the policies that may be in effect for a queue. There are several if policies of equal priority match it. */
 export function listPossiblePolicies({queue, rules}: QueueState): EffectivePolicy[] {
   const candidates = resolvePossiblePolicies({queue: queue.name, type: queue.type}, rules)
-  if (queue.policy === undefined) return candidates
+  if (queue.policy === undefined || isPolicyOverride(queue.policy ?? '')) return candidates
   const policy = rules.policies.find(({name}) => name === queue.policy)
   return [...new Set(candidates.map(({operatorPolicy}) => operatorPolicy))].map((operatorPolicy) => ({
     policy,
@@ -112,8 +112,9 @@ export async function fetchQueueStates(client: HttpClient, vhost: string): Promi
   )
 }
 
-/** Omits the operator policies that exist only during a migration. */
+/** Omits the policies and operator policies that exist only during a move, a replacement or a migration. */
 export const withoutTemporaryPolicies = (rules: PolicyRules): PolicyRules => ({
   ...rules,
+  policies: rules.policies.filter(({name}) => !isPolicyOverride(name)),
   operatorPolicies: rules.operatorPolicies.filter(({name}) => !name.startsWith(migrationPrefix)),
 })

@@ -4,6 +4,7 @@ import type {Queue} from '../../../client/api/queue.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {isPolicyOverride} from '../../messages/move/temporary.js'
 import {operatorPolicy, policy, queue} from '../kinds/index.js'
 import {type Kind, keyOf} from '../kinds/kind.js'
 import {toPolicyRules} from '../kinds/policies.js'
@@ -48,11 +49,11 @@ export async function addPolicyEffects(
   return losses
 }
 
-/** Fetches the policies of a virtual host, and computes what they will be after its changes. */
+/** Fetches the permanent policies of a virtual host, and computes what they will be after its changes. */
 export async function fetchPlannedRules(client: HttpClient, vhost: string, changes: readonly Change[]) {
   const [{rabbitmq_version: version}, livePolicies, liveOperatorPolicies] = await Promise.all([
     overview.get(client),
-    policy.list(client, [vhost]),
+    policy.list(client, [vhost]).then((items) => items.filter(({name}) => !isPolicyOverride(String(name)))),
     operatorPolicy.list(client, [vhost]),
   ])
   return {

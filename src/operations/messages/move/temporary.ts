@@ -12,6 +12,12 @@ export const maxTemporaryAgeMs = 24 * 3_600_000
 export const isTemporary = (name: string): boolean =>
   /^rmqctl-(move|restore|replacing|restarting|queue|exchange)-/.test(name)
 
+/**
+ * Returns whether a name is that of a policy that overrides a queue's own policy during a move or a replacement. Plans
+ * ignore such policies, because they hide what will apply once they are deleted.
+ */
+export const isPolicyOverride = (name: string): boolean => /^rmqctl-(move|replacing)-/.test(name)
+
 /** The name prefix of the objects that move messages between two clusters until a migration is finished. */
 export const migrationPrefix = `${prefix}migrate-`
 
