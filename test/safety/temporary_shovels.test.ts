@@ -6,6 +6,7 @@ import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 import {ids} from './interruptions.js'
 import {runCtl} from './nodes.js'
 
@@ -66,7 +67,13 @@ const controlSupervisor = (action: 'terminate_child' | 'restart_child') =>
 describe('while the shovel supervisor is down, as it can be after a network partition', () => {
   it.each([
     {command: 'move_messages', args: ['orders', 'archive'], destination: 'archive', exitCode: 69},
-    {command: 'convert_queues', args: ['--match', '^orders$'], destination: 'orders', exitCode: 3},
+    // From 4.0, the conversion has already set a policy for the default delivery limit.
+    {
+      command: 'convert_queues',
+      args: ['--match', '^orders$'],
+      destination: 'orders',
+      exitCode: isVersionAtLeast('4.0') ? 3 : 2,
+    },
   ])('$command fails, and leaves no shovel that would start later', async ({command, args, destination, exitCode}) => {
     const vhost = command
     const rmqctl = () => runRmqctl(node, [command, '-p', vhost, ...args], asRmqctl)
