@@ -76,6 +76,7 @@ const api =
         vhosts.map((name) => ({name})),
       )
     if (url.startsWith('/api/health/checks/alarms')) return send(200, {status: 'ok'})
+    if (url.startsWith('/api/parameters/shovel?')) return send(200, [])
     if (/^\/api\/[a-z-]+\?/.test(url) || /^\/api\/[a-z-]+$/.test(url)) return send(200, [])
     const isThere = vhost !== undefined && vhosts.includes(decodeURIComponent(vhost))
     send(isThere ? 200 : 404, isThere ? {name: '/'} : {error: 'Object Not Found', reason: 'Not Found'})

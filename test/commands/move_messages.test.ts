@@ -301,6 +301,13 @@ describe('move_messages', () => {
       expect(broker.leftovers).toEqual([])
     })
 
+    it('deletes its shovel if that never started, and moves the messages', async () => {
+      broker.shovels.set(earlierName('a'), {'src-queue': 'a'})
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+      expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
+      expect(broker.leftovers).toEqual([])
+    })
+
     it('waits while that move starts further shovels', async () => {
       const route = earlierName('a')
       broker.addExchange(route, 'fanout')

@@ -1,13 +1,14 @@
-import {beforeAll, describe, expect, it} from 'vitest'
+import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 import {generateMoveName} from '../../src/operations/messages/move/temporary.js'
 
+import {callApi} from '../helpers/broker/api.js'
 import type {StartedBroker} from '../helpers/broker/index.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
-import {ids} from './interruptions.js'
+import {ids, runUntil} from './interruptions.js'
 import {runCtl} from './nodes.js'
 
 let node: StartedBroker
@@ -88,6 +89,47 @@ describe('while the shovel supervisor is down, as it can be after a network part
 
     expect(await rmqctl()).toMatchObject({exitCode: 0})
     expect(new Set(await drainQueue(node, vhost, destination))).toEqual(new Set(ids))
+  })
+})
+
+describe('a shovel that the broker has stored but not started, as when its client is killed during the request', () => {
+  /** Calls `act` while shovel parameters have no effect. */
+  async function withoutStarting(act: () => Promise<unknown>): Promise<void> {
+    const supervisor = 'rabbit_shovel_dyn_worker_sup_sup'
+    await runCtl(node, 'eval', `persistent_term:put(supervisor, whereis(${supervisor})), unregister(${supervisor}).`)
+    await act().finally(() => runCtl(node, 'eval', `register(${supervisor}, persistent_term:get(supervisor)).`))
+  }
+
+  it.each([
+    {vhost: 'repeated', args: ['move_messages', 'orders', 'archive'], flags: [], destination: 'archive'},
+    {vhost: 'resumed', args: ['convert_queues', '--match', '^orders$'], flags: [], destination: 'orders'},
+    {vhost: 'aborted', args: ['convert_queues', '--match', '^orders$'], flags: ['--abort'], destination: 'orders'},
+  ])('is deleted when $args.0 is $vhost', async ({vhost, args, flags, destination}) => {
+    await createQueues(vhost)
+    const command = [...args, '-p', vhost]
+    await withoutStarting(() => runUntil(node, command, /^DELETE \/api\/parameters\/shovel\//, (kill) => kill()))
+    expect(await listShovels(vhost)).toHaveLength(1)
+
+    expect(await runRmqctl(node, [...command, ...flags], asRmqctl)).toMatchObject({exitCode: 0})
+    expect(await listShovels(vhost)).toEqual([])
+    expect(await drainQueue(node, vhost, destination)).toEqual(ids)
+  })
+
+  it('is reported by doctor, unlike a running one whose state the user may not see', async () => {
+    const declare = async (vhost: string) => {
+      await createVhost(node, vhost, ['guest'])
+      const uri = `amqp:///${vhost}`
+      const value = {'src-uri': uri, 'src-queue': 'in', 'dest-uri': uri, 'dest-queue': 'out'}
+      await callApi(node, 'PUT', `/parameters/shovel/${vhost}/mover`, {value})
+      onTestFinished(() => sendRequest(node, 'DELETE', `/vhosts/${vhost}`))
+    }
+    await withoutStarting(() => declare('unstarted'))
+    await declare('hidden')
+    await sendRequest(node, 'DELETE', '/permissions/hidden/guest')
+    const {findings} = JSON.parse((await runRmqctl(node, ['doctor', '--formatter', 'json'], asRmqctl)).stdout)
+    expect(findings.filter(({rule}: {rule: string}) => rule === 'shovel-down')).toMatchObject([
+      {objects: [{vhost: 'unstarted', name: 'mover'}]},
+    ])
   })
 })
 

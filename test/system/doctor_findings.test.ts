@@ -162,12 +162,13 @@ describe('doctor', () => {
       'queue-full',
     ]
     const ofConnections = ['channel-limit', 'channel-leak', 'connection-leak', 'stuck-consumer', 'unroutable']
+    const ofParameters = 'shovels that have not started'
     for (const [tag, hasAccess, vhost, hidden, rules] of [
       ['management', true, troubled, [ofOthers, ...ofNodes], visible],
       // It does not see the virtual host /, but nobody has asked for that.
       ['management', true, undefined, [ofOthers, ...ofNodes], visible],
-      ['monitoring', false, troubled, contents, ofConnections],
-      ['monitoring', false, undefined, ['virtual hosts without permissions'], ofConnections],
+      ['monitoring', false, troubled, [...contents, ofParameters], ofConnections],
+      ['monitoring', false, undefined, ['virtual hosts without permissions', ofParameters], ofConnections],
     ] as const) {
       const user = `doctor_${tag}`
       await callApi(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: tag})

@@ -63,6 +63,29 @@ export async function listInaccessibleVhosts(client: HttpClient): Promise<string
   return allVhosts.map((vhost) => vhost.name).filter((vhost) => !grants.some((grant) => grant.vhost === vhost))
 }
 
+/**
+ * Lists the dynamic shovels that have a parameter but no status: `GET /api/parameters/shovel`. The broker stores a shovel
+ * without starting it if the client disconnects during the request, or if the supervisor has crashed. Setting the same
+ * value again does not start it (4.2.5).
+ *
+ * @param statuses the result of `list`
+ * @returns `undefined` if it is unknown whether the user may see the missing statuses
+ * @throws HttpError (77) without the policymaker tag
+ */
+export async function listUnstarted(client: HttpClient, statuses: readonly Shovel[]): Promise<ShovelRef[] | undefined> {
+  const toKey = ({vhost, name}: Partial<ShovelRef>) => JSON.stringify([vhost, name])
+  const startedKeys = new Set(statuses.map(toKey))
+  const shape = {vhost: 'string', name: 'string'} as const
+  const defined = await client.list<ShovelRef>('/parameters/shovel', {columns: 'vhost,name'}, shape)
+  const missing = defined.filter((shovel) => !startedKeys.has(toKey(shovel)))
+  // Only administrators see the parameters of virtual hosts whose statuses are hidden from them.
+  if (missing.length === 0 || !session.isAdministrator(await session.whoami(client))) return missing
+  const hiddenVhosts = await listInaccessibleVhosts(client)
+  return hiddenVhosts && missing.filter(({vhost}) => !hiddenVhosts.includes(vhost))
+}
+
+type ShovelRef = Required<Pick<Shovel, 'vhost' | 'name'>>
+
 /** The value of a dynamic shovel's runtime parameter. */
 export type ShovelDefinition = JsonObject
 

@@ -41,7 +41,7 @@ export interface Snapshot {
   bindings: BindingSnapshot[]
   policies: NamedPolicy[]
   operatorPolicies: NamedPolicy[]
-  shovels: shovels.Shovel[]
+  shovels: Pick<shovels.Shovel, 'vhost' | 'name' | 'state' | 'reason'>[]
   links: federation.FederationLink[]
   /** The limits of virtual hosts and users. Filled in by `addLimits`. */
   limits?: LimitUsage[]

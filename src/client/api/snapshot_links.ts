@@ -2,11 +2,11 @@ import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import * as federation from './federation.js'
 import * as shovels from './shovels.js'
-import {listIfVisible, type Snapshot} from './snapshot.js'
+import {findIfVisible, listIfVisible, type Snapshot} from './snapshot.js'
 
 /**
- * Adds shovels and federation links to a snapshot: `GET /api/shovels` and `GET /api/federation-links`. Polls for up to
- * five seconds while any is starting.
+ * Adds shovels and federation links to a snapshot: `GET /api/shovels`, `/api/parameters/shovel` and
+ * `/api/federation-links`. Polls for up to five seconds while any is starting.
  *
  * @param vhost defaults to all virtual hosts visible to the user
  */
@@ -14,7 +14,7 @@ export async function addLinks(client: HttpClient, snapshot: Snapshot, vhost?: s
   const hidden = [...snapshot.hidden]
   // A static shovel has no virtual host.
   const isInVhost = (item: {vhost?: string}) => vhost === undefined || (item.vhost ?? vhost) === vhost
-  const listShovels = async () => (await shovels.list(client)).filter(isInVhost)
+  const listShovels = async () => (await listAllShovels(client, hidden)).filter(isInVhost)
   const listLinks = async () => (await federation.list(client, 'all')).filter(isInVhost)
   const settledShovels = pollWhileStarting(listShovels, ({state}) => state)
   const settledLinks = pollWhileStarting(listLinks, ({status}) => status)
@@ -22,14 +22,23 @@ export async function addLinks(client: HttpClient, snapshot: Snapshot, vhost?: s
     listIfVisible('shovels', settledShovels, hidden),
     listIfVisible('federation links', settledLinks, hidden),
   ])
-  return {...snapshot, shovels: shovelStatuses, links, hidden: hidden.sort()}
+  return {...snapshot, shovels: shovelStatuses, links, hidden: [...new Set(hidden)].sort()}
+}
+
+/** Includes the shovels that are only defined, with the state `not started`. */
+async function listAllShovels(client: HttpClient, hidden: string[]): Promise<Snapshot['shovels']> {
+  const resource = 'shovels that have not started'
+  const statuses = await shovels.list(client)
+  const unstarted = await findIfVisible(resource, shovels.listUnstarted(client, statuses), hidden)
+  if (!unstarted) hidden.push(resource)
+  return [...statuses, ...(unstarted ?? []).map((shovel) => ({...shovel, state: 'not started'}))]
 }
 
 /**
- * Polls until no item is `starting`, for at most five seconds. A shovel or link that cannot connect restarts
+ * Polls until all items have started, for at most five seconds. A shovel or link that cannot connect restarts
  * repeatedly, and on 3.10.8 such a shovel never reports another state.
  */
 async function pollWhileStarting<T>(list: () => Promise<T[]>, stateOf: (item: T) => string): Promise<T[]> {
-  const until = (items: T[]) => !items.some((item) => stateOf(item) === 'starting')
+  const until = (items: T[]) => !items.some((item) => ['starting', 'not started'].includes(stateOf(item)))
   return poll(list, {until, intervalMs: 500, timeoutMs: 5000})
 }

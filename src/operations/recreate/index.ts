@@ -137,7 +137,8 @@ async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<Too
 async function stopClients(run: ReplacementRun, changedItems: readonly ItemRef[], shovels: readonly Shovel[]) {
   const {client, journal} = run
   try {
-    if (changedItems.some(({kind}) => kind === 'queue')) await assertShovelsWork(client, journal.vhost)
+    const queue = changedItems.find(({kind}) => kind === 'queue')
+    if (queue) await assertShovelsWork(client, queue)
     await raiseDeliveryLimits(run, changedItems)
     for (const shovel of shovels) await removeShovel(client, shovel)
     await finishPendingMoves(client, journal.items)

@@ -9,7 +9,7 @@ import {poll} from '../../lib/poll.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {fetchDepth, type ResourceRef} from '../messages/move/counts.js'
 import {removeShovel, waitForShovel} from '../messages/move/shovel.js'
-import {generateTemporaryName, isTemporary} from '../messages/move/temporary.js'
+import {generateMoveName, isTemporary, toMoveNamePattern} from '../messages/move/temporary.js'
 import {type ItemRef, temporaryObjectName} from './item.js'
 import {quoteName} from './journal.js'
 
@@ -95,10 +95,12 @@ const probeTimeoutMs = 30_000
  * Proves that the broker can run a shovel: the plugin may be enabled although its supervisor is dead (seen on 4.2.5). The
  * shovel is to move no messages, so it deletes itself as soon as it has connected.
  *
+ * @param queue gives the shovel its virtual host, and a name by which `finishPendingMoves` finds it after an interruption
  * @throws ToolError (69) if it does not
  */
-export async function assertShovelsWork(client: HttpClient, vhost: string): Promise<void> {
-  const name = generateTemporaryName('move')
+export async function assertShovelsWork(client: HttpClient, queue: ResourceRef): Promise<void> {
+  const {vhost} = queue
+  const name = generateMoveName(queue)
   const uri = shovels.toLocalUri(vhost)
   const definition = {
     'src-uri': uri,
@@ -128,7 +130,9 @@ export async function assertShovelsWork(client: HttpClient, vhost: string): Prom
 export async function finishPendingMoves(client: HttpClient, items: readonly ItemRef[]): Promise<void> {
   if (!items.some(({kind}) => kind === 'queue')) return
   const isPending = (shovel: Shovel) =>
-    items.some((item) => isTemporaryShovel(shovel, item) && usesItem(shovel, item, 'local'))
+    items
+      .filter((item) => item.kind === 'queue' && isTemporaryShovel(shovel, item))
+      .some((item) => usesItem(shovel, item, 'local') || toMoveNamePattern(item).test(shovel.name))
   await awaitAll((await listShovels(client, [])).filter(isPending).map((shovel) => finishMove(client, shovel)))
 }
 

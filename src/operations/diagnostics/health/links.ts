@@ -2,10 +2,12 @@ import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
 
 /** A shovel or link that is still `starting` after several seconds cannot connect. */
-const failedStates = new Set(['starting', 'terminated', 'error', 'shutdown'])
+const failedStates = new Set(['not started', 'starting', 'terminated', 'error', 'shutdown'])
 
-const describeState = (state: string, reason?: string) =>
-  state === 'starting' ? 'is still connecting' : `is not running${reason ? ` (${reason})` : ''}`
+function describeState(state: string, reason?: string): string {
+  if (state === 'not started') return 'is defined, but runs on no node: delete it and declare it again'
+  return state === 'starting' ? 'is still connecting' : `is not running${reason ? ` (${reason})` : ''}`
+}
 
 /** Static shovels are defined in the configuration file of a node, and have no virtual host. */
 export const shovelDownRule: DiagnosticRule<ClusterView> = {

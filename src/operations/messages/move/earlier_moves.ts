@@ -4,9 +4,10 @@ import * as parameters from '../../../client/api/parameters.js'
 import * as policies from '../../../client/api/policies.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {ignoreError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 import {fetchDepth, type ResourceRef} from './counts.js'
-import {waitForShovel} from './shovel.js'
+import {IdleShovelError, waitForShovel} from './shovel.js'
 import {toMoveNamePattern} from './temporary.js'
 
 /** A move that has had no shovel for this long has ended. Between two shovels, it may wait for a quorum queue's count. */
@@ -18,7 +19,7 @@ const quietPeriodMs = 6000
  * paused stops before its next shovel; see `TemporaryRoute.assertOpen`.
  *
  * @param vhost of the destination, which has the temporary exchanges
- * @throws ToolError as `waitForShovel` does
+ * @throws ToolError as `waitForShovel` does, except IdleShovelError
  */
 export async function finishEarlierMoves(client: HttpClient, source: ResourceRef, vhost: string): Promise<void> {
   const pattern = toMoveNamePattern(source)
@@ -36,7 +37,9 @@ export async function finishEarlierMoves(client: HttpClient, source: ResourceRef
 
   const awaitShovels = async (resetTimeout: () => void) => {
     for (const name of await listShovels()) {
-      await waitForShovel(client, {vhost: source.vhost, name}, {source, initialDepth: await fetchDepth(client, source)})
+      const chunk = {source, initialDepth: await fetchDepth(client, source)}
+      // The shovel may never have started; see `shovels.listUnstarted`.
+      await waitForShovel(client, {vhost: source.vhost, name}, chunk).catch(ignoreError(IdleShovelError))
       resetTimeout()
     }
   }

@@ -21,6 +21,9 @@ export interface ShovelOutcome {
   wasCancelled?: boolean
 }
 
+/** A shovel took none of the source's ready messages, and has been deleted. */
+export class IdleShovelError extends ToolError {}
+
 export interface ChunkOptions {
   source: ResourceRef
   route: Pick<TemporaryRoute, 'vhost' | 'exchange'>
@@ -97,7 +100,7 @@ export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promis
 /**
  * Polls a self-deleting shovel until it ends. Deletes it if it is idle or stalled.
  *
- * @throws ToolError (69) if the shovel takes none of the source's ready messages
+ * @throws IdleShovelError (69) if the shovel takes none of the source's ready messages
  * @throws MoveInProgressError (3) if the broker refuses the credentials or is unavailable for two minutes, or when the
  *   wait for it is cancelled
  */
@@ -207,7 +210,7 @@ async function pollShovel(
 /**
  * Deletes a shovel that takes no messages, and returns why it was idle.
  *
- * @throws ToolError (69) if the source has ready messages that the shovel cannot consume
+ * @throws IdleShovelError (69) if the source has ready messages that the shovel cannot consume
  */
 async function removeIdleShovel(
   client: HttpClient,
@@ -220,7 +223,7 @@ async function removeIdleShovel(
   if (depth.messages_ready === 0) return {isStarved: true}
   // A rare crash of the shovel's connection (seen on 3.10.8). It may have published messages without acknowledging them.
   if (/internal_error,541,.*:noproc/.test(reason)) return {wasDisrupted: true}
-  throw new ToolError(`the shovel is not moving messages out of '${source.name}'${reason}.`, 'unavailable')
+  throw new IdleShovelError(`the shovel is not moving messages out of '${source.name}'${reason}.`, 'unavailable')
 }
 
 function moveInProgressError(cause: ToolError, {vhost, name}: ResourceRef): MoveInProgressError {
