@@ -441,7 +441,8 @@ const diagnostics: Record<string, Case | Case[]> = {
     },
     {
       when: ({user}) => user === 'monitoring',
-      shows: /insufficient permissions\): (user limits, )?virtual hosts without permissions/,
+      shows:
+        /insufficient permissions\): shovels that have not started, (user limits, )?virtual hosts without permissions/,
     },
   ],
   // The nodes of the fixture must keep running, so every state is one that the command refuses.
