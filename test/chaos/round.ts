@@ -193,16 +193,15 @@ export class Round {
   async #rerun({args}: Step): Promise<Outcome> {
     const outcome = await this.#spawn(args).exited
     if (outcome.exitCode === 0 || !outcome.output.includes('disable and enable the shovel plugins')) return outcome
-    const crashedNodes = await this.testbed.listNodesWithoutShovels()
-    if (crashedNodes.length === 0) return outcome
     this.report.exitCodes.push(outcome.exitCode)
     const {users, bindings} = await this.#fetchDefinitions()
     if (users.some(({limits}) => limits['max-connections'] === 0))
       this.problems.push('without a shovel supervisor, the application stays blocked')
     if (bindings.some(({source, destination}) => !source.startsWith('rmqctl-') && destination.startsWith('rmqctl-')))
       this.problems.push('without a shovel supervisor, a temporary queue keeps a binding')
-    this.log(`restarting the shovel plugins on ${crashedNodes.map(({node}) => node)}`)
-    for (const node of crashedNodes) await restartShovelPlugins(node)
+    this.log('restarting the shovel plugins')
+    // Even if every supervisor is running again, one may still call the process that crashed.
+    for (const node of this.testbed.nodes) await restartShovelPlugins(node)
     return this.#spawn(args).exited
   }
 

@@ -71,13 +71,6 @@ export class Testbed {
   listDrainedNodes = async (): Promise<string[]> =>
     (await listNodes(await this.findServingNode())).filter((node) => node.being_drained).map(({name}) => name)
 
-  /** Lists the nodes whose supervisor of dynamic shovels is not running. */
-  async listNodesWithoutShovels(): Promise<Broker[]> {
-    const expression = 'whereis(rabbit_shovel_dyn_worker_sup_sup).'
-    const pids = await Promise.all(this.nodes.map((node) => runCtl(node, 'eval', expression)))
-    return this.nodes.filter((_, index) => pids[index]?.trim() === 'undefined')
-  }
-
   copyLogs(directory: string): void {
     for (const {folder, node} of [...this.nodes, ...(this.#peer ? [this.#peer] : [])])
       cpSync(join(folder, node.replace(/@.*/, ''), 'log'), directory, {recursive: true})
