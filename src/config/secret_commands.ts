@@ -32,13 +32,14 @@ export async function prepareSecretCommand(
   const [program = '', ...args] = splitCommand(values[key] ?? [], source)
   await assertTrusted(file, `${source} is not run`)
   const path = resolveProgram(program, file)
-  return () =>
+  const run = () =>
     runSecretCommand(context, path, args, source, Math.min(timeout, maxTimeout)).catch((error) => {
       const {code} = error as NodeJS.ErrnoException
       if (code === undefined) throw error
       const hint = program.startsWith('.') ? ' Its path is relative to that file.' : ''
       throw new ConfigError(`The command of ${source} cannot be run (${code}).${hint}`)
     })
+  return () => context.io.root.liveView?.shareTerminal(run) ?? run()
 }
 
 /**

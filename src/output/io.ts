@@ -33,6 +33,12 @@ export interface Streams {
   readonly stderr: Output
 }
 
+/** Output that is redrawn in place, and so depends on what else is written to the terminal. */
+export interface LiveView {
+  /** Runs a task in which another program may write to the terminal, and restores the view afterwards. */
+  shareTerminal<T>(task: () => Promise<T>): Promise<T>
+}
+
 interface IoOptions {
   /** Whether rmqctl was invoked under the name of one of RabbitMQ's CLI tools. */
   isCompatibilityMode: boolean
@@ -58,6 +64,8 @@ export class Io {
   hasUntrustedInput = false
   /** The `Io` of the process, for prompts and notices that must not be buffered. */
   readonly root: Io
+  /** The output that is being redrawn in place, if any. Set on `root`. */
+  liveView: LiveView | undefined
   readonly #streams: Streams
   readonly #warnings = new Set<string>()
   /** When each wait was last logged. Concurrent waits for the same thing share a line. */

@@ -177,6 +177,26 @@ describe('token_command', () => {
     expect(provider.tokens.issuedCount).toBeGreaterThan(1)
   })
 
+  /** Runs rmqctl on a terminal until a command that writes to stderr has renewed its token. */
+  async function renewOnTerminal(line: string): Promise<Terminal> {
+    useCredentials({token_command: ['sh', '-c', `printf 'signing in\\nsigned in\\n' >&2; ${provider.tokenScript}`]})
+    const argv = [process.execPath, asRmqctl.link, ...line.split(' ')]
+    const terminal = await Terminal.open(argv, {env: {RMQCTL_CONFIG: configFile}})
+    onTestFinished(async () => void (await terminal.close()))
+    await expect.poll(() => provider.tokens.issuedCount, polling).toBeGreaterThan(2)
+    return terminal
+  }
+
+  it('leaves no output on the screen of top', async () => {
+    const terminal = await renewOnTerminal('top')
+    await expect.poll(() => terminal.screen(), polling).toMatch(/^(?!.*sign(ing|ed) in).*QUEUE/s)
+  })
+
+  it('writes above the output of --watch', async () => {
+    const terminal = await renewOnTerminal('-q list_queues name --watch 1')
+    await expect.poll(() => terminal.screen(), polling).toMatch(/^(signing in *\nsigned in *\n){3,}name *\njobs$/)
+  })
+
   it('runs once for all attempts of await', async () => {
     provider.tokens.lifetime = 600
     const {output, outcome} = start('await check_queue jobs messages=1')

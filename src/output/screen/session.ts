@@ -1,6 +1,7 @@
 import {emitKeypressEvents} from 'node:readline'
 import type {ReadStream, WriteStream} from 'node:tty'
 import type {Context} from '../context.js'
+import type {LiveView} from '../io.js'
 import {raiseSignal} from '../signals.js'
 import {Frame, getScreenSize, type ScreenSize} from './frame.js'
 import type {ScreenLine} from './lines.js'
@@ -18,14 +19,14 @@ interface Key {
 export interface ScreenListener {
   /** @param key a character, or a name such as `up`, `return` and `escape` */
   onKey(key: string): void
-  /** Called after a resize, and when the process resumes after Ctrl-Z. */
+  /** Called after a resize or another program's output, and when the process resumes after Ctrl-Z. */
   redraw(): void
   /** Called when the input ends or fails. */
   onHangUp(): void
 }
 
 /** A full-screen terminal session. The terminal is restored on `close`, and on any other exit. */
-export class ScreenSession {
+export class ScreenSession implements LiveView {
   readonly #frame: Frame
   #isOpen = false
   #removeHook = () => {}
@@ -41,20 +42,22 @@ export class ScreenSession {
 
   open(): void {
     this.context.io.options.showsProgress = false
+    this.context.io.root.liveView = this
     this.#enterScreen()
     this.#removeHook = this.context.shutdown.addHook(this.#restore)
     // A crash also emits `exit`.
     process.on('exit', this.#restore).on('SIGCONT', this.#onContinue)
-    this.output.on('resize', this.#onResize)
+    this.output.on('resize', this.#repaint)
     emitKeypressEvents(this.input, {escapeCodeTimeout: 50} as never)
     this.input.on('keypress', this.#onKeypress).on('end', this.#onHangUp).on('error', this.#onHangUp).resume()
   }
 
   close(): void {
+    this.context.io.root.liveView = undefined
     this.#restore()
     this.#removeHook()
     process.off('exit', this.#restore).off('SIGCONT', this.#onContinue)
-    this.output.off('resize', this.#onResize)
+    this.output.off('resize', this.#repaint)
     this.input.off('keypress', this.#onKeypress).off('end', this.#onHangUp).off('error', this.#onHangUp).pause()
   }
 
@@ -64,6 +67,10 @@ export class ScreenSession {
 
   draw(lines: readonly ScreenLine[]): void {
     if (this.#isOpen) this.output.write(this.#frame.draw(lines, this.size))
+  }
+
+  shareTerminal<T>(task: () => Promise<T>): Promise<T> {
+    return task().finally(this.#repaint)
   }
 
   #enterScreen(): void {
@@ -84,7 +91,7 @@ export class ScreenSession {
     this.listener.redraw()
   }
 
-  readonly #onResize = (): void => {
+  readonly #repaint = (): void => {
     if (this.#isOpen) this.output.write(this.#frame.clear())
     this.listener.redraw()
   }

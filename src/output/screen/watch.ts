@@ -3,7 +3,7 @@ import {LoginRefused, ToolError} from '../../lib/errors.js'
 import {formatTime} from '../../lib/numbers.js'
 import {Capture} from '../capture.js'
 import type {Context} from '../context.js'
-import type {Io} from '../io.js'
+import type {Io, LiveView} from '../io.js'
 import {getScreenSize} from './frame.js'
 import {renderLine, type ScreenLine, type TextSpan} from './lines.js'
 
@@ -24,6 +24,7 @@ export async function watch(
   const {io} = context
   const isTerminal = io.stdout.canRedraw
   const region = new LiveRegion(io)
+  if (isTerminal) io.root.liveView = region
   for (let isFirst = true; ; isFirst = false) {
     const capture = new Capture(context, {target: io.stdout})
     let errorMessage = ''
@@ -33,26 +34,27 @@ export async function watch(
       if (isFirst || error instanceof LoginRefused || !(error instanceof ToolError)) throw error
       errorMessage = error.message
     }
+    // Warnings go above the region, where it does not overwrite them.
+    if (isFirst && capture.stderr !== '') io.stderr.write(capture.stderr)
     if (isTerminal) region.update(errorMessage === '' ? capture.stdout : undefined, errorMessage)
     else if (errorMessage !== '') io.error(`Error: ${errorMessage}`)
     // A JSON string never contains a literal newline.
     else io.print(isJson ? `${capture.stdout.replaceAll('\n', '')}\n` : capture.stdout)
-    if (isFirst && capture.stderr !== '') io.stderr.write(capture.stderr)
     await clock.sleep(interval * 1000)
   }
 }
 
 /** The last lines of a terminal, which are redrawn in place. */
-class LiveRegion {
+class LiveRegion implements LiveView {
   #previousLines: string[] = []
-  #height = 0
+  #visibleLines: readonly ScreenLine[] = []
   #failingSince: Date | undefined
 
   constructor(private readonly io: Io) {}
 
   /** @param text `undefined` keeps the previous output, after an error */
   update(text: string | undefined, errorMessage: string): void {
-    const {columns, rows} = getScreenSize(process.stdout)
+    const {rows} = getScreenSize(process.stdout)
     const outputLines = text === undefined ? this.#previousLines : text.trimEnd().split('\n')
     this.#failingSince = errorMessage === '' ? undefined : (this.#failingSince ?? new Date())
     const maxLines = rows - 2
@@ -64,17 +66,32 @@ class LiveRegion {
     if (this.#failingSince)
       lines.push([{text: `no response since ${formatTime(this.#failingSince)}: ${errorMessage}`, style: 'red'}])
     this.io.flushDeferredLine()
+    this.#draw(lines)
+    this.#previousLines = outputLines
+  }
+
+  /** Erases the region meanwhile, because it is unknown how many lines the other program writes. */
+  shareTerminal<T>(task: () => Promise<T>): Promise<T> {
+    const lines = this.#visibleLines
+    this.#draw([])
+    return task().finally(() => {
+      if (this.#visibleLines.length === 0) this.#draw(lines)
+    })
+  }
+
+  #draw(lines: readonly ScreenLine[]): void {
+    const {columns} = getScreenSize(process.stdout)
+    const height = this.#visibleLines.length
     // Erases line by line, because tmux saves a fully cleared screen to its history.
-    const staleLineCount = Math.max(0, this.#height - lines.length)
+    const staleLineCount = Math.max(0, height - lines.length)
     const renderedLines = [
       ...lines.map((line) => renderLine(line, columns, true)),
       ...Array<string>(staleLineCount).fill(''),
     ]
     this.io.stdout.write(
-      cursorUp(this.#height) + renderedLines.map((text) => `${text}\u001b[K\n`).join('') + cursorUp(staleLineCount),
+      cursorUp(height) + renderedLines.map((text) => `${text}\u001b[K\n`).join('') + cursorUp(staleLineCount),
     )
-    this.#height = lines.length
-    this.#previousLines = outputLines
+    this.#visibleLines = lines
   }
 }
 
