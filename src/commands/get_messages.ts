@@ -20,7 +20,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Inspect messages in a queue, or back them up'
   static override description =
-    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. Before RabbitMQ 4.3, or with a --count above 30, each get counts toward the delivery limit, so a temporary policy raises the limit meanwhile, which requires the policymaker tag'
+    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. Each get can count toward the delivery limit, so a temporary policy raises the limit meanwhile, which requires the policymaker tag'
   static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
@@ -112,7 +112,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
     if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, vhost, queue)
     const ackMode = remove ? 'remove' : reject ? 'reject' : 'keep'
-    const plan = await planPeek(this.client, queue, count)
+    const plan = await planPeek(this.client, queue)
     if (plan.dropReason && !this.flags['allow-data-loss'])
       throw new ToolError(
         `nothing was fetched: ${plan.dropReason}. To fetch them anyway, add --allow-data-loss.`,

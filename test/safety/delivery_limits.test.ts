@@ -1,6 +1,7 @@
 import {once} from 'node:events'
 import {describe, expect, vi} from 'vitest'
 
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
 import {drainQueue, fillQueue, rejectAll, requeueHead} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -152,10 +153,25 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     const url = Object.assign(new URL(broker.url), {username: 'peeker', password: 's3cret'}).href
     const get = (...flags: string[]) => own.rmqctl('get_messages', '--url', url, '--raw', source, ...flags)
     const refusal = {exitCode: 2, stderr: expect.stringMatching(/needs the policymaker tag.*--allow-data-loss/)}
-    expect(await get()).toMatchObject(isPeekCounted ? refusal : {exitCode: 0})
+    expect(await get()).toMatchObject(refusal)
     const {stdout, stderr} = await get('--allow-data-loss')
     expect(stderr.includes('their only copy')).toBe(isPeekCounted)
     expect(await drainBoth(vhost)).toEqual(ids(100).filter((id) => !isPeekCounted || id !== stdout))
+  })
+
+  it('survive a get_messages that loses its connection', async ({own: {vhost, rmqctl}, onTestFinished}) => {
+    await fillToLimit(vhost)
+    const proxy = new InterceptingProxy(broker.url)
+    onTestFinished(() => proxy.close())
+    const url = await proxy.http(async (request, response) => {
+      if (!request.url?.endsWith('/get')) return passThrough(request, response, proxy)
+      // The messages of an aborted request return as failed deliveries. A real abort is a race of a few milliseconds.
+      await requeueHead(broker, vhost, source, 10, 1)
+      response.destroy()
+    })
+    const {stderr} = await rmqctl('get_messages', '--url', url, '--count', '10', '--timeout', '30', source)
+    expect(await drainBoth(vhost)).toEqual(ids(100))
+    expect(stderr).toContain('Delete it later with clear_policy')
   })
 
   it('survive a backup whose output is closed', async ({own: {vhost, segment}}) => {

@@ -52,9 +52,7 @@ export async function getMessages(session: AdminSession, args: readonly string[]
       // 3.6 reads `requeue`, and later versions `ackmode`.
       const request = () => client.postAndRead(path, {...body, requeue: isRequeued})
       if (!isRequeued) return request()
-      // Every version counts a rejection toward the delivery limit, however few messages are fetched.
-      const peekSize = ackmode === 'reject_requeue_true' ? Number.POSITIVE_INFINITY : Number(count)
-      const plan = await planSafePeek(client, {vhost: String(body.vhost), name: String(body.queue)}, peekSize)
+      const plan = await planSafePeek(client, {vhost: String(body.vhost), name: String(body.queue)})
       return withPeeks(client, context, plan, (peek) => peek(request))
     })
     return validateList<JsonObject>(value, {}, source)
@@ -69,9 +67,9 @@ export async function getMessages(session: AdminSession, args: readonly string[]
 }
 
 /** @throws AdminCommandError if the queue may drop the messages. rabbitmqadmin has no option to allow that. */
-async function planSafePeek(client: HttpClient, queueRef: ResourceRef, count: number) {
+async function planSafePeek(client: HttpClient, queueRef: ResourceRef) {
   const queue = await client.get<Queue>(path`/queues/${queueRef.vhost}/${queueRef.name}`, {columns: 'type,arguments'})
-  const plan = await planPeek(client, {...queue, ...queueRef}, count)
+  const plan = await planPeek(client, {...queue, ...queueRef})
   if (!plan.dropReason) return plan
   throw new AdminCommandError(`${plan.dropReason}. To fetch them anyway, run rmqctl get_messages --allow-data-loss.`)
 }

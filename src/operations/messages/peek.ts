@@ -1,5 +1,4 @@
 import type {Queue} from '../../client/api/queue.js'
-import {clusterSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
@@ -12,18 +11,14 @@ import {
 } from './move/delivery_limit.js'
 import {withRouteCleanup} from './move/route.js'
 
-// A peek fetches messages and requeues them. A quorum queue drops those that are at its delivery limit.
-
-/** 4.3 does not count requeues, but a peek of 100 messages still drops all after the 33rd if they are at the limit. */
-const maxUncountedMessages = 30
+// A peek fetches messages and requeues them. A quorum queue drops those that are at its delivery limit. RabbitMQ 4.3
+// does not count requeues, but still drops them if the request is aborted, or fetches more than about 30 messages.
 
 /** Sends a request that requeues messages. */
 export type Peek = <T>(request: () => Promise<T>) => Promise<T>
 
-/** Determines how to keep a queue from dropping the `count` messages of a peek. Changes nothing. */
-export async function planPeek(client: HttpClient, queue: Queue, count: number): Promise<DeliveryLimitPlan> {
-  if (queue.type !== 'quorum') return {}
-  if (count <= maxUncountedMessages && (await clusterSupports(client, 'uncountedRequeues'))) return {}
+/** Determines how to keep a queue from dropping the messages of a peek. Changes nothing. */
+export async function planPeek(client: HttpClient, queue: Queue): Promise<DeliveryLimitPlan> {
   const plan = await planDeliveryLimit(client, queue)
   const reason = plan.temporaryPolicy && (await checkTag(client, {purpose: 'raise it meanwhile', tag: 'policymaker'}))
   return reason ? {dropReason: `'${queue.name}' may drop requeued messages at its delivery limit, and ${reason}`} : plan

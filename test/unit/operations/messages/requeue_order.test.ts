@@ -81,12 +81,18 @@ describe('get_messages --remove from a quorum queue', () => {
 
   it.each([
     ['3.10.8', {}],
-    ['4.3.6', {arguments: {'x-delivery-limit': 20}}],
+    ['4.3.6', {}],
     ['4.2.5', {}],
   ])('removes a message on %s with %j', async (release, queue) => {
     const ackModes = mockQueue(release, queue)
     expect(await remove()).toEqual({exitCode: 0, stdout: 'one', stderr: ''})
     expect(ackModes).toEqual(readAndRemoved)
+  })
+
+  it.each(['4.2.5', '4.3.6'])('fetches nothing on %s if an argument sets the limit', async (release) => {
+    const ackModes = mockQueue(release, {arguments: {'x-delivery-limit': 20}})
+    expect(await remove()).toEqual({exitCode: 2, stdout: '', stderr: expect.stringContaining('cannot be raised')})
+    expect(ackModes).toEqual([])
   })
 
   it('removes a message right after a policy has set a limit', async () => {
