@@ -99,6 +99,20 @@ describe('describe_queue', () => {
     expect(JSON.parse(stdout)).toMatchObject({rates})
   })
 
+  it.each([
+    [name, true],
+    ['other', false],
+  ])('reports a consumer of %s as unchecked if its channel has no count: %s', async (consumed, isReported) => {
+    serve({
+      '/api/channels': [{name: channel.name, vhost, connection_details: {name: 'c'}}],
+      '/api/consumers/orders': [{queue: {name: consumed, vhost}, channel_details: channel}],
+      '/api/queues/orders/invoices': {...details, ...(consumed !== name && {consumer_details: []})},
+    })
+    const {stdout, exitCode} = await run('describe_queue', '-p', vhost, name)
+    expect(exitCode).toBe(0)
+    expect(stdout.includes('could not be checked for stuck consumers')).toBe(isReported)
+  })
+
   it('shows all about a queue to people', async () => {
     serve()
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({

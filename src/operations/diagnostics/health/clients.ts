@@ -1,6 +1,7 @@
 import {type ClientApplication, groupByApplication} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
 import type {ChannelSnapshot} from '../../../client/api/history.js'
+import {keyOf} from '../../../client/api/snapshot.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
 import {formatApproximateDuration, formatQuantity} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster_view.js'
@@ -92,10 +93,14 @@ export const uncheckedConsumersRule: DiagnosticRule<ClusterView> = {
   category: 'unknown',
   find(cluster) {
     const {channels, consumers} = cluster.snapshot
-    const consuming = new Set(consumers.map(({channel_details: {name}}) => name))
-    const unchecked = channels.filter(
-      (channel) =>
-        channel.lacksHistory || (channel.messages_unacknowledged === undefined && consuming.has(channel.name)),
+    const checksAllQueues = cluster.queues === cluster.snapshot.queues
+    const checkedKeys = new Set(cluster.queues.map(keyOf))
+    const checkedConsumers = consumers.filter(({queue}) => checksAllQueues || checkedKeys.has(keyOf(queue)))
+    const consuming = new Set(checkedConsumers.map(({channel_details: {name}}) => name))
+    const unchecked = channels.filter((channel) =>
+      consuming.has(channel.name)
+        ? channel.lacksHistory || channel.messages_unacknowledged === undefined
+        : channel.lacksHistory && checksAllQueues,
     )
     return groupValues(unchecked, ({vhost}) => vhost).map((group) => ({
       objects: [vhostSubject(group[0].vhost)],

@@ -63,5 +63,6 @@ export const queueRules: readonly DiagnosticRule<ClusterView>[] = [
   noConsumerRule,
   noStatisticsRule,
   uncheckedQueuesRule,
+  uncheckedConsumersRule,
   uncheckedPoliciesRule,
 ]
