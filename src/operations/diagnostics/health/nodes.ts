@@ -74,7 +74,7 @@ export const noStatisticsRule: DiagnosticRule<ClusterView> = {
   category: 'unknown',
   find({snapshot}) {
     if (snapshot.lacksStatistics) {
-      const message = `Consumers, clients, rates and network partitions were not checked: ${statisticsDisabledReason}`
+      const message = `Consumers, clients, rates, byte limits and network partitions were not checked: ${statisticsDisabledReason}`
       return [{objects: [], message}]
     }
     const findings = snapshot.nodes.filter(lacksStatistics).map(

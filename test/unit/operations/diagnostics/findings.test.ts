@@ -162,6 +162,11 @@ describe('the rules of doctor', () => {
     expect(find({queues: [jobs]})).toMatchObject([{rule: 'unchecked-queues'}])
   })
 
+  it('report byte limits as unchecked if statistics are disabled', () => {
+    const jobs = queue('jobs', {arguments: {'x-max-length-bytes': 1}, messages: 5, messages_ready: 5})
+    expect(say({queues: [jobs], lacksStatistics: true}).join()).toMatch(/byte limits.* were not checked/)
+  })
+
   it('do not count messages as a backlog if they may be dead letters', () => {
     const args = {...deadLetterTo('dead'), 'x-dead-letter-strategy': 'at-least-once', 'x-overflow': 'reject-publish'}
     const jobs = queue('jobs', {type: 'quorum', arguments: args, messages: 5, lacksHistory: true})
