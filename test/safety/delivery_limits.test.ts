@@ -159,6 +159,13 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     expect(await drainBoth(vhost)).toEqual(ids(100).filter((id) => !isPeekCounted || id !== stdout))
   })
 
+  it('are reported as dropped by a large peek with --allow-data-loss', async ({own: {vhost, rmqctl}}) => {
+    await fillToLimit(vhost, {'x-delivery-limit': 1})
+    const {stdout, stderr} = await rmqctl('get_messages', '--raw', '--count', '100', '--allow-data-loss', source)
+    expect(stdout.split('\n').sort()).toEqual(ids(100))
+    expect(stderr).toContain('their only copy')
+  })
+
   it('survive a get_messages that loses its connection', async ({own: {vhost, rmqctl}, onTestFinished}) => {
     await fillToLimit(vhost)
     const proxy = new InterceptingProxy(broker.url)

@@ -45,9 +45,12 @@ export const concatPayloads = (messages: readonly ReceivedMessage[]): Buffer =>
     ]),
   )
 
+/** From RabbitMQ 4.3, about this many messages of a get are requeued without counting toward the limit (4.3.6). */
+const uncountedMessages = 30
+
 /**
  * Returns how many more times the most-delivered message can be requeued before the broker drops it, or `undefined` if
- * no delivery limit applies. From 4.3 on, getting and requeueing a message does not count toward the limit.
+ * no delivery limit applies, or the get has not counted toward it.
  */
 export async function countRemainingRequeues(
   client: HttpClient,
@@ -56,10 +59,11 @@ export async function countRemainingRequeues(
 ): Promise<number | undefined> {
   if (queue.type !== 'quorum' || messages.length === 0) return undefined
   const {rabbitmq_version: version} = await overview.get(client)
-  if (supports(version, 'uncountedRequeues')) return undefined
+  const counted = supports(version, 'uncountedRequeues') ? messages.slice(uncountedMessages) : messages
+  if (counted.length === 0) return undefined
   const limit = Math.min(...new Set(await fetchPossibleDeliveryLimits(client, queue)))
   if (!Number.isFinite(limit)) return undefined
-  const deliveryCounts = messages.map(({properties}) =>
+  const deliveryCounts = counted.map(({properties}) =>
     Number((properties as {headers?: JsonObject}).headers?.['x-delivery-count'] ?? 0),
   )
   return limit - maxOf(deliveryCounts) - 1
