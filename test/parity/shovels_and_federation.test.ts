@@ -180,7 +180,7 @@ describe('side by side: shovels that run', () => {
         await waitForBroker('open the connections of both', async () => (await connections()).length === 4)
         const before = await connections()
         outcomes.push(await run(broker, args))
-        await waitForBroker('open the connections of the shovel anew', async () => {
+        await waitForBroker('reopen the connections of the shovel', async () => {
           const now = await connections()
           return now.length === 4 && now.filter((name) => !before.includes(name)).length === 2
         })
@@ -311,7 +311,7 @@ describe('side by side: federation links', () => {
         const link = (await links()).find(({status, type}) => status === 'running' && type === 'exchange')
         const before = await local()
         outcomes.push({...(await run(broker, ['restart_federation_link', `${link?.id}`]))})
-        await waitForBroker('run the link anew', async () => {
+        await waitForBroker('restart the link', async () => {
           const all = (await links()).filter(({status}) => status === 'running')
           return all.length === 2 && (await local()).some((name) => !before.includes(name))
         })

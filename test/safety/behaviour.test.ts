@@ -131,7 +131,7 @@ describe.concurrent('a converted queue', {timeout: 180_000}, () => {
 })
 
 describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
-  it('says that a hash exchange maps keys anew, and that TTLs are reset', async ({own, expect}) => {
+  it('says that a hash exchange remaps keys, and that TTLs are reset', async ({own, expect}) => {
     await sendRequest(broker, 'PUT', `/exchanges/${own.vhost}/shards`, {type: 'x-consistent-hash', durable: true})
     for (const name of ['a', 'b', 'c']) {
       await own.declare(name)

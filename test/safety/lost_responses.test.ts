@@ -59,7 +59,7 @@ describe('after a lost answer', () => {
     expect(await messages()).toBeUndefined()
   })
 
-  it('a queue that was declared anew is deleted only if it is empty', async () => {
+  it('a queue that was redeclared is deleted only if it is empty', async () => {
     const declare = () => callApi(broker, 'PUT', queue, {durable: true})
     expect(await run(['delete_queue', name], declare)).toMatchObject({exitCode: 0, stderr: ''})
     expect(await messages()).toBeUndefined()

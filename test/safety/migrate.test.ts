@@ -199,7 +199,7 @@ describe('migrate', {timeout: 600_000}, () => {
   it('keeps messages that the other cluster refuses for a while', async () => {
     await sendRequest(blue, 'PUT', '/vhosts/full', {})
     await sendRequest(blue, 'PUT', '/permissions/full/guest', all)
-    for (const name of ['jobs', 'anew'])
+    for (const name of ['jobs', 'redeclared'])
       await sendRequest(blue, 'PUT', `/queues/full/${name}`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
     const wrong = await runMigrate('start', '-p', 'full', '--from-amqp', 'amqp://127.0.0.1:1')
     expect(wrong).toMatchObject({exitCode: 69, text: expect.stringContaining('cannot forward messages')})
@@ -211,9 +211,9 @@ describe('migrate', {timeout: 600_000}, () => {
       return expect.poll(count, {timeout: 120_000, interval: 1000, message: name}).toBeGreaterThan(20 * 50)
     }
     // An application deletes its queue, and declares it again.
-    await sendRequest(blue, 'DELETE', '/queues/full/anew')
-    await sendRequest(blue, 'PUT', '/queues/full/anew', {durable: true})
-    await fillQueue(green, 'full', 'anew', 50)
+    await sendRequest(blue, 'DELETE', '/queues/full/redeclared')
+    await sendRequest(blue, 'PUT', '/queues/full/redeclared', {durable: true})
+    await fillQueue(green, 'full', 'redeclared', 50)
 
     expect(await runMigrate('switch', '-p', 'full', 'jobs')).toMatchObject({exitCode: 0})
     // A quorum queue accepts all messages that are in flight when it becomes full, so it has to be full beforehand.
@@ -226,12 +226,12 @@ describe('migrate', {timeout: 600_000}, () => {
     await waitForRedeliveries(blue, 'jobs')
     await sendRequest(green, 'DELETE', '/policies/full/narrow')
 
-    await waitForRedeliveries(green, 'anew')
+    await waitForRedeliveries(green, 'redeclared')
     expect(await start()).toMatchObject({exitCode: 0})
     const numbers = Array.from({length: 50}, (_, at) => `${at}`)
     for (const [broker, name] of [
       [green, 'jobs'],
-      [blue, 'anew'],
+      [blue, 'redeclared'],
     ] as [Broker, string][]) {
       const arrived = new Set<string>()
       const listMissing = async () => {

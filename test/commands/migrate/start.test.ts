@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest'
 import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
 
 describe('migrate start', () => {
-  it('connects the queues that both clusters have, and starts no shovel anew that is as it should be', async () => {
+  it('connects the queues that both clusters have, and restarts no shovel that is up to date', async () => {
     const queues = ['a', 'b'].map((name) => ({
       vhost: '/',
       name,

@@ -122,7 +122,7 @@ describe('migrate switch', () => {
   it.each([
     ['does not run', []],
     ['still runs in the other direction', [{dest_uri: 'amqp://blue:5672/%2F'}]],
-  ])('starts a shovel anew that %s, since the last switch was killed', async (_, states) => {
+  ])('restarts a shovel that %s, since the last switch was killed', async (_, states) => {
     const running = {vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}
     const requests = nock('http://green:15672')
       .defaultReplyHeaders({vary: 'origin'})

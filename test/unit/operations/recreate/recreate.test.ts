@@ -35,7 +35,7 @@ type Arguments = ReplacementItem['to']['arguments']
 
 const classic = {'x-queue-type': 'classic'}
 const quorum = {'x-queue-type': 'quorum'}
-const holder = temporaryObjectName({kind: 'queue', name: 'orders'})
+const temporaryQueue = temporaryObjectName({kind: 'queue', name: 'orders'})
 const all = ['m1', 'm2', 'm3']
 
 const queueItem = (from: Arguments, to: Arguments): ReplacementItem => ({
@@ -81,7 +81,7 @@ describe('replacing a queue', () => {
   })
 
   it('keeps a message that reaches the temporary queue after it was drained', async () => {
-    publishLate(holder)
+    publishLate(temporaryQueue)
     expect(await replace(queueItem(classic, quorum))).toBeUndefined()
     expectQueue(quorum, [...all, 'late'])
   })
@@ -122,14 +122,14 @@ describe('replacing a queue', () => {
   it('keeps what the new queue rejects in the temporary queue', async () => {
     const limited = {...classic, 'x-max-length': 2, 'x-overflow': 'reject-publish'}
     expect(await replace(queueItem(classic, limited))).toBeInstanceOf(LeftoverMessagesError)
-    expect(['orders', holder].map(broker.getPayloads)).toEqual([['m1', 'm2'], ['m3']])
+    expect(['orders', temporaryQueue].map(broker.getPayloads)).toEqual([['m1', 'm2'], ['m3']])
   })
 
   it('is finished by the next run if the broker fails while the queue is deleted', async () => {
     let isFailing = true
     broker.on(/^PUT \/queues\/orders/, () => (isFailing ? [500, {error: 'internal'}] : undefined))
     await expect(replace(queueItem(classic, quorum))).rejects.toThrow(IncompleteReplacementError)
-    expect(['orders', holder].map(broker.getPayloads)).toEqual([undefined, all])
+    expect(['orders', temporaryQueue].map(broker.getPayloads)).toEqual([undefined, all])
 
     isFailing = false
     const file = writeDefinitionsFile('queues: [{name: orders, type: quorum}]')
