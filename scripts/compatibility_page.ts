@@ -39,7 +39,7 @@ const statisticsRow = {
   works:
     'Definitions, users, policies, message counts, messages, moves, health checks; partial output from `status` and `cluster_status`',
   refused:
-    'Lists of connections, channels, consumers, listeners and plugins; queue columns such as `consumers`; `apply --replace`, `convert_queues`, `migrate`, `rolling_restart`. `report` is incomplete and fails; `doctor` is incomplete and warns.',
+    'Lists of channels, consumers, listeners and plugins; [columns](data-sources.md) such as `consumers` and the `state` of connections; `apply --replace`, `convert_queues`, `migrate`, `rolling_restart`. `report` is incomplete and fails; `doctor` is incomplete and warns.',
 }
 
 const downRow = {

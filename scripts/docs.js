@@ -22,6 +22,9 @@ writeFileSync(inRoot('docs/definitions.schema.json'), `${JSON.stringify(schema, 
 const {compatibilityPage} = await import('./compatibility_page.ts')
 writeFileSync(inRoot('docs/reference/compatibility.md'), compatibilityPage())
 
+const {dataSourcesPage} = await import('./data_sources_page.ts')
+writeFileSync(inRoot('docs/reference/data-sources.md'), dataSourcesPage())
+
 const {default: matrix} = await import('../vitest.matrix.config.ts')
 const {matrixVersions} = await import('../test/helpers/broker/versions.ts')
 const {resultsFile} = await import('../test/helpers/summary_reporter.ts')

@@ -2,7 +2,7 @@ import {execFileSync} from 'node:child_process'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 
-import {queueStatisticsDelayMs} from '../../src/client/api/statistics.js'
+import {statisticsDelayMs} from '../../src/client/data_sources.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
 import {sendRequest} from '../../test/helpers/live/requests.js'
 import {findRabbitmqadminV2} from '../../test/helpers/rabbitmqadmin_v2.js'
@@ -116,7 +116,7 @@ export async function measureDescribeQueue(broker: Broker, {file}: NodejsRuntime
     for (let from = declaredCount; from < size; from += 500)
       await declareQueues(broker, from, Math.min(from + 500, size))
     declaredCount = size
-    await sleep(queueStatisticsDelayMs)
+    await sleep(statisticsDelayMs)
     const secondsOf = timeAll([...builds.map(toArgv), listArgv, ...adminArgvs], {runs: 10, env})
     const [adminTime = 'not installed'] = adminArgvs.map(secondsOf).map(formatAsMs)
     rows.push([

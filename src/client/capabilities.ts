@@ -355,6 +355,8 @@ const capabilities = {
   cliSupportLink: {since: '3.13.4', source: 'deps/rabbitmq_cli'},
   /** The errors of `enable_feature_flag` name the option `--experimental` instead of `--opt-in`. */
   cliExperimentalOption: {since: '3.13.7', before: '4.0', source: 'deps/rabbitmq_cli'},
+  /** The effective policy definition of a queue without policies is an empty list, not an empty map. */
+  cliEmptyPolicyList: {before: '4.2.6', source: 'rabbit_amqqueue_process.erl'},
   /** A classic queue has a leader and a member. */
   cliClassicLeaders: {since: '4.0', source: 'deps/rabbitmq_cli'},
   /** `list_connections` has replaced the list of the plugin for AMQP 1.0. */

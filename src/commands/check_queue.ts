@@ -65,7 +65,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const name = this.args.queue
     const subject = `'${name}' in vhost '${vhost}'`
     const fields = [...new Set(['name', ...critical.requiredFields, ...warning.requiredFields])]
-    const found = await ignoreNotFound(queues.find(client, vhost, name, fields))
+    const found = await ignoreNotFound(queues.findWithFields(client, vhost, name, fields))
     if (!found) return fail(`there is no queue ${subject}.`)
     const outage = (await listUnavailable(client, vhost)).find((each) => each.name === name)
     const queue = outage ? withOutageState(outage) : found

@@ -16,7 +16,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
   static override section = 'Operations'
   static override guides = ['connections']
   static override limitation =
-    'connections are closed one by one; from 4.3 on, connections opened in the last few seconds are not listed yet and stay open; users without the administrator or monitoring tag can close only their own'
+    'connections are closed one by one; users without the administrator or monitoring tag can close only their own'
   static override access = "the management tag; the administrator tag to close other users' connections"
   static override verifyWith = 'list_connections'
   static override args = {explanation: Args.string({required: true, description: 'Reason to send to the clients'})}
@@ -50,7 +50,6 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
 
   protected override async perform() {
     const {global, node = '', vhost, limit} = this.flags
-    await this.preferVia('may not list connections opened in the last few seconds')
     const names = await connections.listOpen(this.client, global ? {node} : {vhost})
     const selected = global || limit === 0 ? names : names.slice(0, limit)
     const reason = await prepareCloseReason(this.client, this.args.explanation)

@@ -4,7 +4,8 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {describeUnknownCounts, isAvailable} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
-import type {Row} from '../lib/erlang/term.js'
+import {nodeSupports} from '../client/api/versions.js'
+import {type Row, TermMap} from '../lib/erlang/term.js'
 
 export default class ListQueues extends ListCommand<typeof ListQueues, queues.Queue> {
   static override summary = 'List queues and their properties'
@@ -15,7 +16,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
   static override limitation =
-    'pid columns are empty; counts can be a few seconds old; the command waits until a new queue has statistics'
+    'pid columns are empty; values from the statistics can be ten seconds old; the command waits until a new queue has statistics'
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {
@@ -30,6 +31,8 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   static override columns = queueColumns
   static override defaultColumns = ['name', 'messages']
 
+  private printsEmptyPolicyAsList = false
+
   protected override banner() {
     return `Timeout: ${this.flags.timeout?.toFixed(1)} seconds ...\nListing queues for vhost ${this.flags.vhost} ...`
   }
@@ -39,12 +42,16 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     const warning = describeUnknownCounts(listed, this.flags.vhost)
     const hasCounts = requiredFields.some((field) => /^(message|consumer|memory)/.test(field))
     if (warning && hasCounts && !requiredFields.includes('state')) this.warn(warning)
+    if (requiredFields.includes('effective_policy_definition') && !this.isObjectFormat)
+      this.printsEmptyPolicyAsList = await nodeSupports(this.client, 'cliEmptyPolicyList')
     return queues.withLeaders(this.client, listed, requiredFields)
   }
 
   /** Where rabbitmqctl leaves the count of an unavailable queue empty, a terminal shows why. */
   protected override row(names: readonly string[], queue: queues.Queue): Row {
-    const row = super.row(names, queue)
+    let row = super.row(names, queue)
+    // No other column is a map.
+    if (this.printsEmptyPolicyAsList) row = row.map(([name, value]) => [name, value instanceof TermMap ? [] : value])
     if (isAvailable(queue) || this.formatterName !== 'aligned' || names.includes('state')) return row
     return row.map(([name, value]) => [name, /^(messages|consumers)/.test(name) ? queue.state : value])
   }

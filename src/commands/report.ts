@@ -40,6 +40,9 @@ export default class Report extends ApiCommand<typeof Report> {
     // The parts need not check the node again.
     const {node} = this.flags
     if (node) this.connection.confirmNode(node)
+    // Nor need each of them wait for the statistics.
+    await this.client.awaitStatistics()
+    this.connection.settings = {...this.settings, waitsForStatistics: false}
     const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(compareBytes)
     const {manifest} = this.invocation
     const nodeParts = filterAvailableParts(this.io, listNodeParts(version), manifest)

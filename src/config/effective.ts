@@ -45,6 +45,7 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
     describeSetting('insecure', findSetting(layers, 'insecure') ?? {value: false}),
     describeSetting('timeout', findSetting(layers, 'timeout')),
     describeSetting('retries', findSetting(layers, 'retries') ?? {value: 2}),
+    describeSetting('wait_for_statistics', findSetting(layers, 'wait_for_statistics')),
     describeSetting('vhost', findSetting(layers, 'vhost') ?? {value: '/'}),
     describeSetting('node', findSetting(layers, 'node')),
     describeSetting('via', findSetting(layers, 'via')),

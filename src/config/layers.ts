@@ -21,6 +21,7 @@ const settingKinds = {
   proxy: 'text',
   timeout: 'seconds',
   retries: 'count',
+  wait_for_statistics: 'switch',
   vhost: 'text',
   node: 'text',
   via: 'text',

@@ -64,6 +64,7 @@ export async function resolveSettings(
     targets: order ? await (await import('./endpoint_order.js')).orderEndpoints(targets, order, env) : targets,
     ...(timeout !== undefined && {timeout}),
     retries: findSetting(layers, 'retries')?.value ?? 2,
+    ...(findSetting(layers, 'wait_for_statistics')?.value && {waitsForStatistics: true}),
     vhost: findSetting(layers, 'vhost')?.value ?? '/',
     ...(findSetting(layers, 'vhost') && {hasVhost: true}),
     hasUrl,

@@ -19,6 +19,7 @@ const scopes: Readonly<Record<SettingKey, Scope>> = {
   endpoint_order: 'general',
   timeout: 'general',
   retries: 'general',
+  wait_for_statistics: 'general',
   vhost: 'general',
   cacert: 'trust',
   username: 'credentials',

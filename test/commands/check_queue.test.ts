@@ -1,11 +1,12 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../helpers/clock.js'
 import {management, mockOverview, specialChars} from '../helpers/management.js'
 import {omittedQueues} from '../helpers/network.js'
+import {mockQueueSources} from '../helpers/queue_sources.js'
 import {run} from '../helpers/run.js'
 
 /** Mocks the request for one queue, which the broker finds by a pattern that ignores case. */
-function queue(columns: string, items: object[], {live = true, vhost = 'orders', pattern = '^q$'} = {}) {
+function queue(items: object[], {vhost = 'orders', pattern = '^q$'} = {}) {
   mockOverview()
   management()
     .get('/api/nodes')
@@ -17,11 +18,9 @@ function queue(columns: string, items: object[], {live = true, vhost = 'orders',
     .query((query) => query.enable_queue_totals === 'true' && !('page' in query))
     .optionally()
     .reply(200, items)
-  const query = {
-    ...{columns, name: pattern, use_regex: 'true', page: '1', page_size: '500'},
-    ...(live && {disable_stats: 'true', enable_queue_totals: 'true'}),
-  }
-  return management().get(`/api/queues/${vhost}`).query(query).reply(200, {items})
+  const isFiltered = (query: Record<string, unknown>) => query.name === pattern && query.use_regex === 'true'
+  const withStatistics = items.map((item) => ({consumers: 0, ...item}))
+  return management().persist().get(`/api/queues/${vhost}`).query(isFiltered).reply(200, {items: withStatistics})
 }
 
 const check = (...words: string[]) => run('check_queue', '-p', 'orders', 'q', ...words)
@@ -33,15 +32,17 @@ const failed = (faults: string) => ({
   stderr: `Error: queue 'q' in vhost 'orders': ${faults}.\n`,
 })
 
+beforeEach(() => void useFakeClock())
+
 describe('check_queue', () => {
   it('passes if the queue exists', async () => {
-    const api = queue('name', [{name: 'Q'}, {name: 'q'}])
+    const api = queue([{name: 'Q'}, {name: 'q'}])
     expect(await check()).toEqual(passed)
     api.done()
   })
 
   it('fails if only a queue with other case exists', async () => {
-    queue('name', [{name: 'Q'}])
+    queue([{name: 'Q'}])
     expect(await check()).toEqual({
       exitCode: 69,
       stdout: '',
@@ -50,18 +51,18 @@ describe('check_queue', () => {
   })
 
   it('says in JSON why it fails', async () => {
-    queue('name', [])
+    queue([])
     const {stderr} = await check('--formatter', 'json')
     expect(JSON.parse(stderr)).toEqual({result: 'error', message: "there is no queue 'q' in vhost 'orders'."})
   })
 
   it('also fails with --dry-run', async () => {
-    queue('name', [])
+    queue([])
     expect(await check('--dry-run')).toMatchObject({exitCode: 69})
   })
 
   it('finds a queue with an awkward name', async () => {
-    queue('name', [{name: specialChars.name}], {
+    queue([{name: specialChars.name}], {
       vhost: specialChars.segment,
       pattern: '^ä\\/b\\ \\"c\\"\\ \\#1\\?\\&\\%2F$',
     })
@@ -82,7 +83,7 @@ describe('check_queue', () => {
     [['--max', 'messages=5'], {messages: 6}, failed('messages is 6, more than 5')],
   ] as const) {
     it(`compares ${words.join(' ')} with ${JSON.stringify(item)}`, async () => {
-      queue('name,messages', [{name: 'q', ...item}])
+      queue([{name: 'q', ...item}])
       expect(await check(...words)).toEqual(outcome)
     })
   }
@@ -98,8 +99,7 @@ describe('check_queue', () => {
     ['policy~^ttl', {policy: 'old-ttl'}, failed('policy is old-ttl, which does not match ^ttl')],
   ] as const) {
     it(`compares ${condition} with ${JSON.stringify(item)}`, async () => {
-      const column = condition.split(/[<>~]/)[0]
-      queue(`name,${column}`, [{name: 'q', ...item}], {live: column === 'policy'})
+      queue([{name: 'q', ...item}])
       expect(await check(condition)).toEqual(outcome)
     })
   }
@@ -113,18 +113,27 @@ describe('check_queue', () => {
   })
 
   it.each([
-    ['is down', [], 'name', down, unavailable('is down on node rabbit@two')],
-    ['is down', ['state=down'], 'name,state', down, passed],
-    ['has lost quorum', ['messages=0'], 'name,messages', minority, unavailable('has lost quorum (offline: b, c)')],
-    ['has lost quorum', ['state=running'], 'name,state', minority, failed('state is minority, not running')],
-  ])('checks a queue that %s with %j', async (_, conditions, columns, item, outcome) => {
+    ['is down', [], down, unavailable('is down on node rabbit@two')],
+    ['is down', ['state=down'], down, passed],
+    ['has lost quorum', ['messages=0'], minority, unavailable('has lost quorum (offline: b, c)')],
+    ['has lost quorum', ['state=running'], minority, failed('state is minority, not running')],
+  ])('checks a queue that %s with %j', async (_, conditions, item, outcome) => {
     omittedQueues.push(item)
-    queue(columns, [{...item, messages: 0}])
+    queue([{...item, messages: 0}])
     expect(await check(...conditions)).toEqual(outcome)
   })
 
-  it('names everything that is wrong, and asks for statistics if it needs them', async () => {
-    queue('name,type,consumers', [{name: 'q', type: 'quorum', consumers: 0}], {live: false})
+  it.each([
+    ['a classic queue', {type: 'classic', messages: 7}, 0],
+    ['a stream', {type: 'stream'}, 7],
+  ])('compares the most current count of %s', async (_, current, messages) => {
+    mockQueueSources([{name: 'q', ...current}], [{name: 'q', messages, consumers: 0}])
+    expect(await check('messages=0', 'consumers=0')).toEqual(failed('messages is 7, not 0'))
+    expect(await check('messages=7')).toEqual(passed)
+  })
+
+  it('names everything that is wrong', async () => {
+    queue([{name: 'q', type: 'quorum', consumers: 0}])
     expect(await check('type=classic', 'consumers=2')).toEqual(
       failed('type is quorum, not classic; consumers is 0, not 2'),
     )

@@ -5,7 +5,14 @@ import {testCloseReason} from '../helpers/close_reason.js'
 import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
-const list = () => management().get('/api/connections').query({disable_stats: 'true', columns: 'name,vhost,node'})
+function list() {
+  management()
+    .get('/api/overview')
+    .query({columns: 'node,rabbitmq_version', disable_stats: 'true'})
+    .optionally()
+    .reply(200, {node: 'rabbit@one', rabbitmq_version: '4.2.5'})
+  return management().get('/api/connections').query({disable_stats: 'true', columns: 'name,vhost,user,node'})
+}
 const remove = (name: string, header = 'why') =>
   management().delete(`/api/connections/${name}`).query({disable_stats: 'true'}).matchHeader('x-reason', header)
 
@@ -61,7 +68,6 @@ describe('close_all_connections', () => {
 
   it('prints the result as JSON', async () => {
     expectClosing('a', 'c', 'd')
-    mockOverview()
     const stdout = '{"node":"rabbit@one","result":"ok","value":"Closed 3 connections"}\n'
     expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
@@ -75,7 +81,7 @@ describe('close_all_connections', () => {
   })
 
   it('closes all connections of the answering node with --global, whatever the limit', async () => {
-    mockOverview()
+    mockOverview('4.2.5')
     expectClosing('a', 'b', 'd')
     expect(await run('close_all_connections', '--global', '--limit', '1', 'why')).toEqual({
       exitCode: 0,
@@ -85,7 +91,7 @@ describe('close_all_connections', () => {
   })
 
   it('closes all connections of another node that runs', async () => {
-    mockOverview()
+    mockOverview('4.2.5')
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
@@ -98,7 +104,7 @@ describe('close_all_connections', () => {
   })
 
   it('fails for a node that does not run', async () => {
-    mockOverview()
+    mockOverview('4.2.5')
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})

@@ -2,12 +2,15 @@ import {describe, expect, it} from 'vitest'
 import {testAction, testSelection} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {testCloseReason} from '../helpers/close_reason.js'
-import {management, notFound, specialChars} from '../helpers/management.js'
+import {management, mockConnections, notFound, specialChars} from '../helpers/management.js'
+import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
 const name = '10.0.0.5:50123 -> 10.0.0.1:5672'
 const remove = (segment = '10.0.0.5%3A50123%20-%3E%2010.0.0.1%3A5672', header = 'why') =>
   management().delete(`/api/connections/${segment}`).query({disable_stats: 'true'}).matchHeader('x-reason', header)
+
+useSettledStatistics()
 
 describe('close_connection', () => {
   testAction({
@@ -53,14 +56,11 @@ describe('close_connection', () => {
   })
 
   const client = () =>
-    management()
-      .get('/api/connections')
-      .query({columns: 'name,user_provided_name'})
-      .reply(200, [
-        {name, user_provided_name: 'billing'},
-        {name: '10.0.0.5:501234 -> 10.0.0.1:5672', user_provided_name: 'two'},
-        {name: '10.0.0.6:1 -> 10.0.0.1:5672', user_provided_name: 'two'},
-      ])
+    mockConnections('name,user_provided_name').reply(200, [
+      {name, user_provided_name: 'billing', protocol: 'AMQP 0-9-1'},
+      {name: '10.0.0.5:501234 -> 10.0.0.1:5672', user_provided_name: 'two', protocol: 'AMQP 0-9-1'},
+      {name: '10.0.0.6:1 -> 10.0.0.1:5672', user_provided_name: 'two', protocol: 'AMQP 0-9-1'},
+    ])
 
   for (const [typed, note] of [
     ['10.0.0.5:50123', ''],

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
-import {management, mockDisabledStatistics, mockOverview, origin} from '../helpers/management.js'
+import {management, mockAlarms, mockDisabledStatistics, mockOverview, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const [one, two, three] = ['rabbit@one', 'rabbit@two', 'rabbit@three'] as const
@@ -55,6 +55,7 @@ const first = () => management().get('/api/overview').query({columns: columns.ov
 function arrange(answer: object = old, nodes: object[] = [node(one)], flags: number | object[] = [flag]) {
   first().reply(200, answer)
   management().get('/api/nodes').query({columns: columns.nodes}).reply(200, nodes)
+  mockAlarms(nodes as {name: string}[])
   const asked = management().get('/api/feature-flags')
   if (typeof flags === 'number') asked.reply(flags, notAdministrator)
   else asked.reply(200, flags)

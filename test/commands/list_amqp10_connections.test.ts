@@ -1,12 +1,8 @@
 import {describe, expect, it} from 'vitest'
-
-import {management, mockOverview, mockWhoami} from '../helpers/management.js'
+import {management, mockConnections, mockOverview, mockWhoami} from '../helpers/management.js'
+import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
-const get = (columns: string) =>
-  management()
-    .get('/api/connections')
-    .query({columns: `${columns},protocol`})
 const banner = 'Listing AMQP 1.0 connections ...\n'
 const words = ['list_amqp10_connections']
 const current = {
@@ -30,10 +26,12 @@ const others = [
   {name: 'u', node: 'rabbit@one'},
 ]
 
+useSettledStatistics()
+
 describe('list_amqp10_connections', () => {
   it('lists only AMQP 1.0 connections', async () => {
     mockOverview('4.3.6')
-    get('name,user,node').reply(200, [...others, current])
+    mockConnections('name,user').reply(200, [...others, current])
     expect(await run(...words)).toEqual({
       exitCode: 0,
       stdout: `${banner}conn_name\tuser\n${current.name}\talice\n`,
@@ -43,7 +41,7 @@ describe('list_amqp10_connections', () => {
 
   it('prints on 3.10.8 what close_connection accepts', async () => {
     mockOverview('3.10.8')
-    get('name,node').reply(200, [...others, old])
+    mockConnections('name,node').reply(200, [...others, old])
     expect(await run(...words)).toEqual({
       exitCode: 0,
       stdout: `${banner}pid\n${old.name.replaceAll(' ', '')}\n`,
@@ -53,7 +51,7 @@ describe('list_amqp10_connections', () => {
 
   it('lists a connection with several sessions once', async () => {
     const elsewhere = {...old, node: 'rabbit@two'}
-    get('name,node').reply(200, [old, old, elsewhere, old])
+    mockConnections('name,node').reply(200, [old, old, elsewhere, old])
     const {stdout} = await run('diagnostics', ...words, 'node,conn_name', '-s')
     expect(stdout).toBe(`rabbit@one\t${old.name}\nrabbit@two\t${old.name}\n`)
   })
@@ -68,7 +66,7 @@ describe('list_amqp10_connections', () => {
     ['ssl', 'ssl', 'false'],
   ] as const) {
     it(`prints the column ${column}`, async () => {
-      get(`name,${member},node`).reply(200, [current])
+      mockConnections(`name,${member}`).reply(200, [current])
       expect(await run(...words, column, '--formatter', 'json')).toEqual({
         exitCode: 0,
         stdout: `[\n{"${column}":${json}}\n]\n`,
@@ -78,7 +76,7 @@ describe('list_amqp10_connections', () => {
   }
 
   it('leaves the host empty, since the API has only the address', async () => {
-    get('name,node').reply(200, [current])
+    mockConnections('name').reply(200, [current])
     expect(await run(...words, 'host', '-s', '--formatter', 'json')).toEqual({
       exitCode: 0,
       stdout: '[\n{"host":""}\n]\n',
@@ -100,7 +98,7 @@ describe('list_amqp10_connections', () => {
   }
 
   it('prints nothing for no rows, as the original does', async () => {
-    get('name,node').reply(200, others)
+    mockConnections('name').reply(200, others)
     mockWhoami(['administrator'])
     expect(await run(...words, 'conn_name')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
@@ -110,7 +108,7 @@ describe('list_amqp10_connections', () => {
   })
 
   it('exits with 77 if the user lacks the permission', async () => {
-    get('name,node').reply(401, {error: 'not_authorised', reason: 'Access refused'})
+    mockConnections('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
     expect(await run(...words, 'conn_name')).toMatchObject({exitCode: 77})
   })
 })

@@ -1,13 +1,10 @@
 import {describe, expect, it} from 'vitest'
-
 import {testList} from '../helpers/base_commands.js'
-import {management, mockWhoami} from '../helpers/management.js'
+import {management, mockConnections, mockOverview, mockWhoami} from '../helpers/management.js'
+import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
-const get = (columns = 'name,user,peer_host,peer_port,state') =>
-  management()
-    .get('/api/connections')
-    .query({columns: `${columns},protocol,type`})
+const get = (columns = 'name,user,peer_host,peer_port,state') => mockConnections(`${columns},protocol,type`)
 const banner = 'Listing connections ...\n'
 
 const amqp = {protocol: 'AMQP 0-9-1', type: 'network'}
@@ -21,17 +18,21 @@ const connection = {
 }
 const [near, far] = ['[::1]:9999 -> [::1]:5672', '[::1]:10000 -> [::1]:5672']
 
+useSettledStatistics()
+
 describe('list_connections', () => {
   testList({
     argv: ['list_connections'],
     banner: 'Listing connections ...',
     firstRequest: () => get(),
-    arrange: () =>
+    arrange: () => {
+      mockOverview('4.2.5')
       get().reply(200, [
         {...connection, name: far, user: 'ä "b"', peer_host: '::1', peer_port: 10000},
         connection,
         {...connection, name: near, peer_host: '::1', peer_port: 9999, state: 'flow'},
-      ]),
+      ])
+    },
     header: 'user\tpeer_host\tpeer_port\tstate',
     rows: 'alice\t127.0.0.1\t50123\trunning\nalice\t::1\t9999\tflow\nä "b"\t::1\t10000\trunning\n',
     json: [
@@ -162,6 +163,7 @@ describe('list_connections', () => {
   it('says that a user with few permissions may not see all', async () => {
     get().reply(200, [])
     mockWhoami(['management'])
+    management().get('/api/connections/username/guest').query(true).reply(200, [])
     const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
     expect(await run('diagnostics', 'list_connections')).toEqual({exitCode: 0, stdout: banner, stderr})
   })

@@ -1,6 +1,8 @@
 import {describe} from 'vitest'
-
 import {testMqttList} from '../helpers/mqtt.js'
+import {useSettledStatistics} from '../helpers/network.js'
+
+useSettledStatistics()
 
 describe('list_mqtt_connections', () => {
   testMqttList({

@@ -10,13 +10,18 @@ const statistics = {
 }
 const members = [
   {name: 'rabbit@one', running: true, being_drained: false, ...statistics},
-  {name: 'rabbit@two', running: true, being_drained: true, ...statistics, mem_alarm: true},
+  {name: 'rabbit@two', running: true, being_drained: true, ...statistics, disk_free_alarm: true},
   {name: 'rabbit@three', running: false, being_drained: false, ...statistics},
 ]
 
 describe('list_nodes', () => {
   it('lists every node, and ignores the last statistics of one that is down', async () => {
-    new FakeBroker().on(/^GET \/nodes/, () => [200, members])
+    const broker = new FakeBroker()
+    broker.on(/^GET \/nodes/, () => [200, members])
+    broker.on(/^GET \/health/, () => [
+      503,
+      {status: 'failed', reason: 'alarms', alarms: [{node: 'rabbit@two', resource: 'memory'}]},
+    ])
     const lines = [
       'Listing nodes ...',
       'name\tversion\tstate\tmaintenance\talarms\tuptime',
@@ -44,10 +49,11 @@ describe('list_nodes', () => {
     const broker = new FakeBroker(version)
     let count = 0
     broker.on(/^GET \/nodes/, () => (++count === 1 ? [500, {}] : [200, [{name: 'rabbit@two', running: true}]]))
-    broker.on(/^GET \/health/, () => [
-      503,
-      {status: 'failed', reason: 'alarms', alarms: [{node: 'rabbit@two', resource: 'disk'}]},
-    ])
+    broker.on(/^GET \/health/, () =>
+      version === '3.8.9'
+        ? [404, {}]
+        : [503, {status: 'failed', reason: 'alarms', alarms: [{node: 'rabbit@two', resource: 'disk'}]}],
+    )
     expect(await run('-s', 'list_nodes')).toMatchObject({
       stdout: `rabbit@two\tunknown\trunning\tunknown\t${alarms}\t\n`,
     })

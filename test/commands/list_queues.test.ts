@@ -1,27 +1,25 @@
 import nock from 'nock'
 import {beforeEach, describe, expect, it} from 'vitest'
-import {availabilityFields} from '../../src/client/api/queue_counts.js'
-
 import {testList} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {
+  management,
+  mockDisabledStatistics,
+  mockOverview,
+  mockWhoami,
+  notFound,
+  specialChars,
+} from '../helpers/management.js'
 import {omittedQueues} from '../helpers/network.js'
+import {mockQueueSources} from '../helpers/queue_sources.js'
 import {run} from '../helpers/run.js'
 
-const statistics = {sort: ''}
-/** The request also asks for `consumers`, which shows whether the queue has statistics. */
-const counted = (columns: string) => ({columns: `${columns},consumers`, ...statistics})
-/** These fields show whether a queue can still get statistics. */
-const signs = 'state,exclusive,auto_delete'
 const definitions = {disable_stats: 'true', sort: ''}
 const totals = {disable_stats: 'true', enable_queue_totals: 'true', sort: ''}
-/** A request with statistics also asks for the fields that show whether they are from before an outage. */
-const withAvailability = (columns: string) => [...new Set([...columns.split(','), ...availabilityFields])].join()
-const getQuery = (query: {columns: string}) =>
+const get = (columns: string, query: object = definitions) =>
   management()
     .get('/api/queues/orders')
-    .query('disable_stats' in query ? query : {...query, columns: withAvailability(query.columns)})
-const get = (columns: string, more: object = statistics) => getQuery({columns, ...more})
+    .query({columns, ...query})
 const getTotals = (columns = 'name,messages', vhost = 'orders') =>
   management()
     .get(`/api/queues/${vhost}`)
@@ -60,9 +58,8 @@ describe('list_queues', () => {
 
   it('does not print the last statistics of a queue that has lost its quorum', async () => {
     const replicas = {type: 'quorum', members: ['a', 'b', 'c'], online: ['a']}
-    get('name,state,messages,consumers').reply(200, [
-      {name: 'q', vhost: 'orders', state: 'running', messages: 0, consumers: 0, ...replicas},
-    ])
+    const queue = {name: 'q', state: 'running', ...replicas}
+    mockQueueSources([{...queue, messages: 0}], [{...queue, messages: 0, consumers: 0}])
     expect(await run('-s', ...words, 'name', 'state', 'messages', 'consumers')).toEqual({
       exitCode: 0,
       stdout: 'q\tminority\t\t\n',
@@ -91,13 +88,52 @@ describe('list_queues', () => {
       expect(await run('-s', ...words, 'state')).toMatchObject({stdout: 'running\ndown\n'})
     })
 
-    it('are fetched with statistics only if they need them', async () => {
-      get('name,consumers,messages').reply(200, [{name: 'q', consumers: 1, messages: 2}])
-      expect(await run('-s', ...words, 'consumers', 'messages')).toMatchObject({stdout: '1\t2\n'})
+    it.each([
+      ['policy,leader,slave_nodes', 'new\trabbit@new\t', ['metadata']],
+      ['messages', '7', ['totals']],
+      ['messages,consumers', '7\t1', ['statistics', 'totals']],
+      ['policy,leader,slave_nodes,consumers', 'new\trabbit@new\t\t1', ['metadata', 'statistics']],
+    ])('%s come from their most current sources', async (columns, row, expectedSources) => {
+      const sources = mockQueueSources(
+        [{name: 'q', type: 'quorum', messages: 7, policy: 'new', leader: 'rabbit@new'}],
+        [{name: 'q', messages: 0, consumers: 1, policy: 'old', leader: 'rabbit@old', slave_nodes: ['rabbit@old']}],
+      )
+      expect(await run('-s', ...words, columns)).toMatchObject({stdout: `${row}\n`})
+      expect(sources.sort()).toEqual(expectedSources)
+    })
+
+    it.each([
+      ['are resolved from the policies', [{name: 'o', priority: 0}], 'o\t[{<<"max-length">>, 5}]'],
+      [
+        'are from the statistics after a tie',
+        [
+          {name: 'a', priority: 0},
+          {name: 'b', priority: 0},
+        ],
+        'b\t[]',
+      ],
+      ['are from the statistics if a pattern is unknown', [{name: 'b', priority: 0, pattern: '(q)(?1)'}], 'b\t[]'],
+    ])('of policies %s before 4.2.5', async (_, operatorPolicies, row) => {
+      const queue = {name: 'q', vhost: 'orders', type: 'classic', policy: 'p'}
+      mockQueueSources([queue], [{...queue, consumers: 0, operator_policy: 'b', effective_policy_definition: {}}])
+      mockOverview('4.0.5')
+      const policy = {vhost: 'orders', pattern: '', 'apply-to': 'queues', priority: 0}
+      management()
+        .get('/api/policies/orders')
+        .reply(200, [{...policy, name: 'p', definition: {'max-length': 9}}])
+        .get('/api/operator-policies/orders')
+        .reply(
+          200,
+          operatorPolicies.map((each) => ({...policy, definition: {'max-length': 5}, ...each})),
+        )
+      expect(await run('-s', ...words, 'operator_policy', 'effective_policy_definition')).toMatchObject({
+        stdout: `${row}\n`,
+      })
     })
 
     const queue = {
       name: 'q',
+      vhost: 'orders',
       type: 'classic',
       durable: true,
       exclusive: false,
@@ -109,34 +145,28 @@ describe('list_queues', () => {
       message_stats: {disk_reads: 3, publish_details: {rate: 1.5}},
       slave_nodes: ['rabbit@two'],
     }
-    for (const [column, query, cell, json] of [
-      ['durable', {columns: 'name,durable', ...definitions}, 'true', 'true'],
-      ['policy', {columns: 'name,policy', ...definitions}, '', '""'],
+    for (const [column, cell, json] of [
+      ['durable', 'true', 'true'],
+      ['policy', '', '""'],
       [
         'arguments',
-        {columns: 'name,arguments', ...definitions},
         '[{"x-max-length",10},{"x-queue-type","classic"}]',
         '[["x-max-length","long",10],["x-queue-type","longstr","classic"]]',
       ],
-      [
-        'effective_policy_definition',
-        counted('name,effective_policy_definition'),
-        '[{<<"max-length">>, 5}]',
-        '{"max-length":5}',
-      ],
-      ['exclusive', {columns: 'name,exclusive,type', ...definitions}, 'false', 'false'],
-      ['consumer_utilisation', counted('name,consumer_utilisation,type'), '0.5', '0.5'],
-      ['disk_reads', counted('name,message_stats.disk_reads'), '3', '3'],
-      ['disk_writes', counted('name,message_stats.disk_writes'), '', '""'],
-      ['message_stats.publish_details.rate', counted('name,message_stats.publish_details.rate'), '1.5', '1.5'],
-      ['slave_nodes', {columns: 'name,slave_nodes', ...statistics}, '[rabbit@two]', '["rabbit@two"]'],
+      ['effective_policy_definition', '[{<<"max-length">>, 5}]', '{"max-length":5}'],
+      ['exclusive', 'false', 'false'],
+      ['consumer_utilisation', '0.5', '0.5'],
+      ['disk_reads', '3', '3'],
+      ['disk_writes', '', '""'],
+      ['message_stats.publish_details.rate', '1.5', '1.5'],
+      ['slave_nodes', '[rabbit@two]', '["rabbit@two"]'],
     ] as const) {
       it(`include ${column}`, async () => {
+        mockQueueSources([queue], [queue])
         for (const [format, stdout] of [
           ['table', `${cell}\n`],
           ['json', `[\n{"${column}":${json}}\n]\n`],
         ] as const) {
-          getQuery(query).reply(200, [queue])
           const outcome = await run('-s', ...words, column, '--formatter', format)
           expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
         }
@@ -144,14 +174,16 @@ describe('list_queues', () => {
     }
 
     it('are taken from the statistics if the totals of a queue are missing', async () => {
-      getTotals('name,messages,type').reply(200, [
-        {name: 'classic', messages: 3, type: 'classic'},
-        {name: 'stream', type: 'stream'},
-      ])
-      get(`name,messages,type,${signs}`).reply(200, [
-        {name: 'classic', messages: 2, type: 'classic'},
-        {name: 'stream', messages: 5, type: 'stream'},
-      ])
+      mockQueueSources(
+        [
+          {name: 'classic', messages: 3, type: 'classic'},
+          {name: 'stream', type: 'stream'},
+        ],
+        [
+          {name: 'classic', messages: 2, type: 'classic'},
+          {name: 'stream', consumers: 0, messages: 5, type: 'stream'},
+        ],
+      )
       const {stdout} = await run('-s', ...words, 'name', 'messages', 'type')
       expect(stdout).toBe('classic\t3\tclassic\nstream\t5\tstream\n')
     })
@@ -160,63 +192,53 @@ describe('list_queues', () => {
   describe('a queue without statistics', () => {
     const columns = 'name,messages,consumers'
     const old = {name: 'old', messages: 5, consumers: 1}
-    const fresh = {name: 'fresh', messages: 0}
-    const isCounting = (is: boolean) =>
-      management().get('/api/overview').query({columns: 'disable_stats'}).reply(200, {disable_stats: !is})
-    const answerQueues = (sign: object) => {
-      get(columns).reply(200, [old, fresh])
-      get(`${columns},${signs}`, totals).reply(200, [
-        {name: 'old', messages: 5, state: 'running'},
-        {name: 'fresh', messages: 2, ...sign},
-      ])
-    }
-    const list = () => run('-s', ...words, ...columns.split(','))
+    const fresh = {name: 'fresh', messages: 2, state: 'running'}
+    const list = (...options: string[]) => run('-s', ...words, ...options, columns)
+    const incomplete = {exitCode: 0, stdout: 'fresh\t2\t\nold\t5\t1\n', stderr: ''}
 
-    it('is waited for if it is new', async () => {
-      answerQueues({state: 'running', exclusive: false, auto_delete: false})
-      isCounting(true)
-      get(`${columns},${signs}`).reply(200, [old, fresh])
-      get(`${columns},${signs}`).reply(200, [
-        {...old, messages: 6},
-        {...fresh, messages: 2, consumers: 0},
-      ])
+    it('is waited for if it is new, and the counts are read after the wait', async () => {
+      const sources = mockQueueSources(
+        [old, fresh],
+        [old, fresh],
+        [old, fresh],
+        [old, {...fresh, messages: 0, consumers: 0}],
+      )
       expect(await list()).toEqual({exitCode: 0, stdout: 'fresh\t2\t0\nold\t5\t1\n', stderr: ''})
+      expect(sources.slice(2)).toEqual(['statistics', 'statistics', 'totals'])
     })
 
-    for (const [what, sign, stderr] of [
-      [
-        'does not run',
-        {state: 'down'},
-        "Warning: queue 'fresh' in vhost 'orders' is down, so its counts are unknown.\n",
-      ],
-      ['is exclusive', {state: 'running', exclusive: true}, ''],
-      ['deletes itself', {state: 'running', auto_delete: true}, ''],
-    ] as const) {
-      it(`is printed at once with its messages if it ${what}`, async () => {
-        answerQueues(sign)
-        expect(await list()).toEqual({exitCode: 0, stdout: 'fresh\t2\t\nold\t5\t1\n', stderr})
-      })
-    }
+    it.each(['exclusive', 'auto_delete'])('is printed at once with its messages if it is %s', async (property) => {
+      const sources = mockQueueSources([old, fresh], [old, {...fresh, [property]: true}])
+      expect(await list()).toEqual(incomplete)
+      expect(sources).toHaveLength(2)
+    })
 
-    it('is not waited for if the broker keeps no statistics', async () => {
-      answerQueues({state: 'running'})
-      isCounting(false)
-      expect(await list()).toEqual({exitCode: 0, stdout: 'fresh\t2\t\nold\t5\t1\n', stderr: ''})
+    it('is not waited for if it is down', async () => {
+      const queues = [old, {...fresh, state: 'down'}]
+      const sources = mockQueueSources(queues, queues)
+      const stderr = "Warning: queue 'fresh' in vhost 'orders' is down, so its counts are unknown.\n"
+      expect(await list()).toEqual({exitCode: 0, stdout: 'fresh\t\t\nold\t5\t1\n', stderr})
+      expect(sources).toHaveLength(2)
+    })
+
+    it('fails the command if statistics are disabled', async () => {
+      mockQueueSources([fresh], [fresh])
+      mockDisabledStatistics()
+      expect(await list()).toMatchObject({
+        exitCode: 69,
+        stderr: expect.stringContaining('the field consumers of queues'),
+      })
     })
 
     it('is no longer waited for after its deletion', async () => {
-      answerQueues({state: 'running'})
-      isCounting(true)
-      get(`${columns},${signs}`).reply(200, [old])
-      expect(await list()).toEqual({exitCode: 0, stdout: 'old\t5\t1\n', stderr: ''})
+      const sources = mockQueueSources([old, fresh], [old, fresh], [old])
+      expect(await list()).toMatchObject({exitCode: 0})
+      expect(sources.slice(2)).toEqual(['statistics', 'totals'])
     })
 
     it('is printed without them when --timeout is over', async () => {
-      answerQueues({state: 'running'})
-      isCounting(true)
-      get(`${columns},${signs}`).optionally().times(2).reply(200, [old, fresh])
-      const outcome = await run('-s', ...words, '-t', '1', ...columns.split(','))
-      expect(outcome).toEqual({exitCode: 0, stdout: 'fresh\t2\t\nold\t5\t1\n', stderr: ''})
+      mockQueueSources([old, fresh], [old, fresh])
+      expect(await list('-t', '1')).toEqual(incomplete)
     })
 
     it('leave `exclusive` empty for queues that are not classic', async () => {
@@ -395,7 +417,7 @@ describe('list_queues', () => {
 const nodeTwo = (columns: string, queues: object[]) =>
   nock('http://two:15672')
     .get('/api/queues/orders')
-    .query({columns: withAvailability(columns), sort: ''})
+    .query({columns, ...definitions})
     .reply(200, queues)
 
 const overviewOfTwo = () =>

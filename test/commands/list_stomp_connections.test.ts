@@ -1,12 +1,8 @@
 import {describe, expect, it} from 'vitest'
-
-import {management, mockWhoami} from '../helpers/management.js'
+import {mockConnections, mockWhoami} from '../helpers/management.js'
+import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
-const get = (columns?: string) =>
-  management()
-    .get('/api/connections')
-    .query(columns ? {columns: [...new Set(`${columns},protocol`.split(','))].join()} : true)
 const banner = 'Listing STOMP connections ...\n'
 const connection = {
   name: '127.0.0.1:9999 -> 127.0.0.1:61613',
@@ -18,9 +14,11 @@ const connection = {
 }
 const words = ['list_stomp_connections', '--formatter', 'json']
 
+useSettledStatistics()
+
 describe('list_stomp_connections', () => {
   it('lists only STOMP connections, without their sessions', async () => {
-    get('name').reply(200, [{name: 'x', protocol: 'MQTT 5-0'}, {name: 'z'}, connection])
+    mockConnections('name').reply(200, [{name: 'x', protocol: 'MQTT 5-0'}, {name: 'z'}, connection])
     expect(await run('list_stomp_connections')).toEqual({
       exitCode: 0,
       stdout: `${banner}session_id\tconn_name\n\t${connection.name}\n`,
@@ -36,19 +34,19 @@ describe('list_stomp_connections', () => {
     ['channels', 'channels', '1'],
   ] as const) {
     it(`prints the column ${column}`, async () => {
-      get(`name,${member}`).reply(200, [connection])
+      mockConnections(`name,${member}`).reply(200, [connection])
       expect(await run(...words, column)).toEqual({exitCode: 0, stdout: `[\n{"${column}":${json}}\n]\n`, stderr: ''})
     })
   }
 
   it('prints all columns with -V', async () => {
-    get().reply(200, [connection])
+    mockConnections().reply(200, [connection])
     const {stdout} = await run(...words, '-V')
     expect(Object.keys(JSON.parse(stdout)[0]).length).toBe(24)
   })
 
   it('prints nothing for no rows, as the original does', async () => {
-    get('name').reply(200, [])
+    mockConnections('name').reply(200, [])
     mockWhoami(['administrator'])
     expect(await run('diagnostics', 'list_stomp_connections', 'conn_name')).toEqual({
       exitCode: 0,
@@ -59,7 +57,7 @@ describe('list_stomp_connections', () => {
 
   it('refuses an unknown column, and exits with 77 if the user lacks the permission', async () => {
     expect(await run(...words, 'nosuch')).toMatchObject({exitCode: 64, stdout: ''})
-    get('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
+    mockConnections('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
     expect(await run(...words, 'conn_name')).toMatchObject({exitCode: 77})
   })
 })

@@ -30,6 +30,7 @@ function arrange(failing: Record<string, number> = {}, version = '4.3.6') {
       const url = typeof request === 'string' ? request : request.url
       const path = new URL(url, origin).pathname.slice(4)
       asked.push(path)
+      if (url.includes('page=')) return [200, '{"items":[]}', json]
       const status = failing[path] ?? 200
       if (path === '/config/effective' && status === 200)
         return [200, '[{rabbit,[{a,1}]}]\n', {'content-type': 'text/plain'}]

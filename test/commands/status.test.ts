@@ -1,7 +1,16 @@
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
-import {management, mockDisabledStatistics, mockOverview, notFound, origin} from '../helpers/management.js'
+import {
+  management,
+  mockAlarms,
+  mockConnections,
+  mockDisabledStatistics,
+  mockOverview,
+  notFound,
+  origin,
+} from '../helpers/management.js'
+import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
 const [one, two] = ['rabbit@one', 'rabbit@two'] as const
@@ -68,7 +77,7 @@ const connections = [
   connection({node: two}),
 ]
 const environment =
-  '[{ra,[{data_dir,"/raft"}]},\n {rabbit,[{enabled_plugins_file,"/etc/enabled"},{vm_memory_high_watermark,0.5}]}]\n'
+  '[{cowlib,[]},{rabbitmq_management_agent,[]},{ra,[{data_dir,"/raft"}]},\n {rabbit,[{enabled_plugins_file,"/etc/enabled"},{vm_memory_high_watermark,0.5}]}]\n'
 
 const mockNode = (body: {name: string}) =>
   management()
@@ -83,7 +92,8 @@ function arrange(overview = cluster('3.10.8'), member: {name: string} = node(), 
     .get('/api/vhosts')
     .query({columns: 'name', disable_stats: 'true'})
     .reply(200, [{name: '/'}, {name: 'b'}])
-  management().get('/api/connections').query({columns: 'node,protocol,type'}).reply(200, connections)
+  mockConnections('node,protocol,type').reply(200, connections)
+  mockAlarms([member])
   if (member.name !== one) return
   const asked = management().get('/api/config/effective')
   if (typeof effective === 'number') asked.reply(effective, notFound)
@@ -167,6 +177,8 @@ const gaps =
   'Warning: the management API does not report the operating system, nor its crypto library, nor its enabled plugins file, nor its Raft data directory, nor the configured memory high watermark, nor its open file count (operating system count: 40 of 20000).\n'
 const supported = () => cluster('3.10.8', {release_series_support_status: 'supported'})
 const below = (stdout: string, heading: string) => stdout.split(`${heading}\n\n`)[1]?.split('\n\n')[0]
+
+useSettledStatistics()
 
 describe('status', () => {
   testBrokerCommand({
@@ -361,7 +373,7 @@ describe('status', () => {
   })
 
   it('prints the alarms without statistics, and names the setting that hides the rest', async () => {
-    mockDisabledStatistics()
+    mockDisabledStatistics(2)
     mockOverview('4.3.6')
     management()
       .get('/api/overview')
@@ -375,6 +387,9 @@ describe('status', () => {
       .get('/api/vhosts')
       .query(true)
       .reply(200, [{name: '/'}])
+      .get('/api/connections')
+      .query(true)
+      .reply(200, [])
       .get('/api/config/effective')
       .reply(404, notFound)
     const {exitCode, stdout, stderr} = await run('status')

@@ -1,11 +1,11 @@
 import {afterEach, describe, expect, it, vi} from 'vitest'
-
 import {testAction} from '../helpers/base_commands.js'
 import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
+import {mockMirrors} from '../helpers/mirroring.js'
 import {run} from '../helpers/run.js'
 
 const at = (queue = 'invoices', vhost = 'orders') => `/api/queues/${vhost}/${queue}`
-const get = (path = at()) => management().get(path).query({columns: 'type,state,slave_nodes,synchronised_slave_nodes'})
+const get = (path = at()) => mockMirrors(path)
 const post = (path = at()) => management().post(`${path}/actions`, {action: 'sync'})
 const queue = (state: string, synchronised: string[], slaves = ['rabbit@two', 'rabbit@three']) => ({
   type: 'classic',

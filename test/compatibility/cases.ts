@@ -325,7 +325,7 @@ const topology: Record<string, Case | Case[]> = {
       await vi.waitUntil(isMirrored, clusterPollOptions)
     },
   },
-  cancel_sync_queue: {args: 'source', before: '4.0', ...statistics},
+  cancel_sync_queue: {args: 'source', before: '4.0'},
 }
 
 const messages: Record<string, Case | Case[]> = {
@@ -397,7 +397,10 @@ const replicas: Record<string, Case | Case[]> = {
 }
 
 const clients: Record<string, Case | Case[]> = {
-  list_connections: {...statistics, shows: /^worker\t127\.0\.0\.1\t\d+\trunning$/m},
+  list_connections: [
+    {...statistics, shows: /^worker\t127\.0\.0\.1\t\d+\trunning$/m},
+    {args: 'user peer_host', shows: /^worker\t127\.0\.0\.1$/m},
+  ],
   list_channels: {args: 'user consumer_count', ...statistics, shows: /^worker\t1$/m},
   list_consumers: {...statistics, shows: /^busy\t.*\tpacker\ttrue\t0\ttrue\t/m},
   list_amqp10_connections: statistics,

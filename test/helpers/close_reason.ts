@@ -21,7 +21,7 @@ export function testCloseReason(argv: string[], arrange: (header: string) => voi
     [undefined, 'one\r\ntwo', 'one two'],
     [undefined, ' blanks ', 'blanks'],
     [undefined, 'x'.repeat(5000), 'x'.repeat(1000)],
-    ['4.3.6', 'ключ 🐰', '???? ?'],
+    ['4.2.5', 'ключ 🐰', '???? ?'],
   ] as const
   for (const [version, explanation, sentReason] of lossyCases) {
     it(`says that the clients are told ${JSON.stringify(sentReason.slice(0, 20))} instead${version ? ` on ${version}` : ''}`, async () => {

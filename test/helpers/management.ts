@@ -1,4 +1,5 @@
 import nock from 'nock'
+import {toAlarms} from '../../src/client/api/nodes.js'
 
 /** The default URL of rmqctl. */
 export const origin = 'http://localhost:15672'
@@ -69,3 +70,20 @@ export const mockQueueLookup = (queue: string, fields: object) =>
     .get(`/api/queues/${queue}`)
     .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true'})
     .reply(200, fields)
+
+/** Mocks the request for connections with their statistics. @param columns those that the command needs */
+export const mockConnections = (columns?: string) =>
+  management()
+    .get('/api/connections')
+    .query((query) =>
+      columns
+        ? query.columns === [...new Set(`${columns},protocol,name,node`.split(','))].join()
+        : !query.disable_stats,
+    )
+
+/** Mocks the health check for alarms. @param nodes with `mem_alarm` and `disk_free_alarm` */
+export function mockAlarms(nodes: readonly {name: string; mem_alarm?: boolean; disk_free_alarm?: boolean}[]) {
+  const alarms = nodes.flatMap(toAlarms)
+  if (alarms.length > 0)
+    management().get('/api/health/checks/alarms').reply(503, {status: 'failed', reason: 'There are alarms', alarms})
+}

@@ -65,3 +65,12 @@ export function testMirroringList(name: string, kind: 'policies' | 'operator-pol
     expect(await run('queues', name)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 }
+
+/** Mocks the request for the mirrors of a queue. The parallel request for its statistics adds nothing. */
+export function mockMirrors(path: string) {
+  const mirrors = management()
+    .get(path)
+    .query({columns: 'type,slave_nodes,synchronised_slave_nodes', disable_stats: 'true'})
+  management().get(path).query({columns: 'type,state'}).optionally().reply(200, {type: 'classic'})
+  return mirrors
+}

@@ -1,6 +1,5 @@
 import {expect, it} from 'vitest'
-
-import {management, mockOverview, mockWhoami} from './management.js'
+import {mockConnections, mockOverview, mockWhoami} from './management.js'
 import {run} from './run.js'
 
 interface MqttListSpec {
@@ -12,10 +11,6 @@ interface MqttListSpec {
   otherProtocol: string
 }
 
-const get = (columns?: string) =>
-  management()
-    .get('/api/connections')
-    .query(columns ? {columns: `${columns},protocol`} : true)
 const client = {
   name: '127.0.0.1:9999 -> 127.0.0.1:1883',
   user: 'alice',
@@ -41,7 +36,10 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
   for (const version of ['3.10.8', '4.3.6']) {
     it(`lists only connections of its protocol, with their clients, on ${version}`, async () => {
       if (hasLegacyColumns) mockOverview(version)
-      get('name,client_properties').reply(200, [...otherConnections, {...connection, protocol: protocols[1]}])
+      mockConnections('name,client_properties').reply(200, [
+        ...otherConnections,
+        {...connection, protocol: protocols[1]},
+      ])
       expect(await run(command)).toEqual({
         exitCode: 0,
         stdout: `${banner}\nclient_id\tconn_name\nclient "ä"\t${connection.name}\n`,
@@ -63,13 +61,13 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
     ['ssl_cipher', 'ssl_cipher', '""'],
   ] as const) {
     it(`prints the column ${column}`, async () => {
-      get(`name,${field}`).reply(200, [connection])
+      mockConnections(`name,${field}`).reply(200, [connection])
       expect(await run(...argv, column)).toEqual({exitCode: 0, stdout: `[\n{"${column}":${json}}\n]\n`, stderr: ''})
     })
   }
 
   it('leaves columns empty that the API lacks, with a warning', async () => {
-    get('name').reply(200, [connection])
+    mockConnections('name').reply(200, [connection])
     expect(await run(...argv, 'prefetch', 'will_msg')).toEqual({
       exitCode: 0,
       stdout: '[\n{"prefetch":"","will_msg":""}\n]\n',
@@ -84,14 +82,14 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
   ] as const) {
     it(`prints the columns of ${version} with -V`, async () => {
       if (hasLegacyColumns) mockOverview(version)
-      get().reply(200, [connection])
+      mockConnections().reply(200, [connection])
       const {stdout} = await run(...argv, '-V')
       expect(Object.keys(JSON.parse(stdout)[0]).length).toBe(count)
     })
   }
 
   it('prints nothing for no rows, as the original does', async () => {
-    get('name').reply(200, otherConnections)
+    mockConnections('name').reply(200, otherConnections)
     mockWhoami(['administrator'])
     expect(await run('diagnostics', command, 'conn_name')).toEqual({
       exitCode: 0,
@@ -107,7 +105,7 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
   }
 
   it('exits with 77 if the user lacks the permission', async () => {
-    get('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
+    mockConnections('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
     expect(await run(...argv, 'conn_name')).toMatchObject({exitCode: 77})
   })
 }

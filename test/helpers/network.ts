@@ -68,7 +68,7 @@ export function mockNetwork(): void {
 }
 
 /** The responses of a healthy node of the newest version to the requests with which commands find out what it can do. */
-const healthyBroker: [path: string, query: Record<string, string>, body: object][] = [
+const healthyBroker: [path: string, query: Record<string, string>, body: object, status?: number][] = [
   [
     '/overview',
     {columns: 'node,rabbitmq_version', disable_stats: 'true'},
@@ -82,15 +82,34 @@ const healthyBroker: [path: string, query: Record<string, string>, body: object]
   ['/health/checks/alarms', {}, {status: 'ok'}],
 ]
 
+/** The responses of a broker whose statistics already have every connection and plugin. */
+const settledBroker: typeof healthyBroker = [
+  ['/connections', {disable_stats: 'true', columns: 'name,vhost,user,node'}, []],
+  ['/whoami', {}, {name: 'guest', tags: ['administrator']}],
+  ['/users', {columns: 'name', page: '1', page_size: '25'}, {items: []}],
+  ['/config/effective', {}, {error: 'not_authorised', reason: 'Not administrator user'}, 401],
+]
+let isSettled = false
+
+/** Makes `withHealthyBroker` also respond to the requests that look for what the statistics lack, in this file. */
+export function useSettledStatistics(): void {
+  beforeAll(() => {
+    isSettled = true
+    return () => {
+      isSettled = false
+    }
+  })
+}
+
 /**
  * Runs a command against a healthy broker, unless the test has mocked another response to those requests. nock prefers
  * the mocks that were added first.
  */
 export async function withHealthyBroker<T>(runCommand: () => Promise<T>): Promise<T> {
   const interceptors = hosts.flatMap((host) =>
-    healthyBroker.map(([path, query, body]) => {
+    [...healthyBroker, ...(isSettled ? settledBroker : [])].map(([path, query, body, status = 200]) => {
       const interceptor = nock(`http://${host}:15672/api`).persist().get(path).query(query).optionally()
-      interceptor.reply(200, body, {vary: 'origin'})
+      interceptor.reply(status, body, {vary: 'origin'})
       return interceptor
     }),
   )

@@ -58,9 +58,12 @@ export class Connection {
         : connect(io, settings, limits)
   }
 
-  /** A client with the same sockets and the whole --timeout, for each refresh of a command that repeats its work. */
+  /**
+   * A client with the same sockets and the whole --timeout, for each refresh of a command that repeats its work. It does
+   * not wait for statistics, since a later refresh shows them.
+   */
   withNewDeadline(io: Io): HttpClient {
-    return this.client.withOptions({...this.settings, hooks: createHooks(io, this.settings)})
+    return this.client.withOptions({...this.settings, waitsForStatistics: false, hooks: createHooks(io, this.settings)})
   }
 
   /** With several URLs, uses only that of a node, if it responds on one. */

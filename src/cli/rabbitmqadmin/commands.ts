@@ -70,12 +70,18 @@ async function printObjects(
   session.context.io.print(await formatList(items, format, {...settings, columns, json}))
 }
 
+/** The columns that a single listing with totals has on every version. */
+const columnsWithTotals =
+  /^(name|vhost|node|type|state|durable|auto_delete|exclusive|arguments|policy|messages(_ready|_unacknowledged)?)$/
+
 /**
  * Returns the query parameters that skip statistics, if neither the columns nor the sort order need them. With these,
  * the broker omits the queues of a node that is down.
  */
 const getTotalsOnlyQuery = async (client: HttpClient, columns: readonly string[], sort = 'name') =>
-  columns.length > 0 && queues.needsNoStatistics([...columns, sort]) && (await nodes.areAllInService(client))
+  columns.length > 0 &&
+  [...columns, sort].every((column) => columnsWithTotals.test(column)) &&
+  (await nodes.areAllInService(client))
     ? queueTotalsOnly
     : {}
 

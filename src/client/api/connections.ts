@@ -3,28 +3,22 @@ import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {poll} from '../../lib/poll.js'
 import {supports} from '../capabilities.js'
+import {collectionDelayMs, selectFields} from '../data_sources.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ConnectionNotFound, ignoreNotFound} from './broker_errors.js'
-import {assertStatistics, noStatistics} from './statistics.js'
+import {assertStatistics, hasStatistics, noStatistics} from './statistics.js'
+import {findOtherProtocolPorts, listTracked, type TrackedConnection} from './tracked_connections.js'
 import {nodeSupports} from './versions.js'
 
 /** Some fields are absent without statistics, without TLS or for some protocols. */
-export interface Connection {
-  name: string
-  node: string
+export interface Connection extends TrackedConnection {
   /** `network`, or `direct` for a connection inside the broker. Stream connections have no type. */
   type?: string
   /** `AMQP 0-9-1`, `AMQP 1-0`, `Direct 0-9-1`, `MQTT 3.1.1`, `stream`, … */
   protocol?: string
-  user: string
   /** The client-provided name, from the client property `connection_name`. */
   user_provided_name?: string
-  vhost: string
   state?: string
-  host?: string
-  port?: number
-  peer_host?: string
-  peer_port?: number
   auth_mechanism?: string
   ssl?: boolean
   ssl_protocol?: string | null
@@ -73,37 +67,77 @@ export function markDuplicateNames<T extends {node: string}>(items: T[], nameOf:
 export const listAllProtocols = (client: HttpClient, fields: string[]): Promise<Connection[]> =>
   client.list<Connection>('/connections', {columns: fields.join()}, {name: 'string'})
 
-/** Without statistics, the API reports no protocols, and from 4.3 on no connections at all. */
+const keyOf = ({node, name}: Connection) => JSON.stringify([node, name])
+
+/** Lists the connections in the statistics, and the client connections that are not there yet, which have no `protocol`. */
+async function listKnown(client: HttpClient, fields: string[]): Promise<Connection[]> {
+  const query = {columns: [...new Set([...fields, 'protocol', 'name', 'node'])].join()}
+  const [listed, tracked] = await Promise.all([
+    client.list<Connection>('/connections', query, connectionShape),
+    listTracked(client),
+  ])
+  if (!tracked && (await client.awaitStatistics())) return listKnown(client, fields)
+  const reported = listed.filter((connection) => !isUnreported(connection))
+  if (!tracked && reported.length === 0) await assertStatistics(client, 'connections')
+  const reportedKeys = new Set(reported.map(keyOf))
+  const isMissing = (connection: Connection) => connection.port !== undefined && !reportedKeys.has(keyOf(connection))
+  return [...reported, ...(tracked ?? []).filter(isMissing)]
+}
+
+const isUnreported = ({protocol}: Connection) => protocol === undefined
+
+/**
+ * Like `listKnown`, but waits for the first statistics of the connections that are already open, which takes up to five
+ * seconds. Only those reveal the protocol.
+ */
 async function fetchConnections(client: HttpClient, fields: string[]): Promise<Connection[]> {
-  const query = {columns: [...new Set(fields)].join(',')}
-  const connections = await client.list<Connection>('/connections', query, connectionShape)
-  if (connections.every(({protocol}) => protocol === undefined))
-    await assertStatistics(client, 'the details of connections')
+  let connections = await listKnown(client, fields)
+  const pendingKeys = new Set(connections.filter(isUnreported).map(keyOf))
+  if (pendingKeys.size > 0 && (await hasStatistics(client))) {
+    // Later connections are omitted, or the wait would never end on a busy broker.
+    const refetch = async () =>
+      (await listKnown(client, fields)).filter((each) => !isUnreported(each) || pendingKeys.has(keyOf(each)))
+    const until = (listed: Connection[]) => !listed.some(isUnreported)
+    connections = await client.waitFor('the statistics of new connections', () =>
+      poll(refetch, {initial: connections, until, intervalMs: 1000, timeoutMs: collectionDelayMs}),
+    )
+  }
   return markDuplicateNames(connections, ({name}) => name)
 }
 
 /**
- * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`. Stream, MQTT and direct connections are
- * omitted.
+ * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`, and the requests of `listTracked`. Stream,
+ * MQTT and direct connections are omitted.
  *
  * @param fields the response fields to request
+ * @throws StatisticsDisabled (69) if only the statistics have one of the fields
  */
 export async function list(client: HttpClient, fields: string[]): Promise<Connection[]> {
   const connections = await fetchConnections(client, [...fields, 'protocol', 'type'])
-  // 3.10.8 reports AMQP 1.0 connections as `direct`, and its rabbitmqctl does not list them.
-  return connections.filter(({protocol, type}) => type === 'network' && protocol?.startsWith('AMQP'))
+  const [statisticsField] = selectFields('connections', fields, 'firstStatistics', 'statistics')
+  if (statisticsField && connections.every(isUnreported))
+    await assertStatistics(client, `the field ${statisticsField} of connections`)
+  const otherPorts = connections.some(isUnreported) ? await findOtherProtocolPorts(client) : []
+  if (!otherPorts) client.warn('without statistics, the list may include connections of other protocols than AMQP.')
+  return connections.filter((each) => (isUnreported(each) ? !otherPorts?.includes(each.port ?? 0) : isAmqpClient(each)))
 }
 
+/** 3.10.8 reports AMQP 1.0 connections as `direct`, and its rabbitmqctl does not list them. */
+const isAmqpClient = ({protocol, type}: Connection) => type === 'network' && protocol?.startsWith('AMQP')
+
 /**
- * Lists the names of all open connections in a virtual host or on a node, of any protocol and including direct ones:
- * `GET /api/connections?disable_stats=true`. Up to 4.2 the broker queries the connections themselves. From 4.3 on it
- * lists only those in its statistics, which are usually up to 5 seconds old.
+ * Lists the names of all open connections in a virtual host or on a node, of any protocol and including direct ones.
+ * Where `listTracked` cannot find them, waits until `GET /api/connections` has them.
+ *
+ * @throws StatisticsDisabled (69) if it never will
  */
 export async function listOpen(client: HttpClient, scope: {vhost: string} | {node: string}): Promise<string[]> {
-  const query = {...noStatistics, columns: 'name,vhost,node'}
-  const connections = await client.list<Connection>('/connections', query, {name: 'string'})
-  if (connections.length === 0 && !(await nodeSupports(client, 'trackedConnections')))
+  const listAfterCollection = async () => {
     await assertStatistics(client, 'connections')
+    await client.pause('the statistics of new connections', collectionDelayMs)
+    return listAllProtocols(client, ['name', 'vhost', 'node'])
+  }
+  const connections = (await listTracked(client)) ?? (await listAfterCollection())
   const isInScope = ({vhost, node}: Connection) => ('node' in scope ? node === scope.node : vhost === scope.vhost)
   return connections.filter(isInScope).map(({name}) => name)
 }
@@ -146,7 +180,7 @@ export async function toCloseReason(client: HttpClient, explanation: string): Pr
  * `GET /api/connections`.
  */
 export async function findByClient(client: HttpClient, addressOrName: string): Promise<string[]> {
-  const connections = await listAllProtocols(client, ['name', 'user_provided_name'])
+  const connections = await fetchConnections(client, ['name', 'user_provided_name'])
   return connections
     .filter(
       ({name, user_provided_name}) => user_provided_name === addressOrName || name.startsWith(`${addressOrName} -> `),
@@ -235,7 +269,8 @@ export async function closeForUser(client: HttpClient, username: string, {header
  * @param protocol tested against the protocol name and version, such as `MQTT 3.1.1`
  */
 export async function listByProtocol(client: HttpClient, protocol: RegExp, fields: string[]): Promise<Connection[]> {
-  const connections = await fetchConnections(client, [...fields, 'protocol'])
+  const connections = await fetchConnections(client, fields)
+  if (connections.every(isUnreported)) await assertStatistics(client, 'the protocols of connections')
   return connections.filter((connection) => connection.protocol !== undefined && protocol.test(connection.protocol))
 }
 
@@ -244,11 +279,12 @@ export async function listByProtocol(client: HttpClient, protocol: RegExp, field
  * versions, stream and MQTT connections from 3.12 on.
  */
 export async function countOnNode(client: HttpClient, node: string, version: string): Promise<number> {
-  const fields = ['node', 'protocol', 'type']
-  const connections = supports(version, 'nativeMqtt')
-    ? await client.list<Connection>('/connections', {columns: fields.join()})
-    : await list(client, fields)
-  return connections.filter((connection) => connection.node === node && connection.type !== 'direct').length
+  const isCounted = (connection: Connection) =>
+    supports(version, 'nativeMqtt')
+      ? connection.type !== 'direct'
+      : isUnreported(connection) || isAmqpClient(connection)
+  const connections = await listKnown(client, ['node', 'protocol', 'type'])
+  return connections.filter((connection) => connection.node === node && isCounted(connection)).length
 }
 
 /**
@@ -256,7 +292,6 @@ export async function countOnNode(client: HttpClient, node: string, version: str
  * name of the connection, so the items are deduplicated.
  */
 export async function listAmqp10(client: HttpClient, fields: string[]): Promise<Connection[]> {
-  const connections = await listByProtocol(client, /^AMQP 1[.-]0$/, [...fields, 'name', 'node'])
-  const keyOf = ({node, name}: Connection) => JSON.stringify([node, name])
+  const connections = await listByProtocol(client, /^AMQP 1[.-]0$/, fields)
   return [...new Map(connections.map((connection) => [keyOf(connection), connection])).values()]
 }

@@ -92,19 +92,14 @@ export async function countByQueue(client: HttpClient, vhost: string): Promise<M
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listQueuesWithCounts(client: HttpClient, vhost: string, fields: string[]): Promise<Queue[]> {
-  const isLive = (field: string) => queues.needsNoStatistics([field])
   // Other users can list only their own consumers, whereas queue statistics count all of them.
   const canCountConsumers = fields.includes('consumers') && session.canMonitor(await session.whoami(client))
-  const statisticsFields = fields.filter((field) => !isLive(field) && !(canCountConsumers && field === 'consumers'))
-  const liveFields = [...new Set(['name', 'type', ...fields.filter(isLive), ...(canCountConsumers ? ['state'] : [])])]
-  const [liveQueues, queuesWithStatistics, consumerCounts] = await Promise.all([
-    queues.list(client, vhost, liveFields),
-    statisticsFields.length > 0 ? queues.list(client, vhost, ['name', ...statisticsFields]) : [],
+  const queueFields = canCountConsumers ? [...fields.filter((field) => field !== 'consumers'), 'state'] : fields
+  const [listed, consumerCounts] = await Promise.all([
+    queues.list(client, vhost, ['name', 'type', ...queueFields]),
     canCountConsumers ? countByQueue(client, vhost) : undefined,
   ])
-  const statisticsByName = new Map(queuesWithStatistics.map((queue) => [queue.name, queue]))
-  const merged = liveQueues.map((queue) => ({
-    ...statisticsByName.get(queue.name),
+  const merged = listed.map((queue) => ({
     ...queue,
     // The consumer count of a queue that is down is unknown: its consumers return when it recovers.
     ...(consumerCounts && isAvailable(queue) && {consumers: consumerCounts.get(queue.name) ?? 0}),

@@ -1,5 +1,5 @@
 import {getProplistValue, parseTerm} from '../../lib/erlang/parse.js'
-import type {Term} from '../../lib/erlang/term.js'
+import {Atom, type Term, Tuple} from '../../lib/erlang/term.js'
 import {ignoreError, ignoreStatus, MissingFromApi} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 
@@ -27,4 +27,13 @@ export const findText = (client: HttpClient): Promise<string | undefined> =>
 export async function findSetting(client: HttpClient, name: string): Promise<Term | undefined> {
   const text = await findText(client)
   return text === undefined ? undefined : getProplistValue(parseTerm(text), 'rabbit', name)
+}
+
+/** Lists the running applications, including plugins, in the result of `findText`. */
+export function listApplications(text: string | undefined): string[] | undefined {
+  const entries = text === undefined ? undefined : parseTerm(text)
+  if (!Array.isArray(entries)) return undefined
+  return entries.flatMap((entry) =>
+    entry instanceof Tuple && entry.elements[0] instanceof Atom ? entry.elements[0].name : [],
+  )
 }

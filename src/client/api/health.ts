@@ -47,6 +47,7 @@ interface HealthCheckDetails {
   expired: ExpiringListener[]
   'virtual-hosts': string[]
   protocols: string[]
+  ports?: number[]
   online: number
   target: number
 }
@@ -57,6 +58,7 @@ const detailsShape = {
   expired: 'list?',
   'virtual-hosts': 'list?',
   protocols: 'list?',
+  ports: 'list?',
 } as const
 
 export type HealthCheckResult = ({passed: true} | {passed: false}) & HealthCheckDetails
@@ -102,21 +104,25 @@ export async function listLocalAlarms(client: HttpClient, node: string | undefin
   return result ? readAlarms(result) : (await listNodeAlarms(client)).filter((alarm) => alarm.node === node)
 }
 
-/** Completes the alarms of running nodes that have no statistics: `GET /api/health/checks/alarms`, if there is one. */
-export async function withAlarms<T extends nodes.ClusterNode>(client: HttpClient, members: T[]): Promise<T[]> {
-  const isUnknown = ({running, mem_alarm}: T) => running && mem_alarm === undefined
-  if (!members.some(isUnknown)) return members
-  const alarms = await listAlarms(client)
+/** Replaces the alarms in the statistics of running nodes with the current ones: `GET /api/health/checks/alarms`. */
+export async function withAlarms<T extends {name: string; running?: boolean}>(
+  client: HttpClient,
+  members: T[],
+): Promise<T[]> {
+  const result = members.length > 0 && (await runCheckIfSupported(client, '/alarms'))
+  if (!result) return members
+  const alarms = readAlarms(result)
   const hasAlarm = (name: string, kind: Alarm['resource']) =>
     alarms.some(({node, resource}) => node === name && resource === kind)
   return members.map((node) =>
-    isUnknown(node)
+    node.running
       ? {...node, mem_alarm: hasAlarm(node.name, 'memory'), disk_free_alarm: hasAlarm(node.name, 'disk')}
       : node,
   )
 }
 
 async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
+  await client.awaitStatistics()
   const statuses = await nodes.list(client, ['name', 'running', 'mem_alarm', 'disk_free_alarm'])
   return statuses.flatMap(nodes.toAlarms)
 }

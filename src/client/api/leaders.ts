@@ -4,6 +4,7 @@ import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
+import {noStatistics} from './statistics.js'
 import {nodeSupports} from './versions.js'
 
 /** The number of leaders on a node, by queue type. */
@@ -54,7 +55,7 @@ export const listTypes = async (client: HttpClient): Promise<string[]> =>
 /** Lists the replicated queues that have a leader, in a stable order. */
 async function listReplicated(client: HttpClient, types: string[]): Promise<Queue[]> {
   const columns = 'vhost,name,type,node,leader,slave_nodes'
-  const queues = await client.list<Queue>('/queues', {columns}, {type: 'string', slave_nodes: 'list?'})
+  const queues = await client.list<Queue>('/queues', {columns, ...noStatistics}, {type: 'string', slave_nodes: 'list?'})
   return queues.filter(
     (queue) =>
       types.includes(queue.type) && (queue.type !== 'classic' || queue.slave_nodes) && getLeader(queue) !== undefined,

@@ -1,6 +1,6 @@
 import {ignoreError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ignoreNotFound, VhostNotFound} from './broker_errors.js'
+import {ignoreNotFound, QueueNotFound, VhostNotFound} from './broker_errors.js'
 import {listMatching} from './effective_policy.js'
 import * as overview from './overview.js'
 import * as policies from './policies.js'
@@ -11,7 +11,7 @@ type NamedPolicy = policies.NamedPolicy
 
 /**
  * Lists the policies that match a queue by pattern, type and settings, the effective one first:
- * `GET /api/queues/{vhost}/{name}` and `GET /api/policies/{vhost}`.
+ * `GET /api/queues/{vhost}` and `GET /api/policies/{vhost}`.
  *
  * @throws QueueNotFound (64)
  * @throws ToolError (65) if a pattern cannot be evaluated, (69) before 3.10, which had other matching rules
@@ -19,7 +19,9 @@ type NamedPolicy = policies.NamedPolicy
 export async function listForQueue(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
   const {rabbitmq_version: version} = await overview.get(client)
   await assertSupported(client, ['policyMatching'])
-  const {type, policy} = await queues.get(client, vhost, name, ['type', 'policy'])
+  const queue = await queues.findWithFields(client, vhost, name, ['name', 'type', 'policy'])
+  if (!queue) throw new QueueNotFound(name)
+  const {type, policy} = queue
   const vhostPolicies = await policies.listInVhost(client, 'policies', vhost)
   return sortEffectiveFirst(listMatching(vhostPolicies, {queue: name, type}, version), policy)
 }

@@ -5,13 +5,13 @@ import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound, objectNotFoundError, rejectionError} from './broker_errors.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
-import {assertStatistics} from './statistics.js'
+import {noStatistics} from './statistics.js'
 import {nodeSupports} from './versions.js'
 
-/** Lists the mirrored queues that have an unsynchronised mirror: `GET /api/queues`. Requires statistics. */
+/** Lists the mirrored queues that have an unsynchronised mirror: `GET /api/queues`. */
 export async function listUnsynchronised(client: HttpClient): Promise<Queue[]> {
   const columns = 'vhost,name,slave_nodes,synchronised_slave_nodes'
-  const queues = await client.list<Queue>('/queues', {columns}, {vhost: 'string', name: 'string'})
+  const queues = await client.list<Queue>('/queues', {columns, ...noStatistics}, {vhost: 'string', name: 'string'})
   return queues.filter(({slave_nodes: mirrors = [], synchronised_slave_nodes: synchronised = []}) =>
     mirrors.some((node) => !synchronised.includes(node)),
   )
@@ -89,13 +89,18 @@ async function waitUntilSynchronised(client: HttpClient, vhost: string, name: st
 }
 
 async function getClassicQueue(client: HttpClient, vhost: string, name: string): Promise<Queue> {
-  const columns = 'type,state,slave_nodes,synchronised_slave_nodes'
-  const queue = await ignoreNotFound(client.get<Queue>(path`/queues/${vhost}/${name}`, {columns}))
+  const request = (query: Record<string, string>) =>
+    ignoreNotFound(client.get<Queue>(path`/queues/${vhost}/${name}`, query))
+  // Only the statistics have the state `syncing`, but their mirrors are stale.
+  const [record, statistics] = await Promise.all([
+    request({columns: 'type,slave_nodes,synchronised_slave_nodes', ...noStatistics}),
+    request({columns: 'type,state'}),
+  ])
+  const queue = record && {...statistics, ...record}
   if (queue?.slave_nodes) return queue
   await assertMirroringSupported(client)
   if (!queue)
     throw (await nodeSupports(client, 'cliObjectNotFound')) ? objectNotFoundError() : rejectionError('not_found')
   if (queue.type !== 'classic') throw rejectionError(`${queue.type}_queue_not_supported`)
-  await assertStatistics(client, 'mirrors')
   return queue
 }

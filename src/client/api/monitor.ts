@@ -3,6 +3,7 @@ import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound} from './broker_errors.js'
 import {toPrefixPattern} from './byte_pattern.js'
 import type {Connection} from './connections.js'
+import {withAlarms} from './health.js'
 import type {ClusterNode} from './nodes.js'
 import type {Queue} from './queue.js'
 import {availabilityFields, isAvailable} from './queue_counts.js'
@@ -82,7 +83,8 @@ export function getTotals(client: HttpClient): Promise<ClusterTotals> {
  */
 export async function listNodes(client: HttpClient): Promise<MonitoredNode[]> {
   const columns = 'name,running,mem_used,mem_limit,mem_alarm,disk_free,disk_free_limit,disk_free_alarm,partitions'
-  return (await client.list<MonitoredNode>('/nodes', {columns}, {name: 'string'}).catch(ignoreStatus(401, 403))) ?? []
+  const nodes = await client.list<MonitoredNode>('/nodes', {columns}, {name: 'string'}).catch(ignoreStatus(401, 403))
+  return withAlarms(client, nodes ?? [])
 }
 
 type QueuePage = {items: MonitoredQueue[]; filtered_count: number}

@@ -1,5 +1,4 @@
 import {onStatus} from '../../lib/errors.js'
-import {supports} from '../capabilities.js'
 import type {HttpClient} from '../http/client.js'
 import * as health from './health.js'
 import * as nodes from './nodes.js'
@@ -21,8 +20,7 @@ const liveFields = ['name', 'running', 'being_drained']
 const statisticsFields = ['applications.name', 'applications.version', 'mem_alarm', 'disk_free_alarm', 'uptime']
 
 /**
- * Lists all cluster members: `GET /api/nodes` and `GET /api/overview`. Without statistics, alarms come from
- * `GET /api/health/checks/alarms`.
+ * Lists all cluster members: `GET /api/nodes`, `GET /api/overview` and `GET /api/health/checks/alarms`.
  *
  * @throws HttpError (77) unless the user has the monitoring tag
  */
@@ -34,7 +32,7 @@ export async function list(client: HttpClient): Promise<NodeSummary[]> {
       .list(client, [...liveFields, ...statisticsFields])
       .catch(onStatus([500], () => nodes.list(client, liveFields))),
   ])
-  const members = supports(servingVersion, 'healthChecks') ? await health.withAlarms(client, listed) : listed
+  const members = await health.withAlarms(client, listed)
   return members.map((node) => {
     const {name, applications, uptime} = node
     // The API may still have the last statistics of a node that is down.

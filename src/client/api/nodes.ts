@@ -1,5 +1,7 @@
+import {isDeepStrictEqual} from 'node:util'
 import {ignoreStatus, ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
+import {findSource} from '../data_sources.js'
 import {type HttpClient, path} from '../http/client.js'
 import {NodeNotRunning} from './broker_errors.js'
 import * as overview from './overview.js'
@@ -43,8 +45,7 @@ interface ErlangApplication {
   description?: string
 }
 
-/** Fields that the broker returns without statistics. */
-const liveFields = ['name', 'type', 'running', 'being_drained']
+const isMetadata = (field: string) => findSource('nodes', field) === 'metadata'
 
 const shape = {partitions: 'list?', applications: 'list?', enabled_plugins: 'list?'} as const
 
@@ -54,8 +55,7 @@ const pollIntervalMs = 500
 
 /** Whether a node is running but has none of the requested fields that come from its statistics. */
 export const lacksStatistics = (node: Partial<ClusterNode>): boolean =>
-  node.running === true &&
-  Object.entries(node).every(([field, value]) => value === undefined || liveFields.includes(field))
+  node.running === true && Object.entries(node).every(([field, value]) => value === undefined || isMetadata(field))
 
 /** Repeats a request until the nodes have reported. Returns the last response even if they have not. */
 async function awaitStatistics<T>(client: HttpClient, request: () => Promise<T>, until: (response: T) => boolean) {
@@ -73,7 +73,7 @@ async function awaitStatistics<T>(client: HttpClient, request: () => Promise<T>,
  * @param fields the response fields to request, including `running` if any needs statistics
  */
 export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpClient, fields: string[]): Promise<T[]> {
-  const isLive = fields.every((field) => liveFields.includes(field))
+  const isLive = fields.every(isMetadata)
   const query = {columns: fields.join(), ...(isLive && noStatistics)}
   const request = () => client.list<ClusterNode>('/nodes', query, {name: 'string', ...shape}) as Promise<T[]>
   return isLive ? request() : awaitStatistics(client, request, (members) => !members.some(lacksStatistics))
@@ -94,16 +94,20 @@ function isBooting({applications, enabled_plugins: plugins = [], uptime = maxBoo
  *
  * @param query its `columns` must include `running`
  * @param requiredFields the fields to wait for. Several collectors supply them, so they need not appear together.
+ * @param runningApplications if known, it also waits until the statistics have exactly these `applications`
  */
 export function get<T extends ClusterNode = ClusterNode>(
   client: HttpClient,
   name: string,
   query: Record<string, string>,
   requiredFields: readonly (keyof T)[],
+  runningApplications?: readonly string[],
 ): Promise<T> {
   const request = () => client.get<ClusterNode>(path`/nodes/${name}`, query, shape) as Promise<T>
   const hasReported = (node: T) => requiredFields.every((field) => node[field] !== undefined) && !isBooting(node)
-  return awaitStatistics(client, request, (node) => !node.running || hasReported(node))
+  const isCurrent = ({applications = []}: T) =>
+    !runningApplications || isDeepStrictEqual(new Set(runningApplications), new Set(applications.map(({name}) => name)))
+  return awaitStatistics(client, request, (node) => !node.running || (hasReported(node) && isCurrent(node)))
 }
 
 /** Lists whether each node is running or drained: `GET /api/nodes`. `undefined` if the user lacks the monitoring tag. */

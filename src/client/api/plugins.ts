@@ -47,7 +47,14 @@ export const listRunning = async (client: HttpClient, node: string): Promise<str
 
 async function getStatistics(client: HttpClient, node: string) {
   const query = {columns: 'running,uptime,enabled_plugins,applications'}
-  const {enabled_plugins, applications} = await nodes.get(client, node, query, ['enabled_plugins', 'applications'])
+  const settings = (await overview.get(client)).node === node ? await environment.findText(client) : undefined
+  const {enabled_plugins, applications} = await nodes.get(
+    client,
+    node,
+    query,
+    ['enabled_plugins', 'applications'],
+    environment.listApplications(settings),
+  )
   if (enabled_plugins && applications) return {enabled_plugins, applications}
   await assertStatistics(client, 'plugins')
   throw new ToolError(`node ${node} does not report its plugins: check that it is running.`, 'unavailable')

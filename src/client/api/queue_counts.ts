@@ -1,5 +1,6 @@
 import {ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
+import {countsFromStatistics} from '../old_responses.js'
 import type {Queue} from './queue.js'
 
 /**
@@ -36,6 +37,17 @@ export const isElecting = (queue: Availability): boolean =>
 /** Corrects the state of an unavailable queue that still reports `running`. */
 export const withOutageState = (queue: Queue): Queue =>
   queue.state === 'running' ? {...queue, state: 'minority'} : queue
+
+/** The fields that `enable_queue_totals` adds. */
+export const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'] as const
+
+/**
+ * Whether a queue may have more messages or consumers than the broker reports: the counts of quorum queues and streams
+ * are seconds old, and before 3.8 all counts are. The broker checks only classic queues before deleting them: it
+ * rejects if-empty and if-unused for quorum queues, and ignores them for streams.
+ */
+export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStatistics>): boolean =>
+  queue.type !== 'classic' || queue[countsFromStatistics] === true
 
 type CountField = 'messages' | 'messages_ready' | 'messages_unacknowledged' | 'message_bytes'
 

@@ -1,12 +1,11 @@
-import {ignoreStatus, translateStatus} from '../../lib/errors.js'
+import {translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {Binding} from './bindings.js'
 import {ignoreNotFound} from './broker_errors.js'
 import type {Consumer} from './consumers.js'
 import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
-import {areAllInService} from './nodes.js'
-import {hasManyQueues} from './overview.js'
-import {countOf, isAvailable} from './queue_counts.js'
+import {withEffectivePolicies} from './policy_rules.js'
+import {isAvailable, totalFields} from './queue_counts.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
 
@@ -18,11 +17,10 @@ export type QueueDetails = Omit<QueueSnapshot, 'message_stats'> & {
   bindings: Binding[]
 }
 
-const propertyFields = ['durable', 'exclusive', 'auto_delete', 'arguments']
-const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged']
+const propertyFields = ['durable', 'exclusive', 'auto_delete', 'arguments', 'policy']
 const listedFields = ['vhost', 'name', 'type', 'state', 'node', ...propertyFields, ...totalFields]
 const statisticsFields = [
-  ...['node', 'leader', 'members', 'online', 'slave_nodes', 'synchronised_slave_nodes', 'consumers', 'memory'],
+  ...['node', 'leader', 'members', 'online', 'consumers', 'memory'],
   // Only the statistics have the counts of a stream.
   ...totalFields,
   ...[
@@ -37,7 +35,7 @@ const statisticsFields = [
 
 /**
  * Fetches a queue with its consumers, bindings and last minute of statistics: `GET /api/queues/{vhost}/{name}` and
- * `…/bindings`. See `findWithoutScan` for the source of the counts. Rates are messages per second.
+ * `…/bindings`. Rates are messages per second.
  *
  * @returns `undefined` if the queue does not exist
  * @throws ToolError (77) if the user may lack access to it
@@ -46,37 +44,23 @@ const statisticsFields = [
  */
 export async function findDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails | undefined> {
   const queue =
-    (await findWithoutScan(client, vhost, name)) ??
+    (await queues.findIfCounted(client, vhost, name, propertyFields)) ??
     (await ignoreNotFound(queues.find(client, vhost, name, listedFields)))
   if (!queue) return undefined
-  const {message_stats: _, ...live} = queue
   // Only administrators are certain to see all policies.
   const policyFields = session.isAdministrator(await session.whoami(client)) ? [] : ['effective_policy_definition']
   const query = {...lastMinuteQuery, columns: [...statisticsFields, ...policyFields].join()}
   const explainNotFound = translateStatus({404: () => queues.explainNotFound(client, vhost, name)})
-  const [statistics, bindings] = await Promise.all([
+  const [statistics, bindings, replicas, [withPolicies = queue]] = await Promise.all([
     client.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(explainNotFound),
     client.list<Binding>(path`/queues/${vhost}/${name}/bindings`),
+    queues.getReplicas(client, vhost, name),
+    policyFields.length > 0 ? withEffectivePolicies(client, [queue]) : [],
   ])
+  const {message_stats: _, ...live} = {...replicas, ...withPolicies}
   const details = {...statistics, ...live, bindings: bindings.filter(({source}) => source !== '')}
   if (isAvailable(details)) return details
   // The statistics keep the last values from before the outage.
   const isKept = ([field]: [string, unknown]) => !/^(messages?_|messages$|consumer|memory)/.test(field)
   return Object.fromEntries(Object.entries(details).filter(isKept)) as QueueDetails
-}
-
-/**
- * Fetches a queue with its counts, without the filtered listing for which the broker queries every queue. Where only
- * that listing has current counts, those of the statistics are used if there are many queues. A node that is down
- * leaves outdated statistics, so all nodes must be running.
- *
- * @returns `undefined` if the caller must use the listing
- */
-async function findWithoutScan(client: HttpClient, vhost: string, name: string): Promise<queues.Queue | undefined> {
-  const current = await queues.findIfCounted(client, vhost, name, propertyFields)
-  if (current) return current
-  if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined
-  const query = {columns: listedFields.join()}
-  const queue = await client.get<queues.Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
-  return queue && countOf(queue) !== 'unknown' ? queue : undefined
 }

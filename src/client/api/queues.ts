@@ -2,63 +2,37 @@ import {HttpError, ignoreStatus, ToolError, translateStatus} from '../../lib/err
 import {formatList, selectPlural} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ChangeOutcome} from '../http/unknown_outcomes.js'
-import {countsFromStatistics} from '../old_responses.js'
 import {AmqpError, ignoreNotFound, QueueNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
-import {availabilityFields, countOf, isAvailable, QueueUnavailable, withOutageState} from './queue_counts.js'
+import {
+  availabilityFields,
+  countOf,
+  hasStaleCounts,
+  isAvailable,
+  QueueUnavailable,
+  totalFields,
+} from './queue_counts.js'
+import {awaitCounts, createRequest, listQueues, listWithTotals, type QueueRequest} from './queue_listing.js'
 import {listQueueFeatures} from './required_features.js'
 import * as session from './session.js'
-import {assertStatistics, noStatistics, queueTotalsOnly} from './statistics.js'
+import {noStatistics, queueTotalsOnly} from './statistics.js'
 import {assertSupported, countNodes, nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 export type {Queue}
-
-const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'] as const
-
-/**
- * Fields that the broker reads from the queue's definition, about four times faster than querying the queue (3.10.8 to
- * 4.3.6).
- */
-const definitionFields = new Set<string>([
-  'name',
-  'vhost',
-  'node',
-  'type',
-  'durable',
-  'auto_delete',
-  'exclusive',
-  'arguments',
-  'policy',
-])
-
-/**
- * Fields that the broker returns without statistics: fast, and available as soon as the queue exists (3.8.9 to 4.3.6).
- */
-const fieldsWithoutStatistics = new Set<string>([...definitionFields, 'state', ...totalFields])
-
-/** Replica fields, which are available immediately but returned only together with the statistics. */
-const replicaFields = ['leader', 'members', 'online', 'slave_nodes', 'synchronised_slave_nodes']
-
-/** All other fields come from the statistics. */
-const isStatisticsField = (field: string) => !fieldsWithoutStatistics.has(field) && !replicaFields.includes(field)
-
-/** Whether the broker returns all of these fields without statistics. */
-export const needsNoStatistics = (fields: readonly string[]): boolean =>
-  fields.every((field) => fieldsWithoutStatistics.has(field))
+export {hasStaleCounts}
 
 /**
  * Lists the queues of a virtual host: `GET /api/queues/{vhost}`. Like rabbitmqctl, returns an empty array for an
- * unknown virtual host. Statistics are requested only if the fields need them, and awaited for up to ten seconds for
- * new queues.
+ * unknown virtual host. See `listQueues` for the sources of the fields.
  *
  * @param fields the response fields to request
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export const list = (client: HttpClient, vhost: string, fields: string[]): Promise<Queue[]> =>
   vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
-    fetchQueues(client, path, [...fields, ...extraFields]),
+    listQueues(client, createRequest(client, path), [...fields, ...extraFields]),
   )
 
 /**
@@ -67,7 +41,12 @@ export const list = (client: HttpClient, vhost: string, fields: string[]): Promi
  */
 export async function listWithCounts(client: HttpClient, vhost: string, fields: string[] = []): Promise<Queue[]> {
   const queues = await vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
-    fetchQueues(client, path, ['name', 'type', ...fields, 'messages', ...extraFields], availabilityFields),
+    listQueues(
+      client,
+      createRequest(client, path),
+      ['name', 'type', ...fields, 'messages', ...extraFields],
+      availabilityFields,
+    ),
   )
   return queues.map((queue) => ({...queue, vhost}))
 }
@@ -77,111 +56,7 @@ export async function listWithCounts(client: HttpClient, vhost: string, fields: 
  * Streams have no count in this listing.
  */
 export const listAll = (client: HttpClient): Promise<Queue[]> =>
-  listWithTotals(client, '/queues', ['vhost', 'name', 'messages', ...availabilityFields])
-
-/**
- * Lists the queues of all virtual hosts with their statistics, which are seconds old and absent for a new queue:
- * `GET /api/queues`.
- */
-export const listAllStatistics = (client: HttpClient, fields: readonly string[]): Promise<Queue[]> =>
-  client.list<Queue>('/queues', {columns: ['vhost', 'name', ...fields].join(), sort: ''}, queueShape)
-
-/**
- * Lists queues with the counts that they report themselves:
- * `GET /api/queues?disable_stats=true&enable_queue_totals=true`.
- *
- * That response omits unresponsive queues, such as those of a killed node (3.13.7 to 4.3.6). They are added from a
- * parallel request without totals, so they have no counts.
- *
- * @param path `/queues` or `/queues/{vhost}`
- * @param columns the fields to request, including `name`, and `vhost` for `/queues`
- */
-export async function listWithTotals(client: HttpClient, path: string, columns: readonly string[]): Promise<Queue[]> {
-  const [responding, declared] = await listWithAndWithoutTotals(client, path, columns)
-  const respondingKeys = new Set(responding.map(keyOf))
-  const unavailable = new Map(declared.filter((queue) => !isAvailable(queue)).map((queue) => [keyOf(queue), queue]))
-  // Clients create and delete temporary queues all the time, so the two responses often differ in those.
-  const isOmitted = (queue: Queue) =>
-    !respondingKeys.has(keyOf(queue)) && !(isAvailable(queue) && (queue.exclusive || queue.auto_delete))
-  const withOutage = (queue: Queue) => {
-    const outage = unavailable.get(keyOf(queue))
-    return outage ? withOutageState(outage) : queue
-  }
-  const queues = [...responding, ...declared.filter(isOmitted)]
-  return unavailable.size === 0 ? queues : queues.map(withOutage)
-}
-
-/**
- * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`.
- *
- * @returns what the queues report themselves, and their records in the metadata store
- */
-export function listWithAndWithoutTotals(
-  client: HttpClient,
-  path: string,
-  columns: readonly string[],
-): Promise<[Queue[], Queue[]]> {
-  const request = (fields: readonly string[], query: Record<string, string>) =>
-    // The rows are sorted later, and sorting takes 3.10.8 up to half of the request's time.
-    client.list<Queue>(path, {columns: [...new Set(fields)].join(), ...query, sort: ''}, queueShape)
-  return Promise.all([
-    request(columns, queueTotalsOnly),
-    request([...columns, ...availabilityFields, 'exclusive', 'auto_delete'], noStatistics),
-  ])
-}
-
-const keyOf = ({vhost, name}: Queue) => `${vhost}\0${name}`
-
-const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
-
-/** @param optionalFields fields that need no statistics and may be absent */
-async function fetchQueues(
-  client: HttpClient,
-  path: string,
-  fields: string[],
-  optionalFields: readonly string[] = [],
-): Promise<Queue[]> {
-  const areAllIn = (fieldSet: Set<string>) => fields.every((field) => fieldSet.has(field))
-  const isLiveOnly = areAllIn(fieldsWithoutStatistics)
-  // A queue has a consumer count as soon as it has statistics.
-  const requiredFields = [
-    ...totalFields.filter((field) => fields.includes(field)),
-    ...(fields.some(isStatisticsField) ? ['consumers' as const] : []),
-  ]
-  const buildColumns = (extraFields: string[]) => [
-    ...new Set([...fields, ...requiredFields, ...optionalFields, ...extraFields]),
-  ]
-  const request = (query: Record<string, string>, extraFields: string[]) =>
-    client.list<Queue>(path, {columns: buildColumns(extraFields).join(), ...query, sort: ''}, queueShape)
-  const fetchWithStatistics = async (...extraFields: string[]) =>
-    (await request({}, [...extraFields, ...availabilityFields])).map(withoutStaleStatistics)
-  const fetchLive = (...extraFields: string[]) => listWithTotals(client, path, buildColumns(extraFields))
-  if (areAllIn(definitionFields)) return request(noStatistics, [])
-  const queues = await (isLiveOnly ? fetchLive() : fetchWithStatistics())
-  const isComplete = (queue: Queue) => requiredFields.every((field) => queue[field] !== undefined)
-  if (queues.every((queue) => isComplete(queue) || !isAvailable(queue))) return queues
-  await assertReported(client, queues, fields)
-  const {fillMissingFields, lifetimeFields} = await import('./new_queues.js')
-  const fetchStatistics = () => fetchWithStatistics(...lifetimeFields)
-  const listings = isLiveOnly
-    ? {live: queues, counted: await fetchStatistics()}
-    : {live: await fetchLive(...lifetimeFields), counted: queues}
-  return fillMissingFields(client, queues, listings, isComplete, fetchStatistics)
-}
-
-/** The statistics of a queue that is unavailable are those from before the outage. */
-function withoutStaleStatistics(queue: Queue): Queue {
-  if (isAvailable(queue)) return queue
-  const isCurrent = (field: string) => field === 'state' || definitionFields.has(field) || replicaFields.includes(field)
-  return withOutageState(Object.fromEntries(Object.entries(queue).filter(([field]) => isCurrent(field))) as Queue)
-}
-
-/** @throws StatisticsDisabled (69) if that is why no queue has one of the fields */
-async function assertReported(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<void> {
-  const isAbsent = (field: string) => queues.every((queue) => !((field.split('.')[0] as string) in queue))
-  const absentField = fields.filter(isStatisticsField).find(isAbsent)
-  if (absentField) await assertStatistics(client, `the field ${absentField} of queues`)
-}
+  listWithTotals(client, createRequest(client, '/queues'), ['vhost', 'name', 'messages', ...availabilityFields])
 
 /**
  * Adds the leader and sole member of each classic queue, as rabbitmqctl does from 4.0 on. The API does not return them.
@@ -197,14 +72,6 @@ export async function withLeaders(client: HttpClient, queues: Queue[], fields: r
     isClassic(queue) && queue.node ? {...queue, leader: queue.node, members: [queue.node]} : queue,
   )
 }
-
-/**
- * Whether a queue may have more messages or consumers than the broker reports: the counts of quorum queues and streams
- * are seconds old, and before 3.8 all counts are. The broker checks only classic queues before deleting them: it
- * rejects if-empty and if-unused for quorum queues, and ignores them for streams.
- */
-export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStatistics>): boolean =>
-  queue.type !== 'classic' || queue[countsFromStatistics] === true
 
 /**
  * Purges the ready messages of a queue: `DELETE /api/queues/{vhost}/{name}/contents`. Unacknowledged messages remain.
@@ -264,6 +131,19 @@ export async function explainNotFound(client: HttpClient, vhost: string, name: s
 export async function get(client: HttpClient, vhost: string, name: string, fields: string[]): Promise<Queue> {
   return client
     .get<Queue>(path`/queues/${vhost}/${name}`, {columns: fields.join(',')})
+    .catch(translateStatus({404: () => explainNotFound(client, vhost, name)}))
+}
+
+/**
+ * Fetches the current leader, members or mirrors of a queue: `GET /api/queues/{vhost}/{name}?disable_stats=true`. In the
+ * response to `get`, those of the statistics replace them. Before 3.13, a stream has only its `node` here.
+ *
+ * @throws ToolError as `get` does
+ */
+export function getReplicas(client: HttpClient, vhost: string, name: string): Promise<Queue> {
+  const query = {columns: 'type,node,leader,members,online,slave_nodes,synchronised_slave_nodes', ...noStatistics}
+  return client
+    .get<Queue>(path`/queues/${vhost}/${name}`, query)
     .catch(translateStatus({404: () => explainNotFound(client, vhost, name)}))
 }
 
@@ -434,9 +314,9 @@ export async function checkDeletionOutcome(client: HttpClient, vhost: string, na
 
 /**
  * Finds a queue with its current counts: `GET /api/queues/{vhost}`, filtered by name, because only a listing has
- * current counts on every version. Statistics are included if `fields` need them. An unavailable queue is returned
- * without counts.
+ * current counts on every version. A stream or an unavailable queue is returned without counts.
  *
+ * @param fields response fields that need no statistics
  * @returns `undefined` if the queue does not exist
  * @throws QueueNotFound (64) if the virtual host does not exist
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
@@ -447,10 +327,28 @@ export async function find(
   name: string,
   fields = ['name', 'type', 'messages_ready'],
 ): Promise<Queue | undefined> {
-  if (needsNoStatistics(fields)) return findWithTotals(client, vhost, name, fields)
-  const queue = await findInListing(client, vhost, name, fields, {})
-  if (queue) await assertReported(client, [queue], fields)
-  return queue
+  const queue = await findInListing(client, vhost, name, fields, queueTotalsOnly)
+  // See `listWithTotals` for the second request.
+  if (!queue) return findInListing(client, vhost, name, [...fields, ...availabilityFields], noStatistics)
+  return (await awaitCounts(client, [queue], fields)) ? find(client, vhost, name, fields) : queue
+}
+
+/**
+ * Like `find`, for any fields, each from its most current source: `GET /api/queues/{vhost}`.
+ *
+ * @throws StatisticsDisabled (69) if only the statistics have one of the fields
+ */
+export async function findWithFields(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  fields: string[],
+): Promise<Queue | undefined> {
+  const request: QueueRequest = async (columns, query) => {
+    const queue = await findInListing(client, vhost, name, columns, query)
+    return queue ? [queue] : []
+  }
+  return (await listQueues(client, request, fields))[0]
 }
 
 /**
@@ -458,7 +356,7 @@ export async function find(
  * count here.
  */
 export const findWithCounts = (client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> =>
-  findWithTotals(client, vhost, name, ['vhost', 'name', ...totalFields, ...availabilityFields])
+  find(client, vhost, name, ['vhost', 'name', ...totalFields, ...availabilityFields])
 
 /**
  * A shortcut for `findWithCounts`, whose filtered listing scans every queue in the virtual host:
@@ -480,27 +378,22 @@ export async function findIfCounted(
   }
   // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
   const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
-  if (!queue || countOf(queue) === 'unknown') return undefined
+  if (!queue || countOf(queue) === 'unknown' || (await awaitCounts(client, [queue], totalFields))) return undefined
   // Any node but the leader reports 0 for a quorum queue, or the count from when it last led (3.13.7, 4.2.5).
   return queue.type === 'classic' || (await countNodes(client)) === 1 ? queue : undefined
 }
-
-/** See `listWithTotals` for the second request. */
-const findWithTotals = async (client: HttpClient, vhost: string, name: string, columns: string[]) =>
-  (await findInListing(client, vhost, name, columns, queueTotalsOnly)) ??
-  findInListing(client, vhost, name, [...new Set([...columns, ...availabilityFields])], noStatistics)
 
 async function findInListing(
   client: HttpClient,
   vhost: string,
   name: string,
-  columns: string[],
+  columns: readonly string[],
   statisticsQuery: Record<string, string>,
 ): Promise<Queue | undefined> {
   const pattern = `^${escapePattern(name)}$`
   // The broker's name filter is case-insensitive.
   const filter = {name: pattern, use_regex: 'true', page: '1', page_size: '500'}
-  const query = {columns: columns.join(), ...statisticsQuery, ...filter}
+  const query = {columns: [...new Set(columns)].join(), ...statisticsQuery, ...filter}
   const page = await ignoreNotFound(client.get<{items: Queue[]}>(path`/queues/${vhost}`, query, {items: 'list'}))
   if (page) return page.items.find((queue) => queue.name === name)
   const vhostError = await vhosts.explainNotFound(client, vhost)

@@ -3,7 +3,7 @@ import {HttpError, NoSuchObject, ToolError, UsageError} from '../../lib/errors.j
 import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
-import {listWithTotals} from './queues.js'
+import {createRequest, listWithTotals} from './queue_listing.js'
 import * as session from './session.js'
 import {queueTotalsOnly} from './statistics.js'
 import {assertSupported, nodeSupports} from './versions.js'
@@ -127,7 +127,7 @@ export const isRunning = async (client: HttpClient, node: string) =>
  * @throws ToolError (77) unless the user is an administrator
  */
 async function listQuorumQueues(client: HttpClient): Promise<QuorumQueue[]> {
-  const queues = await listWithTotals(client, '/queues', ['vhost', 'name', 'type', 'members'])
+  const queues = await listWithTotals(client, createRequest(client, '/queues'), ['vhost', 'name', 'type', 'members'])
   await session.assertAdministrator(client, 'queues')
   // 4.0.5 may list a new replica twice, until the next periodic check of the queue.
   return queues.filter(({type}) => type === 'quorum').map((queue) => ({...queue, members: [...new Set(queue.members)]}))

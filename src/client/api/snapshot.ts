@@ -18,7 +18,7 @@ import type {NamedPolicy} from './policies.js'
 import {pollFields} from './polling.js'
 import type {Queue} from './queue.js'
 import {isAvailable} from './queue_counts.js'
-import {listWithTotals} from './queues.js'
+import {createRequest, listQueues, listWithTotals} from './queue_listing.js'
 import {bindingFields} from './routing.js'
 import * as session from './session.js'
 import type * as shovels from './shovels.js'
@@ -168,7 +168,7 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
   ] = await Promise.all([
     overview.get(client),
     list.consumers(),
-    ifVisible('queues', listQueues(client, toListPath('queues', vhost), hasStats && !session.isAdministrator(caller))),
+    ifVisible('queues', fetchQueues(client, toListPath('queues', vhost), hasStats && !session.isAdministrator(caller))),
     list.channels(),
     list.connections(),
     list.nodes(),
@@ -199,16 +199,16 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
 }
 
 /**
- * Only administrators are certain to see all consumers and policies. For other users they are read from the queue
- * statistics, which takes ten times as long.
+ * Only administrators are certain to see all consumers and policies. For other users they are read with the queues,
+ * which needs statistics and takes ten times as long.
  */
-const listQueues = (client: HttpClient, requestPath: string, usesStatistics: boolean): Promise<QueueSnapshot[]> =>
-  !usesStatistics
-    ? listWithTotals(client, requestPath, columns.queues.split(','))
-    : client.list<QueueSnapshot>(requestPath, {
-        columns: `${columns.queues},consumers,effective_policy_definition`,
-        sort: '',
-      })
+function fetchQueues(client: HttpClient, requestPath: string, usesStatistics: boolean): Promise<QueueSnapshot[]> {
+  const request = createRequest(client, requestPath)
+  const fields = columns.queues.split(',')
+  return usesStatistics
+    ? listQueues(client, request, [...fields, 'consumers', 'effective_policy_definition'])
+    : listWithTotals(client, request, fields)
+}
 
 /** Listing bindings costs the broker as much as listing queues, and they are needed only to follow dead letters. */
 const usesDeadLettering = (queues: readonly QueueSnapshot[], policies: readonly NamedPolicy[]) =>

@@ -1,14 +1,6 @@
 import {ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 
-/**
- * How long new messages can take to appear in the statistics of a queue. With the default `collect_statistics_interval`,
- * the queue emits its metrics within five seconds, and the collectors read them within five more.
- *
- * @see https://www.rabbitmq.com/docs/management#statistics-interval
- */
-export const queueStatisticsDelayMs = 10_500
-
 /** Resets the management statistics database of a node: `DELETE /api/reset/{node}`. */
 export const reset = (client: HttpClient, node: string) => client.delete(path`/reset/${node}`)
 

@@ -1,3 +1,4 @@
+import {ignoreError, StatisticsDisabled} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import type {Listener} from './cluster.js'
 import * as connections from './connections.js'
@@ -47,7 +48,7 @@ export interface NodeDetails extends nodes.ClusterNode {
 export interface NodeStatus {
   overview: StatusOverview
   node: NodeDetails
-  /** The number of client connections to the node; `undefined` if statistics are disabled. */
+  /** The number of client connections to the node; `undefined` if only disabled statistics would have it. */
   connections: number | undefined
   vhosts: number
   /**
@@ -114,9 +115,9 @@ export async function get(client: HttpClient, name: string): Promise<NodeStatus>
   return {
     overview,
     node: nodeWithAlarms,
-    connections: overview.disable_stats
-      ? undefined
-      : await connections.countOnNode(client, name, overview.rabbitmq_version),
+    connections: await connections
+      .countOnNode(client, name, overview.rabbitmq_version)
+      .catch(ignoreError(StatisticsDisabled)),
     vhosts: (await vhosts.list(client, ['name'])).length,
     environment: overview.node === name ? await environment.findText(client) : undefined,
   }

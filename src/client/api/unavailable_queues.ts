@@ -3,7 +3,7 @@ import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
 import {availabilityFields, describeOutage, isAvailable, QueueUnavailable} from './queue_counts.js'
-import {listWithAndWithoutTotals} from './queues.js'
+import {createRequest, listWithAndWithoutTotals} from './queue_listing.js'
 import {clusterSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
@@ -16,7 +16,9 @@ import * as vhosts from './vhosts.js'
  */
 export async function listUnavailable(client: HttpClient, vhost: string): Promise<Queue[]> {
   const queues = await vhosts.listContentsOrEmpty(client, vhost, 'queues', async (path, ...extraFields) =>
-    (await listWithAndWithoutTotals(client, path, ['name', ...availabilityFields, ...extraFields])).flat(),
+    (
+      await listWithAndWithoutTotals(createRequest(client, path), ['name', ...availabilityFields, ...extraFields])
+    ).flat(),
   )
   const drainedNodes = queues.some(({type}) => type === 'quorum') ? await listDrainedNodes(client) : []
   // 3.13.7 lists the members on a drained node as online, although they are stopped.

@@ -1,6 +1,15 @@
-import {HttpError, InvalidName, isTransient, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
+import {
+  HttpError,
+  InvalidName,
+  ignoreError,
+  isTransient,
+  ToolError,
+  UnexpectedResponse,
+  UnknownOutcome,
+} from '../../lib/errors.js'
 import {parse, smallJsonLength, stringify} from '../../lib/json.js'
 import {findUnsupportedError, listFeaturesOfPath, supports} from '../capabilities.js'
+import {collectionDelayMs, emissionIntervalMs, readsStatistics} from '../data_sources.js'
 import {normalizeResponse} from '../old_responses.js'
 import type {Credentials} from './auth.js'
 import type {ChangeTracker} from './changes.js'
@@ -76,7 +85,11 @@ interface ClientOverrides {
   credentials?: Credentials
   /** Called immediately before each request other than GET. If it throws, the request is not sent. */
   guard?: () => Promise<void>
+  /** Set with `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
+  statisticsWait?: {promise?: Promise<void>; isOver?: true} | undefined
 }
+
+const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) => (waitsForStatistics ? {} : undefined)
 
 /**
  * A client for the management API of one cluster, authenticated as one user. Paths are relative to `/api`.
@@ -97,7 +110,7 @@ export class HttpClient {
 
   /** Creates a client with its own connection pools. No connection is opened until the first request. */
   static connect(options: ClientOptions, limits?: Partial<ConnectionLimits>): HttpClient {
-    return new HttpClient(Failover.connect(options, limits))
+    return new HttpClient(Failover.connect(options, limits), {statisticsWait: createStatisticsWait(options)})
   }
 
   /** The changes that are completed or in flight. */
@@ -155,6 +168,42 @@ export class HttpClient {
     return this.#failover.hooks.onWait?.(describe, wait) ?? wait()
   }
 
+  /**
+   * With `wait_for_statistics`, waits until the statistics include everything that happened before the command. It does
+   * so once, and never between the changes of a command. `get` and `list` call it for the fields that need it.
+   *
+   * @returns whether it has waited
+   */
+  async awaitStatistics(): Promise<boolean> {
+    const {statisticsWait: wait} = this.#overrides
+    if (!wait || wait.isOver || this.changes.hasStarted) return false
+    wait.promise ??= this.#findStatisticsDelayMs().then((delayMs) => this.pause('the statistics to refresh', delayMs))
+    await wait.promise
+    wait.isOver = true
+    return true
+  }
+
+  /** Only administrators can see that the broker has a longer interval than the default: `GET /api/config/effective`. */
+  async #findStatisticsDelayMs(): Promise<number> {
+    const settings = await this.getText('/config/effective').catch(ignoreError(ToolError))
+    const matches = settings?.matchAll(/\{(?:collect_statistics|quorum_tick|stream_tick)_interval,(\d+)\}/g) ?? []
+    return Math.max(emissionIntervalMs, ...[...matches].map(([, ms]) => Number(ms))) + collectionDelayMs
+  }
+
+  /**
+   * Waits for a fixed time. @param subject as for `waitFor`
+   *
+   * @throws ToolError (75) at once, if the timeout would expire first
+   */
+  async pause(subject: string, durationMs: number): Promise<void> {
+    if (this.#failover.checkDeadline() <= durationMs)
+      throw new ToolError(
+        `waiting for ${subject} takes ${durationMs / 1000} seconds: use a longer --timeout.`,
+        'temporary',
+      )
+    await this.waitFor(subject, () => this.#failover.backOff(durationMs))
+  }
+
   /** Passes a warning to the `onWarning` hook. */
   warn(warning: string): void {
     this.#failover.hooks.onWarning?.(warning)
@@ -193,7 +242,12 @@ export class HttpClient {
   async #getJson(path: string, query?: Record<string, string>): Promise<{value: unknown; source: string}> {
     const search = query && Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : ''
     const request = {method: 'GET', path: `/api${path}${search}`} as const
+    const {statisticsWait: wait} = this.#overrides
+    if (wait && readsStatistics(path, query)) await this.awaitStatistics()
     const response = await (listingPattern.test(path) ? this.#sendListing(request) : this.#send(request))
+    // If a parallel request is waiting, this response would be stale by the time that the caller has both. The wait
+    // itself may need the overview.
+    if (wait?.promise && path !== '/overview' && (await this.awaitStatistics())) return this.#getJson(path, query)
     const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength
     if (isLarge && (await import('./response_size.js')).isTooExpensiveToParse(response.text)) {
@@ -296,17 +350,24 @@ export class HttpClient {
    * tracker.
    */
   withOptions(options: SharedClientOptions): HttpClient {
-    return new HttpClient(this.#failover.withOptions(options), this.#overrides)
+    return new HttpClient(this.#failover.withOptions(options), {
+      ...this.#overrides,
+      statisticsWait: createStatisticsWait(options),
+    })
   }
 
   /**
-   * Returns a client that shares this client's connections, but has its own deadline and change tracker.
+   * Returns a client that shares this client's connections, but has its own deadline and change tracker. It does not
+   * wait for statistics.
    *
    * @param timeout seconds for all requests together, counted from the first one
    */
   withTimeout(timeout: number): HttpClient {
     const {retries, recorder, hooks} = this.#failover
-    return new HttpClient(this.#failover.withOptions({timeout, retries, recorder, hooks}), this.#overrides)
+    return new HttpClient(this.#failover.withOptions({timeout, retries, recorder, hooks}), {
+      ...this.#overrides,
+      statisticsWait: undefined,
+    })
   }
 
   /**

@@ -26,6 +26,8 @@ export interface ClientOptions {
   /** If set, changes are recorded instead of sent. */
   recorder?: Recorder | undefined
   hooks?: ClientHooks
+  /** If set, the client waits for the statistics to refresh before it first reads them. */
+  waitsForStatistics?: boolean
 }
 
 /** The options that may differ between clients that share connections. */

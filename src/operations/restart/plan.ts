@@ -1,9 +1,9 @@
 import {createHash} from 'node:crypto'
 import * as features from '../../client/api/features.js'
 import * as overview from '../../client/api/overview.js'
-import {queueStatisticsDelayMs} from '../../client/api/statistics.js'
 import {treatsDownQueuesAsMissing} from '../../client/api/unavailable_queues.js'
 import {supports} from '../../client/capabilities.js'
+import {statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {groupValues} from '../../lib/collections.js'
@@ -180,7 +180,7 @@ async function planNode(
 async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boolean}): Promise<QueueState[]> {
   const queues = await fetchQueueStates(client)
   if (!isNeeded || !queues.some(hasOutdatedStatistics)) return queues
-  await client.waitFor('the statistics of queues', () => clock.sleep(queueStatisticsDelayMs))
+  await client.waitFor('the statistics of queues', () => clock.sleep(statisticsDelayMs))
   return fetchQueueStates(client)
 }
 

@@ -1,6 +1,6 @@
 import type {Queue} from '../../client/api/queue.js'
 import {availabilityFields, isAvailable} from '../../client/api/queue_counts.js'
-import * as queues from '../../client/api/queues.js'
+import {createRequest, listWithAndWithoutTotals} from '../../client/api/queue_listing.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 
@@ -29,9 +29,10 @@ export const toQueueKey = ({vhost, name}: Pick<Queue, 'vhost' | 'name'>): string
  * Only the last has the current mirrors. With totals, a queue reports those that it once had (seen on 3.13.7).
  */
 export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]> {
+  const request = createRequest(client, '/queues')
   const [[withTotals, declared], withStatistics] = await Promise.all([
-    queues.listWithAndWithoutTotals(client, '/queues', currentFields),
-    queues.listAllStatistics(client, statisticsFields),
+    listWithAndWithoutTotals(request, currentFields),
+    request(['vhost', 'name', ...statisticsFields], {}),
   ])
   const [totalsByKey, statisticsByKey] = [indexByKey(withTotals), indexByKey(withStatistics)]
   return declared

@@ -8,10 +8,11 @@ const words = ['diagnostics', 'list_policies_that_match', 'q1']
 const banner = "Listing policies that match queue 'q1' in vhost '/' ...\n"
 const exchange = ['--object-type', 'exchange']
 
-const queue = (answer: object | number = {type: 'classic', policy: null}, {name = 'q1', vhost = '%2F'} = {}) => {
-  const asked = management().get(`/api/queues/${vhost}/${name}`).query({columns: 'type,policy'})
-  return typeof answer === 'number' ? asked.reply(answer, notFound) : asked.reply(200, answer)
-}
+const queue = (fields: object = {type: 'classic', policy: null}, {name = 'q1', vhost = '%2F'} = {}) =>
+  management()
+    .get(`/api/queues/${vhost}`)
+    .query((query) => query.columns === 'name,type,policy' && query.disable_stats === 'true')
+    .reply(200, {items: [{name: decodeURIComponent(name), ...fields}]})
 const policies = (all: object[], vhost = '%2F') => management().get(`/api/policies/${vhost}`).reply(200, all)
 const policy = (name: string, more: object = {}) => ({
   vhost: '/',
@@ -194,7 +195,6 @@ describe('list_policies_that_match', () => {
     it(`fails for an unknown queue, if the virtual host is answered with ${status}`, async () => {
       const arrange = () => {
         mockOverview()
-        queue(404)
         management()
           .get('/api/queues/%2F')
           .query(true)

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-
 import {management, mockOverview} from '../../helpers/management.js'
+import {useSettledStatistics} from '../../helpers/network.js'
 import {run} from '../../helpers/run.js'
 
 const getNode = (node = 'rabbit%40one') =>
@@ -13,6 +13,8 @@ const applications = ['rabbit', 'kernel', 'cowboy', 'rabbitmq_shovel', 'rabbitmq
 const plugins = {running: true, enabled_plugins: ['rabbitmq_shovel', 'rabbitmq_top'], applications}
 const list = 'Enabled plugins and dependencies: cowboy, rabbitmq_management_agent, rabbitmq_shovel'
 const words = (...names: string[]) => ['plugins', 'is_enabled', ...names]
+
+useSettledStatistics()
 
 describe('plugins is_enabled', () => {
   for (const [options, stdout] of Object.entries({

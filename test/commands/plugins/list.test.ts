@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-
 import {management, mockOverview} from '../../helpers/management.js'
+import {useSettledStatistics} from '../../helpers/network.js'
 import {run} from '../../helpers/run.js'
 
 const libraries = ['cowboy', 'rabbitmq_amqp_client', 'rabbitmq_stream_common']
@@ -26,6 +26,8 @@ const rows = `[E ] delayed                   ${''}
 `
 const member = (name: string, enabled: string, version: string) =>
   `{"enabled":"${enabled}","name":"${name}","running":${version !== ''},"running_version":"${version}","version":"${version}"}`
+
+useSettledStatistics()
 
 describe('plugins list', () => {
   const outputs = {

@@ -3,7 +3,8 @@ import {useFakeClock} from '../../helpers/clock.js'
 import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const list = () => management().get('/api/queues').query({columns: 'vhost,name,type,node,leader,slave_nodes'})
+const list = () =>
+  management().get('/api/queues').query({columns: 'vhost,name,type,node,leader,slave_nodes', disable_stats: 'true'})
 const start = () => management().post('/api/rebalance/queues', {})
 const nodes = (...running: string[]) =>
   management()

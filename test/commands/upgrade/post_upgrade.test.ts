@@ -9,7 +9,10 @@ const banner = 'Executing post upgrade tasks...\nRebalancing queue masters...\n'
 function arrange(release?: string) {
   mockOverview(release)
   const queues = [{type: 'quorum', leader: 'rabbit@one'}]
-  management().get('/api/queues').query({columns: 'vhost,name,type,node,leader,slave_nodes'}).reply(200, queues)
+  management()
+    .get('/api/queues')
+    .query({columns: 'vhost,name,type,node,leader,slave_nodes', disable_stats: 'true'})
+    .reply(200, queues)
   management().post('/api/rebalance/queues', {}).reply(204)
   const nodes = [{name: 'rabbit@one', running: true}]
   management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, nodes)

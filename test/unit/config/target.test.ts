@@ -39,9 +39,10 @@ describe.each(settingKeys.filter((key) => key !== 'url'))('the setting %s', (key
     via_secrets_in_argv: true,
     timeout: 1,
     retries: 1,
+    wait_for_statistics: true,
   }
   const setting = {[key]: samples[key] ?? 'x'}
-  const isGeneral = ['endpoint_order', 'timeout', 'retries', 'vhost'].includes(key)
+  const isGeneral = ['endpoint_order', 'timeout', 'retries', 'wait_for_statistics', 'vhost'].includes(key)
   const [url, otherUrl] = [{url: ['http://one']}, {url: ['http://two']}]
 
   function appliesWithoutUrl(source: Source, urlSource: Source): boolean {

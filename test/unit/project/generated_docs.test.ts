@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import {describe, expect, it} from 'vitest'
 import {commandsPage} from '../../../scripts/commands_page.js'
 import {compatibilityPage} from '../../../scripts/compatibility_page.js'
+import {dataSourcesPage} from '../../../scripts/data_sources_page.js'
 import {schema} from '../../../src/operations/definitions/load/schema.js'
 import {root} from '../../helpers/paths.js'
 import {manifest} from '../../helpers/sources.js'
@@ -17,6 +18,10 @@ describe('npm run docs', () => {
 
   it('has been run since the capability table changed', () => {
     expect(readDoc('reference/compatibility.md')).toBe(compatibilityPage())
+  })
+
+  it('has been run since the table of data sources changed', () => {
+    expect(readDoc('reference/data-sources.md')).toBe(dataSourcesPage())
   })
 
   it('has been run since the schema of definitions changed', () => {

@@ -1,3 +1,4 @@
+import {listApplications} from '../../../client/api/environment.js'
 import {isCoreApplication} from '../../../client/api/erlang_applications.js'
 import {toAlarms} from '../../../client/api/nodes.js'
 import type {NodeDetails, NodeStatus} from '../../../client/api/status.js'
@@ -23,7 +24,7 @@ export function toStatusValues({node, overview, environment, connections, vhosts
   const showsSockets = supports(rabbitmq_version, 'cliSockets')
   const settings = environment === undefined ? [] : parseTerm(environment)
   const raftDirectory = termToString(getProplistValue(settings, 'ra', 'data_dir'))
-  const applicationNames = applications.map(({name}) => name)
+  const applicationNames = listApplications(environment) ?? node.applications?.map(({name}) => name)
   return {
     node,
     overview,
@@ -44,8 +45,7 @@ export function toStatusValues({node, overview, environment, connections, vhosts
      * listener.
      */
     isUnderMaintenance: node.being_drained ?? (ownOverview ? false : undefined),
-    plugins:
-      node.applications && applicationNames.filter((name) => !isCoreApplication(name, version)).sort(compareBytes),
+    plugins: applicationNames?.filter((name) => !isCoreApplication(name, version)).sort(compareBytes),
     alarms: toAlarms(node),
     listeners:
       overview.listeners && sortListeners(overview.listeners.filter((listener) => listener.node === node.name)),

@@ -2,8 +2,9 @@ import {QueueNotFound} from '../../../client/api/broker_errors.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
-import {hasStatistics, queueStatisticsDelayMs} from '../../../client/api/statistics.js'
+import {hasStatistics} from '../../../client/api/statistics.js'
 import {assertSupported} from '../../../client/api/versions.js'
+import {statisticsDelayMs} from '../../../client/data_sources.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {countsFromStatistics} from '../../../client/old_responses.js'
 import {clock} from '../../../lib/clock.js'
@@ -92,7 +93,7 @@ export async function fetchMessageBytes(
   since?: number,
 ): Promise<Count> {
   if (!(await hasStatistics(client))) return 'unknown'
-  const delayMs = since === undefined ? queueStatisticsDelayMs : since + queueStatisticsDelayMs - clock.now()
+  const delayMs = since === undefined ? statisticsDelayMs : since + statisticsDelayMs - clock.now()
   if (delayMs > 0) await client.waitFor(`the statistics of queue '${name}'`, () => clock.sleep(delayMs))
   return countOf(await queues.get(client, vhost, name, ['message_bytes', ...availabilityFields]), 'message_bytes')
 }

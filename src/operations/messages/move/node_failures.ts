@@ -15,7 +15,7 @@ import {maxTemporaryAgeMs} from './temporary.js'
  */
 export async function fetchSourceNodes(client: HttpClient, {vhost, name}: ResourceRef): Promise<string[]> {
   if (!(await treatsDownQueuesAsMissing(client))) return []
-  const {node, online, slave_nodes: mirrors} = await queues.get(client, vhost, name, ['node', 'online', 'slave_nodes'])
+  const {node, online, slave_nodes: mirrors} = await queues.getReplicas(client, vhost, name)
   return [...new Set([node, online, mirrors].flatMap((names) => names || []))].slice(0, 2)
 }
 
@@ -32,7 +32,7 @@ export async function mayBecomeUnroutable(
   sourceNodes: readonly string[],
 ): Promise<boolean> {
   if (sourceNodes.length === 0) return false
-  const queue = await queues.get(client, vhost, name, ['type', 'node', 'synchronised_slave_nodes'])
+  const queue = await queues.getReplicas(client, vhost, name)
   const isReplicated = queue.type !== 'classic' || Boolean(queue.synchronised_slave_nodes?.length)
   return !isReplicated && sourceNodes.some((node) => node !== queue.node)
 }

@@ -1,8 +1,8 @@
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
-
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {management, mockOverview, notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
+import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
+import {mockQueueSources} from '../../../helpers/queue_sources.js'
 import {runAs} from '../../../helpers/run.js'
 
 mockNetwork()
@@ -23,6 +23,8 @@ const whoami = () =>
 
 /** The API has these at once. Without them, rmqctl waits for a new queue. */
 const known = {consumers: 0, state: 'running', exclusive: false, auto_delete: false}
+
+useSettledStatistics()
 
 describe('a list on a terminal', () => {
   const plain = {NO_COLOR: '1'}
@@ -111,8 +113,8 @@ describe('a list on a terminal', () => {
     const all = [{name: 'invoices.of.the.last.year.and.the.year.before', policy: 'short-lived-messages', ...known}]
     const usualWidth = process.stdout.columns
     process.stdout.columns = 45
+    mockQueueSources(all, all)
     const list = async (...columns: string[]) => {
-      queues(...all)
       return (await runAs('rmqctl', plain, '-q', 'list_queues', '-p', 'orders', ...columns)).stdout
     }
     expect(await list('name', 'policy', 'head_message_timestamp')).toMatch(/^head_message_timestamp:? +-$/m)
@@ -182,7 +184,8 @@ describe('a list on a terminal', () => {
   })
 
   it('rounds fractions', async () => {
-    queues({name: 'a', type: 'classic', consumer_utilisation: 0.9999999999208977, ...known})
+    const all = [{name: 'a', type: 'classic', consumer_utilisation: 0.9999999999208977, ...known}]
+    mockQueueSources(all, all)
     const {stdout} = await runAs('rmqctl', plain, '-q', 'list_queues', '-p', 'orders', 'consumer_utilisation')
     expect(stdout).toBe('consumer_utilisation\n                   1\n')
   })

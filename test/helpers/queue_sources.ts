@@ -1,0 +1,39 @@
+import {management} from './management.js'
+import {omittedQueues} from './network.js'
+
+type Fields = Record<string, unknown>
+
+/** Like the API, returns only the requested columns. */
+const selectColumns = (queue: Fields, columns: string[]) =>
+  Object.fromEntries(Object.entries(queue).filter(([field]) => columns.some((name) => name.split('.')[0] === field)))
+
+/**
+ * Mocks the listings of the virtual host `orders`, whole or filtered by name.
+ *
+ * @param current what the metadata store and the queues report
+ * @param statistics the successive states of the statistics; the last one remains
+ * @returns the source of each request so far, except for the metadata request that accompanies one for totals
+ */
+export function mockQueueSources(current: Fields[], ...statistics: Fields[][]): string[] {
+  const sources: string[] = []
+  omittedQueues.push(
+    ...current.map((queue) => selectColumns(queue, ['name', 'type', 'state', 'node', 'members', 'online'])),
+  )
+  management()
+    .persist()
+    .get('/api/queues/orders')
+    .query(true)
+    .reply(200, (request) => {
+      const query = new URL(request.url).searchParams
+      const source = query.has('enable_queue_totals')
+        ? 'totals'
+        : query.has('disable_stats')
+          ? 'metadata'
+          : 'statistics'
+      sources.push(source)
+      const queues = source === 'statistics' ? (statistics.length > 1 ? statistics.shift() : statistics[0]) : current
+      const items = queues?.map((queue) => selectColumns(queue, String(query.get('columns')).split(',')))
+      return query.has('page') ? {items} : items
+    })
+  return sources
+}

@@ -1,0 +1,139 @@
+import {describe, expect, it} from 'vitest'
+
+import {readsStatistics} from '../../../src/client/data_sources.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {FakeBroker} from '../../helpers/fake_broker.js'
+import {
+  management,
+  mockConnections,
+  mockDisabledStatistics,
+  mockOverview,
+  mockWhoami,
+} from '../../helpers/management.js'
+import {mockNetwork, useSettledStatistics} from '../../helpers/network.js'
+import {mockQueueSources} from '../../helpers/queue_sources.js'
+import {run, runAs} from '../../helpers/run.js'
+
+mockNetwork()
+useSettledStatistics()
+
+const mockSettings = (text: string) =>
+  management().get('/api/config/effective').reply(200, `[{rabbit,[${text}]}]`, {'content-type': 'text/plain'})
+
+it.each([
+  ['/queues/v', {columns: 'name,consumers'}, true],
+  ['/queues/v/q', {}, true],
+  ['/queues/v/q', {columns: 'type,arguments'}, false],
+  ['/queues/v/q/bindings', {}, false],
+  ['/queues/v', {disable_stats: 'true'}, false],
+  ['/exchanges/v', {columns: 'message_stats.publish_in'}, true],
+  ['/connections', {columns: 'name,protocol'}, false],
+  ['/vhosts/v/channels', {columns: 'name'}, true],
+  ['/nodes', {columns: 'running,applications.name,applications.version'}, false],
+  ['/nodes/n', {columns: 'partitions'}, true],
+  ['/overview', {columns: 'listeners.port'}, false],
+])('GET %s with %j reads statistics: %s', (path, query, expected) => {
+  expect(readsStatistics(path, query)).toBe(expected)
+})
+
+describe('wait_for_statistics', () => {
+  const env = {RMQCTL_WAIT_FOR_STATISTICS: '1'}
+  const list = (...args: string[]) => runAs('rabbitmqctl', env, '-s', 'list_queues', '-p', 'orders', ...args)
+  const queue = {name: 'q', type: 'classic', messages: 7, consumers: 1}
+
+  it.each([
+    ['classic', 'messages', [], ['totals']],
+    ['quorum', 'policy', [], ['metadata']],
+    ['quorum', 'messages', [10_500], ['totals', 'totals']],
+    ['classic', 'messages,consumers', [10_500], ['statistics', 'totals', 'totals']],
+  ])('for a %s queue with the columns %s waits %j ms', async (type, columns, expectedSleeps, expectedSources) => {
+    const sleeps = useFakeClock()
+    const sources = mockQueueSources([{...queue, type}], [queue])
+    expect(await list(columns)).toMatchObject({exitCode: 0})
+    expect(sleeps).toEqual(expectedSleeps)
+    expect(sources.sort()).toEqual(expectedSources)
+  })
+
+  it('uses a longer interval of the broker', async () => {
+    const sleeps = useFakeClock()
+    mockSettings('{collect_statistics_interval,30000}')
+    mockQueueSources([queue], [queue])
+    expect(await list('consumers')).toMatchObject({stdout: '1\n'})
+    expect(sleeps).toEqual([35_500])
+  })
+
+  it('fails instead of printing stale values if the timeout is too short', async () => {
+    mockQueueSources([{...queue, type: 'quorum'}])
+    expect(await list('-t', '5')).toEqual({
+      exitCode: 75,
+      stdout: '',
+      stderr: 'Error: waiting for the statistics to refresh takes 10.5 seconds: use a longer --timeout.\n',
+    })
+  })
+
+  it('does not delay a command that reads no statistics', async () => {
+    const sleeps = useFakeClock()
+    new FakeBroker()
+    expect(await runAs('rmqctl', env, 'declare_queue', 'q')).toMatchObject({exitCode: 0})
+    expect(sleeps).toEqual([])
+  })
+})
+
+describe('a connection that is not in the statistics', () => {
+  const tracked = (peerPort: number, port = 5672) => ({
+    name: `[::1]:${peerPort} -> [::1]:${port}`,
+    node: 'n',
+    vhost: '/',
+    user: 'u',
+  })
+  const reported = (peerPort: number) => ({
+    ...tracked(peerPort),
+    peer_port: peerPort,
+    type: 'network',
+    protocol: 'AMQP 0-9-1',
+  })
+  const mockTracked = (...connections: object[]) =>
+    management()
+      .get('/api/connections')
+      .query((query) => query.disable_stats === 'true')
+      .reply(200, connections)
+
+  it('is waited for, unlike those that are opened later', async () => {
+    useFakeClock()
+    mockOverview('4.2.5')
+    mockTracked(tracked(1), {name: '<rabbit@one.1.2.0>'})
+    mockConnections().reply(200, [])
+    mockTracked(tracked(1), tracked(2))
+    mockConnections().reply(200, [reported(1)])
+    expect(await run('-s', 'list_connections', 'peer_port')).toEqual({exitCode: 0, stdout: '1\n', stderr: ''})
+  })
+
+  it.each([
+    [true, '::1\t1\n', ''],
+    [false, '::1\t1\n::1\t2\n', expect.stringContaining('other protocols')],
+  ])('is listed without statistics; the AMQP ports are known: %s', async (isKnown, stdout, stderr) => {
+    mockOverview('4.2.5')
+    mockDisabledStatistics()
+    mockTracked(tracked(1), tracked(2, 1883))
+    mockConnections().reply(200, [tracked(1), tracked(2, 1883)])
+    if (isKnown) {
+      mockSettings('{tcp_listeners,[{"::1",5672}]}')
+      management()
+        .get('/api/health/checks/port-listener/0')
+        .reply(503, {status: 'failed', reason: 'none', ports: [1883, 5672]})
+    }
+    expect(await run('-s', 'list_connections', 'peer_host', 'peer_port')).toEqual({exitCode: 0, stdout, stderr})
+  })
+
+  it('is closed after a wait on 4.3 if its user may be external', async () => {
+    const sleeps = useFakeClock()
+    mockWhoami(['administrator'])
+    mockSettings('{auth_backends,[rabbit_auth_backend_internal,rabbit_auth_backend_ldap]}')
+    mockConnections().reply(200, () => (sleeps.length > 0 ? [reported(1)] : []))
+    management()
+      .delete(/connections/)
+      .reply(204)
+    expect(await run('-s', 'close_all_connections', 'bye')).toMatchObject({stdout: 'Closed 1 connections\n'})
+    expect(sleeps).toEqual([5500])
+  })
+})
