@@ -21,9 +21,16 @@ async function read(line: string, env: Record<string, string> = {}): Promise<str
 }
 
 async function connect(vhost: string, credentials = 'guest:guest') {
+  const listNames = async (): Promise<string[]> =>
+    (await sendRequest(broker, 'GET', `/connections/username/${credentials.split(':')[0]}`)).map(
+      ({name}: {name: string}) => name,
+    )
+  const earlierNames = await listNames()
   const connection = await amqp.connect(`amqp://${credentials}@127.0.0.1:${broker.amqpPort}/${vhost}`)
   connection.on('error', () => {})
   onTestFinished(() => connection.close().catch(() => {}))
+  // The broker records a connection a moment after it has replied to the client, and seconds before its statistics.
+  await expect.poll(async () => (await listNames()).some((name) => !earlierNames.includes(name))).toBe(true)
   return connection
 }
 
