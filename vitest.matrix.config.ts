@@ -34,6 +34,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/removed_messages': ['4.2.5'],
   'safety/rolling_restart': ['4.2.5'],
   'safety/routing_properties': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
+  'safety/sequences/sequences': ['3.13.7', '4.2.5'],
   'safety/stale_replicas': ['3.10.8', '4.2.5', '4.3'],
   'safety/started_node': ['3.13.7', '4.2.5'],
   'safety/temporary_shovels': ['3.13.7', '4.2.5', '4.3'],

@@ -1,0 +1,31 @@
+import fc from 'fast-check'
+import {expect, it} from 'vitest'
+
+import {startNode} from '../../helpers/live/dedicated_brokers.js'
+import {reset, steps} from './steps.js'
+import {Twins} from './twins.js'
+
+const minStepCount = Number(process.env.RMQCTL_TEST_STEPS ?? 60)
+const firstSeed = Number(process.env.RMQCTL_TEST_SEED ?? Date.now() % 1e6)
+
+it('random sequences of commands and AMQP actions have the results of rabbitmqctl', {
+  timeout: 600_000 + minStepCount * 5000,
+}, async ({onTestFinished}) => {
+  const start = async () => {
+    const node = await startNode()
+    onTestFinished(node.stop)
+    return node
+  }
+  const twins = new Twins(await start(), await start())
+  const property = fc.asyncProperty(fc.commands(steps, {maxCommands: 150, size: 'max'}), (sequence) =>
+    fc.asyncModelRun(async () => ({model: await reset(twins), real: twins}), sequence),
+  )
+  // A stale read does not recur reliably, so a failure is not shrunk.
+  for (let seed = firstSeed; twins.counts.steps < minStepCount; seed++) {
+    await fc.assert(property, {seed, numRuns: 1, unbiased: true, endOnFailure: true})
+    console.log(
+      `Seeds ${firstSeed} to ${seed}: ${twins.counts.steps} steps, ${twins.counts.waits} with wait_for_statistics`,
+    )
+  }
+  expect(twins.counts.waits).toBeLessThan(twins.counts.steps / 2)
+})
