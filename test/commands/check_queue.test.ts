@@ -89,6 +89,8 @@ describe('check_queue', () => {
   }
 
   for (const [condition, item, outcome] of [
+    ['memory<1GiB', {memory: 2 ** 30 - 1}, passed],
+    ['memory<1Gi', {memory: 2 ** 30 - 1}, passed],
     ['memory<100MB', {memory: 99_999_999}, passed],
     ['memory<100MB', {memory: 100_000_000}, failed('memory is 100000000, not less than 100MB')],
     ['memory>1MiB', {memory: 1_048_576}, failed('memory is 1048576, not more than 1MiB')],

@@ -13,9 +13,6 @@ const bytesByUnit = new Map<string, number>([
   ...toPowers(1000, letters, ['', 'b']),
   ...toPowers(1000, prefixes, ['bytes']),
   ...toPowers(1024, letters, ['i', 'ib']),
-  // rabbitmqctl treats `gi` like `g`.
-  ['gi', 1000 ** 3],
-  ['gib', 1000 ** 3],
 ])
 
 /** Returns the number of bytes in a unit, or `undefined` for an unknown unit. */
@@ -23,9 +20,9 @@ export const getUnitBytes = (name: string): number | undefined => bytesByUnit.ge
 
 export const isUnit = (name: string) => getUnitBytes(name) !== undefined
 
-/** Rounds to four decimals. */
+/** Converts a size for `--unit` as rabbitmqctl does, which rounds to four decimals and treats `gib` like `gb`. */
 export function convertBytes(bytes: number, unit: string): number | Float {
-  const unitBytes = getUnitBytes(unit) ?? 1
+  const unitBytes = getUnitBytes(unit.replace(/^gib?$/i, 'gb')) ?? 1
   return unitBytes === 1 ? bytes : new Float(Number((bytes / unitBytes).toFixed(4)))
 }
 
