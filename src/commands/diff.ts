@@ -4,14 +4,14 @@ import {accessFlags, definitionFileArgs, scopeFlags, toAccessOptions, toScopeOpt
 import {vhost} from '../cli/parser/flags.js'
 import {resolveCluster} from '../config/clusters.js'
 import {connect} from '../config/connect.js'
-import {NothingChanged, ToolError, UsageError} from '../lib/errors.js'
+import {ToolError, UsageError} from '../lib/errors.js'
 import {toExport} from '../operations/definitions/apply/undo.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {fetchUserDefinedItems} from '../operations/definitions/plan/live_state.js'
 import {hasWrites} from '../operations/definitions/plan/plan.js'
-import {preflightPlan} from '../operations/definitions/plan/requirements.js'
+import {predictFailure} from '../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../operations/definitions/report/report.js'
 
@@ -19,7 +19,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
   static override isExtension = true
   static override summary = 'Show configuration drift: the changes that apply would make'
   static override description =
-    'Compare definitions files with the broker and show the changes that apply would make. With --from, compare two clusters. This command is read-only'
+    'Compare definitions files with the broker and show the changes that apply would make. If apply would fail, show why and exit with its code. With --from, compare two clusters. This command is read-only'
   static override usage = 'diff <file> [<file> ...] [--override <file>] [--prune] [--exit-code]'
   static override aliases = ['plan']
   static override examples = [
@@ -32,7 +32,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
   static override section = 'Definitions'
   static override access =
     'the administrator tag for users, permissions and limits; access to the virtual host for everything else'
-  static override exits = {differs: 'There are differences (with --exit-code)'}
+  static override exits = {differs: 'There are differences (with --exit-code), or a change cannot be applied'}
   static override args = {file: {...definitionFileArgs.file, required: false}}
   static override flags = {
     ...vhost,
@@ -92,14 +92,13 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const comparison = await this.compare()
     const {plan} = comparison
     for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
-    const requiredFlags = flags.from === undefined ? listRequiredFlags(plan) : []
+    const isForApply = flags.from === undefined && hasWrites(plan)
+    const requiredFlags = isForApply ? listRequiredFlags(plan) : []
+    const failure = isForApply && (await predictFailure(client, plan, this.io.redactor))
     await this.printResultAs(renderPlan(this.io.stdout, comparison, requiredFlags, this.isQuiet))
     if (plan.isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
       this.io.warn('Note: add --prune to show objects that exist only on the broker.')
-    if (hasWrites(plan) && !this.isObjectFormat)
-      await preflightPlan(client, plan).catch((error: Error) =>
-        this.io.warn(`Note: apply would fail: ${error instanceof NothingChanged ? error.reason : error.message}`),
-      )
+    if (failure) throw new ToolError(`apply would fail: ${plan.failure}`, failure.exit)
     if (flags['exit-code'] && hasWrites(plan)) throw ToolError.bare('', 'differs')
   }
 }

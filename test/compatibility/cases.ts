@@ -531,7 +531,8 @@ const definitions: Record<string, Case | Case[]> = {
       args: '{file}',
       file: {queues: [{name: 'busy', arguments: {'x-max-length': 99}}]},
       when: ({statisticsSetting}) => statisticsSetting !== undefined,
-      shows: /queue +busy.*consumers, which are unknown because statistics are disabled/s,
+      exitCode: 69,
+      shows: /queue +busy.*consumers, which are unknown because statistics are disabled.*would fail/s,
     },
   ],
   apply: [

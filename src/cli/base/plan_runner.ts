@@ -12,7 +12,7 @@ import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
 import {type Change, hasWrites, type RequiredFlag} from '../../operations/definitions/plan/plan.js'
-import {preflightPlan} from '../../operations/definitions/plan/requirements.js'
+import {predictFailure, preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../../operations/definitions/report/report.js'
 import {waitForLeaseRelease} from '../../operations/recreate/lease.js'
@@ -88,11 +88,10 @@ export class PlanRunner {
   /** Prints the plan and changes nothing. @throws NothingChanged if the broker could not carry it out */
   async preview(): Promise<void> {
     const comparison = await this.plan()
+    const failure = await predictFailure(this.command.client, comparison.plan, this.command.io.redactor)
     await this.print(comparison)
     this.#assertTrusted(comparison)
-    await preflightPlan(this.command.client, comparison.plan)
-    const objection = comparison.plan.changes.find((change) => change.objection !== undefined)?.objection
-    if (objection !== undefined) throw new NothingChanged(`${objection}.`)
+    if (failure) throw failure
     const advice = formatOutageAdvice(comparison)
     if (advice) this.command.io.warn(`Note: ${advice}`)
   }

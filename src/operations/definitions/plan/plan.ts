@@ -119,6 +119,8 @@ export interface Plan {
   dangling: number
   /** The changes made by `--override` files. */
   overrides: Override[]
+  /** Why the plan cannot be applied, as redacted sentences. Set by `predictFailure`. */
+  failure?: string
 }
 
 /** Whether applying a plan would write to the broker. */

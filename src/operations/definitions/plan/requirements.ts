@@ -2,8 +2,9 @@ import type {Grant} from '../../../client/api/permissions.js'
 import * as session from '../../../client/api/session.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {countBy} from '../../../lib/collections.js'
-import {NothingChanged} from '../../../lib/errors.js'
+import {NothingChanged, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
+import type {Redactor} from '../../../output/redactor.js'
 import type {Requirements, ResourceAccess} from '../../preflight.js'
 import {preflight} from '../../preflight.js'
 import {temporaryObjectName} from '../../recreate/item.js'
@@ -25,6 +26,28 @@ export async function preflightPlan(client: HttpClient, plan: Plan): Promise<voi
   } catch (error) {
     if (!(error instanceof NothingChanged) || plan.recoveries.length === 0) throw error
     throw new NothingChanged(`${error.reason} To roll the interrupted run back instead, add --abort.`, error.exit)
+  }
+}
+
+/**
+ * Returns the error with which `apply` would refuse a plan whatever its options, and records the reason in the plan.
+ *
+ * @param redactor knows the referenced values in the names that a reason may quote
+ */
+export async function predictFailure(
+  client: HttpClient,
+  plan: Plan,
+  redactor: Redactor,
+): Promise<ToolError | undefined> {
+  try {
+    await preflightPlan(client, plan)
+    const objection = plan.changes.find((change) => change.objection !== undefined)?.objection
+    if (objection !== undefined) throw new NothingChanged(`${objection}.`)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof ToolError)) throw error
+    plan.failure = redactor.text(error instanceof NothingChanged ? error.reason : error.message)
+    return error
   }
 }
 

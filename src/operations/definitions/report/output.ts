@@ -3,12 +3,13 @@ import {green, red, yellow} from '../../../output/colors.js'
 import {fromJson} from '../../../output/columns.js'
 import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdown.js'
 import type {Output} from '../../../output/io.js'
-import {foldText} from '../../../output/terminal.js'
+import {escapeLineForTerminal, foldText} from '../../../output/terminal.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {Change, Recovery, RequiredFlag} from '../plan/plan.js'
 import * as report from './report.js'
 
 const colors = {create: green, update: yellow, replace: yellow, delete: red, failed: red}
+const failureTitle = 'Applying this plan would fail'
 
 /**
  * Renders a plan, or its results, for every formatter: as text, Markdown, an object and rows.
@@ -24,12 +25,14 @@ export function renderPlan(
 ) {
   const groups = report.groupPlanEntries(plan)
   const summary = isQuiet ? [] : report.formatSummary(plan, missingFlags)
-  const lines = [...formatPlanLines(stdout, groups), ...summary.map((line) => foldText(line, wrapWidth(stdout)))]
+  const failures = plan.failure === undefined ? [] : [escapeLineForTerminal(plan.failure)]
+  const closingLines = [...summary, ...failures.map((reason) => `${failureTitle}: ${reason}`)]
+  const lines = [...formatPlanLines(stdout, groups), ...closingLines.map((line) => foldText(line, wrapWidth(stdout)))]
   return {
     text: lines.map((line) => `${line}\n`).join(''),
-    markdown: formatPlanMarkdown(cluster, groups, summary),
+    markdown: formatPlanMarkdown(cluster, groups, summary, failures),
     object: fromJson(report.toPlanJson(cluster, plan)),
-    rows: [...plan.recoveries.map(toRecoveryRow), ...plan.changes.map(toRow)],
+    rows: [...plan.recoveries.map(toRecoveryRow), ...plan.changes.map(toRow), ...failures.map(toFailureRow)],
     isRedacted: true,
   }
 }
@@ -58,8 +61,11 @@ const toRecoveryRow = ({run, needs, result}: Recovery): Row =>
     error: '',
   })
 
+const toFailureRow = (error: string): Row =>
+  Object.entries({action: 'apply', kind: 'plan', vhost: '', name: '', needs: '', result: 'would fail', error})
+
 function toRow(change: Change): Row {
-  const {action, kind, needs, result, error} = change
+  const {action, kind, needs, result, error = change.objection} = change
   const {vhost} = (change.redactedItem ?? change.item) as {vhost?: string}
   const cells = {
     action,
@@ -78,7 +84,12 @@ function toRow(change: Change): Row {
  *
  * @param summary the summary line and the notes; empty to omit them and the heading
  */
-function formatPlanMarkdown(cluster: string, groups: readonly report.PlanGroup[], summary: readonly string[]) {
+function formatPlanMarkdown(
+  cluster: string,
+  groups: readonly report.PlanGroup[],
+  summary: readonly string[],
+  failures: readonly string[],
+) {
   const [summaryLine, ...noteLines] = summary
   const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
   const formatSection = (title: string, predicate: (entry: report.PlanEntry) => boolean) => {
@@ -93,6 +104,7 @@ function formatPlanMarkdown(cluster: string, groups: readonly report.PlanGroup[]
     return lines.length > 0 ? [`**${title}**\n\n${formatCodeBlock('diff', lines)}`] : []
   }
   const sections = [
+    ...failures.map((reason) => `**${failureTitle}**\n\n${formatCodeBlock('text', [reason])}`),
     ...formatSection('Destructive changes', ({isDestructive}) => isDestructive),
     ...formatSection('Creates or changes', ({isDestructive}) => !isDestructive),
   ]

@@ -221,6 +221,7 @@ export function toPlanJson(cluster: string, plan: Plan): JsonObject {
     unchanged: plan.unchanged,
     ignored: plan.unmanaged + plan.builtIn + plan.dangling,
     needs: listRequiredFlags(plan),
+    ...omitUndefined({failure: plan.failure}),
     overrides: plan.overrides.map(({file, target, fields}) => ({
       file,
       kind: target.kind.name,
