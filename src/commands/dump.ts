@@ -1,11 +1,11 @@
 import {existsSync} from 'node:fs'
-
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {writeDefinitionsText} from '../cli/flags/definition_files.js'
 import {vhost} from '../cli/parser/flags.js'
 import {VhostNotFound} from '../client/api/broker_errors.js'
+import {warnOfUnwritable} from '../client/api/definitions.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {ToolError} from '../lib/errors.js'
 import {dump} from '../operations/definitions/export/dump.js'
@@ -52,6 +52,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     if (vhostName !== undefined && !(await vhosts.exists(this.client, vhostName))) throw new VhostNotFound(vhostName)
     const isJson = this.formatterName === 'json' || /\.json$/i.test(file)
     const {definitions, omitted, variables} = await dump(this.client, vhostName)
+    warnOfUnwritable(this.client, definitions)
     const text = await serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
     else if (!this.recording) await writeDefinitionsText(this.context, file, text)

@@ -5,7 +5,6 @@ import {ApiCommand} from '../cli/base/api.js'
 import {assertJsonFormat, assertPathExists, formatFlag, writeDefinitionsText} from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions.js'
-import {stringify} from '../lib/json.js'
 
 export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'
@@ -47,7 +46,8 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
   /** Uses only a --vhost from the command line: a virtual host from the settings must not shrink a backup. */
   protected override async work() {
     const {file_path: path} = this.args
-    const text = await stringify(await definitions.exportAll(this.client, this.explicitVhost))
+    const exported = await definitions.exportAll(this.client, this.explicitVhost)
+    const text = await definitions.serializeExport(this.client, exported)
     if (path === '-') this.io.print((await this.formatValue(text)).trimEnd())
     else if (!this.recording) await writeDefinitionsText(this.context, path, text)
   }

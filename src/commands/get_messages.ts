@@ -4,6 +4,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {concatPayloads, countRemainingRequeues, formatMessage, toMessageRow} from '../cli/views/messages.js'
 import {QueueNotFound} from '../client/api/broker_errors.js'
+import {createNullHeaderWarner} from '../client/api/message_losses.js'
 import * as messages from '../client/api/messages.js'
 import * as queues from '../client/api/queues.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -58,6 +59,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override defaultFormatter = 'table' as const
   static override effect = 'write' as const
 
+  private readonly warnOfNulls = createNullHeaderWarner((warning) => this.warn(warning))
   private printedCount = 0
   private file: BackupFile | undefined
 
@@ -149,6 +151,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   protected override reportInterruption() {}
 
   private async printMessages(received: readonly messages.ReceivedMessage[]): Promise<void> {
+    if (!this.flags.raw) this.warnOfNulls(received)
     if (this.file) return this.file.append(received)
     const separator = this.printedCount === 0 ? '' : '\n'
     if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), concatPayloads(received)]))

@@ -213,7 +213,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await expectAllThere(vhost, before)
   })
 
-  it('replaces an exchange that somebody publishes to, or with a binding that it cannot copy, only if that is allowed', async () => {
+  it('refuses to replace an exchange that somebody publishes to, or with a binding that it cannot copy', async () => {
     await createVhost(broker, 'risky')
     for (const name of ['busy', 'matched'])
       await send('PUT', `/exchanges/risky/${name}`, {type: 'headers', durable: true})
@@ -228,7 +228,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await connection.close()
     for (const [name, risk] of [
       ['busy', 'messages published during the replacement may be lost'],
-      ['matched', "a binding cannot be restored exactly, because its argument 'any' is null"],
+      ['matched', "cannot be restored: the argument 'any' is null"],
     ]) {
       const file = join(folder, 'risky.json')
       const exchanges = [{name, type: 'headers', arguments: {'alternate-exchange': 'amq.fanout'}}]

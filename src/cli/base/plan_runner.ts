@@ -1,6 +1,7 @@
 import {existsSync} from 'node:fs'
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
+import {warnOfUnwritable} from '../../client/api/definitions.js'
 import * as session from '../../client/api/session.js'
 import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
@@ -196,6 +197,7 @@ export class PlanRunner {
         'dataError',
       )
     const definitions = await buildUndoDefinitions(this.command.client, changes)
+    warnOfUnwritable(this.command.client, definitions)
     const text = await serializeDefinitions(definitions, /\.json$/i.test(file))
     await writeDefinitionsText(this.command.context, file, text)
   }

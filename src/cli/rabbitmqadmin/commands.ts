@@ -6,6 +6,7 @@ import {queueTotalsOnly} from '../../client/api/statistics.js'
 import {assertSupported} from '../../client/api/versions.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
+import {withNullsAsText} from '../../client/table_values.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './args.js'
 import {exportDefinitions, importDefinitions} from './definitions.js'
@@ -67,7 +68,7 @@ async function printObjects(
           ...(noun === 'queues' && (await getTotalsOnlyQuery(client, columns, settings.sort))),
         }),
   )
-  session.context.io.print(await formatList(items, format, {...settings, columns, json}))
+  session.context.io.print(await formatList(items.map(withNullsAsText), format, {...settings, columns, json}))
 }
 
 /** The columns that a single listing with totals has on every version. */

@@ -1,7 +1,7 @@
-import {assertImportable, getItems} from '../../client/api/definitions.js'
+import {assertImportable, getItems, serializeExport} from '../../client/api/definitions.js'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
 import {path} from '../../client/http/client.js'
-import {isObject, type JsonObject, parseUserJson, stringify} from '../../lib/json.js'
+import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {replaceFile} from '../../output/files.js'
 import {readTextFile} from '../../output/input.js'
 import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
@@ -12,7 +12,8 @@ export async function exportDefinitions(session: AdminSession, args: readonly st
   const file = parseFileArgument(args)
   const apiPath = getDefinitionsPath(session)
   const definitions = await session.send(apiPath, (client) => client.get<JsonObject>(apiPath))
-  await replaceFile(session.context.shutdown, file, await stringify(definitions)).catch(throwFileError(file, 'written'))
+  const text = await serializeExport(session.client, definitions)
+  await replaceFile(session.context.shutdown, file, text).catch(throwFileError(file, 'written'))
   session.log(`Exported definitions for ${session.host} to "${file}"`)
 }
 

@@ -85,7 +85,8 @@ function matchHeaders({'x-match': mode = 'all', ...args}: JsonObject, {headers}:
   if (!headers) return 'possibly'
   const results = conditions.map(([name, value]) => {
     const header = headers[name]
-    return header !== undefined && toCanonicalJson(header) === toCanonicalJson(value)
+    // A null argument requires only that the header is present.
+    return header !== undefined && (value === null || toCanonicalJson(header) === toCanonicalJson(value))
   })
   return toCertainty(needsAll ? results.every(Boolean) : results.some(Boolean))
 }

@@ -2,6 +2,7 @@ import {InvalidName, ignoreStatus, NoSuchObject} from '../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ResponseShape} from '../http/validate.js'
+import {assertWritable} from '../table_values.js'
 import {ignoreNotFound} from './broker_errors.js'
 import * as exchanges from './exchanges.js'
 import * as queues from './queues.js'
@@ -156,9 +157,11 @@ export async function assertSourceAndDestinationExist(
  * Binds a queue or an exchange to an exchange: `POST /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. Idempotent.
  *
  * @throws InvalidName (65) if a name contains a newline
+ * @throws ToolError (65) if an argument is null or binary
  */
 export async function create(client: HttpClient, binding: BindingIdentity): Promise<void> {
   for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
+  assertWritable(binding.arguments)
   await assertSupported(client, listBindingFeatures(binding.arguments))
   const body = {routing_key: binding.routing_key, arguments: binding.arguments}
   await client.post(toBindingPath(binding), body, {outcomeIfLost: 'undone'})
@@ -175,9 +178,11 @@ export async function remove(client: HttpClient, binding: BindingIdentity): Prom
   const existing = (await listBetween(client, binding)).find((candidate) => isSame(candidate, binding))
   if (!existing) return
   // The broker derives `properties_key` from the routing key and a hash of the arguments.
-  await client
-    .delete(`${toBindingPath(binding)}/${encodeURIComponent(existing.properties_key)}`)
-    .catch(ignoreStatus(404))
+  const key = existing.properties_key
+  const deleteByKey = (text: string) =>
+    client.delete(`${toBindingPath(binding)}/${encodeURIComponent(text)}`).catch(ignoreStatus(404))
+  // It takes these two routing keys for missing ones, unless a letter is percent-encoded (rabbit_mgmt_wm_binding.erl).
+  if (!(await deleteByKey(key)) && /^(null|undefined)(~|$)/.test(key)) await deleteByKey(key.replace('n', '%6E'))
 }
 
 type BindingProperties = Pick<Binding, 'routing_key' | 'arguments'>

@@ -1,7 +1,8 @@
 import {compareBytes, sortEntries} from '../../lib/byte_order.js'
-import {HttpError, ToolError} from '../../lib/errors.js'
-import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
+import {HttpError, NothingChanged, ToolError} from '../../lib/errors.js'
+import {isObject, type Json, type JsonObject, stringify, toCanonicalJson} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
+import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} from '../table_values.js'
 import {rejectionError, VhostNotFound} from './broker_errors.js'
 import {PermissionCleanupError, withoutCreatorPermissions} from './creator_permissions.js'
 import * as deletionMarks from './deletion_marks.js'
@@ -78,6 +79,26 @@ export async function exportAll(client: HttpClient, vhost?: string): Promise<Def
   return sortKeys({...Object.fromEntries(categories), rabbit_version, rabbitmq_version}) as Definitions
 }
 
+const listArgumentOwners = (definitions: JsonObject) =>
+  ['queues', 'exchanges', 'bindings'].flatMap((category) => getItems(definitions, category))
+
+const describeOwner = ({name, source, destination, vhost}: JsonObject) =>
+  `${name === undefined ? `the binding of '${source}' to '${destination}'` : `'${name}'`}${vhost ? ` in vhost '${vhost}'` : ''}`
+
+/** Warns of each object in a file that is about to be written whose arguments the API could not restore. */
+export function warnOfUnwritable(client: HttpClient, definitions: JsonObject): void {
+  for (const item of listArgumentOwners(definitions)) {
+    const reason = describeUnwritable(item.arguments)
+    if (reason) client.warn(`these definitions cannot restore ${describeOwner(item)}: ${reason}.`)
+  }
+}
+
+/** Serializes an export. As in RabbitMQ's own, a null argument becomes text, because null would fail the whole import. */
+export function serializeExport(client: HttpClient, definitions: JsonObject): Promise<string> {
+  warnOfUnwritable(client, definitions)
+  return stringify(withNullsAsText(definitions))
+}
+
 /**
  * Selects the definitions of one virtual host. A file that was exported from a single virtual host has no `vhosts`
  * list, and its items name no virtual host or the one they were exported from, so all of them are assigned to `vhost`.
@@ -137,12 +158,23 @@ export async function importAll(client: HttpClient, file: JsonObject): Promise<v
  *
  * @param newVhosts the virtual hosts of the definitions that do not exist yet
  * @throws UnsupportedFeature (69) if the broker would reject or ignore a part of the definitions
+ * @throws NothingChanged (65) for a null argument
  */
 export async function assertImportable(
   client: HttpClient,
   definitions: JsonObject,
   newVhosts = getItems(definitions, 'vhosts'),
 ): Promise<void> {
+  for (const item of listArgumentOwners(definitions)) {
+    const reason = describeUnwritable(item.arguments)
+    const name = findAmbiguousEntry(item.arguments)
+    if (findNullEntry(item.arguments) !== undefined)
+      throw new NothingChanged(`in ${describeOwner(item)}, ${reason}.`, 'dataError')
+    if (reason || name !== undefined)
+      client.warn(
+        `${describeOwner(item)} is imported with text, although ${reason ?? `the argument '${name}' may stand for null`}.`,
+      )
+  }
   const newItems = (category: string) => (category === 'vhosts' ? newVhosts : getItems(definitions, category))
   const names = Object.keys(identityFields).flatMap((category) =>
     newItems(category).flatMap((item) => listItemFeatures(category, item)),
@@ -205,7 +237,7 @@ export const getItems = (definitions: JsonObject, category: string): JsonObject[
  * category that is absent from the export counts as changed.
  */
 export async function isAlreadyImported(client: HttpClient, definitions: JsonObject): Promise<boolean> {
-  const exported = await exportAll(client)
+  const exported = withNullsAsText(await exportAll(client))
   return Object.entries(repairOperatorPolicies(definitions)).every(([category, items]) => {
     // Other fields describe the export, such as `rabbit_version`.
     if (!Object.hasOwn(identityFields, category)) return !Array.isArray(items) || items.length === 0

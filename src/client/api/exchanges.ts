@@ -2,6 +2,7 @@ import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {type HttpClient, path} from '../http/client.js'
+import {assertWritable} from '../table_values.js'
 import {ExchangeNotFound, ignoreNotFound} from './broker_errors.js'
 import * as deletionMarks from './deletion_marks.js'
 import * as session from './session.js'
@@ -110,6 +111,7 @@ export async function declare(
   exchange: ExchangeDeclaration,
 ): Promise<void> {
   session.assertNoNewline(name)
+  assertWritable(exchange.arguments)
   const explainError = async (error: unknown) => {
     if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
     throw await session.withPermissionHint(client, vhost, error)

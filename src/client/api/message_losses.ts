@@ -1,5 +1,6 @@
 import {Float} from '../../lib/float.js'
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
+import {findAmbiguousEntry, isBinary} from '../table_values.js'
 import type {Message, MessageProperties, ReceivedMessage} from './messages.js'
 
 /**
@@ -8,8 +9,7 @@ import type {Message, MessageProperties, ReceivedMessage} from './messages.js'
  */
 const describeUnpublishable = (value: Json): string | undefined => {
   if (value === null || value === 'undefined') return 'is null, or the text undefined'
-  const isBinary = typeof value === 'string' && value.startsWith('Not UTF-8, base64 is: ')
-  return isBinary ? 'contains binary data' : undefined
+  return isBinary(value) ? 'contains binary data' : undefined
 }
 
 /**
@@ -81,3 +81,14 @@ export async function findRestoreBlocker(
 /** Returns the properties of a message as an object. The API returns an empty array if there are none. */
 export const getProperties = ({properties}: Pick<Message, 'properties'>): MessageProperties =>
   Array.isArray(properties) ? {} : (properties as MessageProperties)
+
+/** Returns a function that warns once of a header that may be null. A message cannot be read twice to find out. */
+export function createNullHeaderWarner(warn: (warning: string) => void): (messages: readonly Message[]) => void {
+  let name: string | undefined
+  return (messages) => {
+    if (name !== undefined) return
+    for (const message of messages) name ??= findAmbiguousEntry(getProperties(message).headers)
+    if (name !== undefined)
+      warn(`a value in the header '${name}' is null, or the text undefined: both are shown as undefined.`)
+  }
+}

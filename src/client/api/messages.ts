@@ -2,6 +2,7 @@ import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../lib/errors.j
 import type {Json, JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {validateList, validateObject} from '../http/validate.js'
+import {assertWritable} from '../table_values.js'
 import {ExchangeNotFound} from './broker_errors.js'
 import * as nodes from './nodes.js'
 import {describeOutage} from './queue_counts.js'
@@ -46,6 +47,7 @@ export interface ReceivedMessage extends Message {
  *   it was not confirmed and may have been published, (77) if the user lacks permissions
  */
 export async function publish(client: HttpClient, vhost: string, {exchange, ...message}: Message): Promise<boolean> {
+  assertWritable((message.properties as MessageProperties).headers, 'header')
   try {
     const requestPath = path`/exchanges/${vhost}/${exchange || 'amq.default'}/publish`
     const {value, source} = await client.postAndRead(requestPath, message)

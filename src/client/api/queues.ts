@@ -2,6 +2,7 @@ import {HttpError, ignoreStatus, ToolError, translateStatus} from '../../lib/err
 import {formatList, selectPlural} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ChangeOutcome} from '../http/unknown_outcomes.js'
+import {assertWritable} from '../table_values.js'
 import {AmqpError, ignoreNotFound, QueueNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
@@ -202,6 +203,7 @@ export async function declare(
   queue: QueueDeclaration,
 ): Promise<number> {
   session.assertNoNewline(name)
+  assertWritable(queue.arguments)
   await assertSupported(client, listQueueFeatures(queue.arguments))
   try {
     return await client.put(path`/queues/${vhost}/${name}`, queue)

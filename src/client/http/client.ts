@@ -2,15 +2,17 @@ import {
   HttpError,
   InvalidName,
   ignoreError,
+  ignoreStatus,
   isTransient,
   ToolError,
   UnexpectedResponse,
   UnknownOutcome,
 } from '../../lib/errors.js'
-import {parse, smallJsonLength, stringify} from '../../lib/json.js'
+import {type Json, parse, smallJsonLength, stringify} from '../../lib/json.js'
 import {findUnsupportedError, listFeaturesOfPath, supports} from '../capabilities.js'
 import {collectionDelayMs, emissionIntervalMs, readsStatistics} from '../data_sources.js'
 import {normalizeResponse} from '../old_responses.js'
+import {hasAmbiguousTable} from '../table_values.js'
 import type {Credentials} from './auth.js'
 import type {ChangeTracker} from './changes.js'
 import type {HttpRequest} from './endpoint.js'
@@ -254,7 +256,9 @@ export class HttpClient {
       throw new UnexpectedResponse(`${source} with more data than rmqctl can read: request fewer columns or one vhost.`)
     }
     try {
-      const value = await parse(response.text)
+      const body = (await parse(response.text)) as Json
+      const isAmbiguous = response.text.includes('"undefined"') && hasAmbiguousTable(body)
+      const value = isAmbiguous ? await this.#restoreNulls(request, body) : body
       this.#failover.checkDeadline()
       return {value: normalizeResponse(path, query?.columns, value), source}
     } catch (error) {
@@ -263,6 +267,15 @@ export class HttpClient {
       if (!/json/i.test(response.contentType)) throw toResponseError(request, response)
       throw new UnexpectedResponse(`${source} with invalid JSON.`)
     }
+  }
+
+  /** Repeats a request for Erlang terms, which unlike the API's JSON distinguish null from the text `undefined`. */
+  async #restoreNulls(request: HttpRequest, body: Json): Promise<Json> {
+    const response = await this.#sendListing({...request, headers: {accept: 'application/bert'}}).catch(
+      ignoreStatus(406),
+    )
+    const {restoreNulls} = await import('./null_values.js')
+    return restoreNulls(body, Buffer.from(response?.text ?? '', 'latin1'), (warning) => this.warn(warning))
   }
 
   async #sendListing(request: HttpRequest): Promise<HttpResponse> {

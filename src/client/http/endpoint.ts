@@ -217,7 +217,7 @@ export class Endpoint {
       headers: {
         ...headers,
         authorization: authorizationHeader(credentials),
-        accept: '*/*',
+        accept: headers?.accept ?? '*/*',
         // On loopback, compression costs more time than it saves.
         ...(method === 'GET' && !isLoopback(this.target.url.hostname) && {'accept-encoding': 'gzip'}),
         ...(body !== undefined && {'content-type': 'application/json'}),
@@ -229,8 +229,8 @@ export class Endpoint {
     const {status, header, bytes, isDirect} = await roundTrip(await this.#dispatcher, request, progress, deadline)
     const contentType = header('content-type')
     const decompressed = await this.#decompress(bytes, header('content-encoding'))
-    // RabbitMQ prints Erlang terms in Latin-1 without declaring a charset.
-    const text = decompressed.toString(/^text\/plain$/i.test(contentType) ? 'latin1' : 'utf8')
+    // RabbitMQ prints Erlang terms in Latin-1 without declaring a charset. It also preserves the bytes of binary terms.
+    const text = decompressed.toString(/^(text\/plain|application\/bert)$/i.test(contentType) ? 'latin1' : 'utf8')
     return {
       url: this.url,
       label: this.#label,

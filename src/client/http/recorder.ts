@@ -49,6 +49,8 @@ export class Recorder {
       this.requests.push(recorded)
       return this.#simulateResponse(recorded)
     }
+    // Reading a resource again in another format is not polling.
+    if (request.headers?.accept) return send()
     const url = endpoint.buildUrl(request)
     const {count = 0} = this.#sentGets.get(url) ?? {}
     if (count === 0) this.requests.push(recorded)

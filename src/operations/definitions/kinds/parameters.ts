@@ -41,8 +41,8 @@ export const parameter: Kind = {
   title: ({component, name}) => `${component} ${name}`,
   schema: parameterSchema,
   includes: ({component}) => !excludedComponents.has(String(component)),
-  normalize: ({vhost, component, name, value}) =>
-    ({vhost, component, name, value: unwrapSingleUris(value ?? {})}) as JsonObject,
+  normalize: ({vhost, component, name, value = {}}) =>
+    ({vhost, component, name, value: unwrapSingleUris(value)}) as JsonObject,
   async list(client, vhosts) {
     const liveParameters = (await parameters.list(client, vhosts)) as unknown as JsonObject[]
     return liveParameters

@@ -8,6 +8,8 @@ export interface DesiredItem extends DefinitionItem {
   isSecret: (field: string) => boolean
   /** Whether the item comes from an export, which may refer to objects that were not exported. */
   isExported: boolean
+  /** Whether the item comes from one of RabbitMQ's exports and has an argument that may stand for null. */
+  isAmbiguous?: boolean
   /** Resolves the source location, such as `orders.yaml:12`. */
   where: () => Promise<string>
   file: string

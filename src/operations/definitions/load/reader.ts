@@ -1,3 +1,4 @@
+import {findAmbiguousEntry} from '../../../client/table_values.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ProblemList} from '../../../lib/errors.js'
 import {type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
@@ -261,11 +262,15 @@ class DesiredStateBuilder {
     const desired = this.#desired
     const layer = this.#layer
     const kind = kindOf(category, raw)
-    const fromFile = layer > 0 ? mergePatch({}, raw) : raw
+    // The arguments of a binding identify it, so null is a value there.
+    const keptFields = category === 'bindings' ? ['arguments'] : []
+    const withoutRemovals = (fields: JsonObject) =>
+      layer > 0 ? mergePatch(fields, omitFields(fields, keptFields)) : fields
+    const fromFile = withoutRemovals(raw)
     const where = () => formatLocation(document, path)
     const addProblem = (message: string) => this.#addProblem(document, path, message)
     const {file} = document
-    const redactedItem = kind.normalize(layer > 0 ? mergePatch({}, provenance.redactedRaw) : provenance.redactedRaw)
+    const redactedItem = kind.normalize(withoutRemovals(provenance.redactedRaw))
     const newItem = {
       kind,
       item: kind.normalize(fromFile),
@@ -274,6 +279,7 @@ class DesiredStateBuilder {
       where,
       file,
       layer,
+      isAmbiguous: 'rabbit_version' in document.value && findAmbiguousEntry(raw.arguments) !== undefined,
       ...provenance,
     }
     const missingField = kind.identity.find((field) => newItem.item[field] === undefined)
@@ -281,7 +287,7 @@ class DesiredStateBuilder {
     const key = keyOf(kind, newItem.item)
     const existingItem = items.get(key)
     const isOverriding = existingItem !== undefined && existingItem.layer < layer
-    const desiredItem = isOverriding ? applyOverride(existingItem, newItem, raw) : newItem
+    const desiredItem = isOverriding ? applyOverride(existingItem, newItem, omitFields(raw, keptFields)) : newItem
     const {item} = desiredItem
     const problem =
       (items === desired.present ? describeMissingField(desiredItem) : undefined) ??
@@ -304,6 +310,10 @@ class DesiredStateBuilder {
     if (!desiredItem.isExported)
       for (const typo of findTypos(kind, desiredItem.redactedItem ?? item))
         desired.notes.push(`${await where()}: ${describeItem(desiredItem)}: ${typo}`)
+    if (desiredItem.isAmbiguous)
+      desired.notes.push(
+        `${await where()}: ${describeItem(desiredItem)}: undefined in an export may stand for null, but can only be created as text`,
+      )
     if (isOverriding) this.#recordOverride(desiredItem, listChangedFields(item, existingItem.item))
     else if (existingItem && toCanonicalJson(existingItem.item) !== toCanonicalJson(item)) {
       const hint = existingItem.file === file ? '' : '. To replace them, pass the later file with --override'

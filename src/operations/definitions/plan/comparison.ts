@@ -2,17 +2,20 @@ import * as overview from '../../../client/api/overview.js'
 import * as session from '../../../client/api/session.js'
 import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {findNullEntry, withNullsAsText} from '../../../client/table_values.js'
 import {ConfigError} from '../../../lib/errors.js'
+import {toCanonicalJson} from '../../../lib/json.js'
 import {listEncodings} from '../../../output/redactor.js'
 import type {Selection} from '../../recreate/recovery.js'
 import {kinds} from '../kinds/index.js'
+import {keyOf} from '../kinds/kind.js'
 import type {Difference} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
 import {type LoadOptions, loadDesiredState} from '../load/reader.js'
 import {addEffects} from './effects.js'
 import {ItemFilter} from './item_filter.js'
-import {fetchLiveState} from './live_state.js'
+import {fetchLiveState, type LiveState} from './live_state.js'
 import type {PruneOptions} from './plan.js'
 import {type Change, createPlan, type Plan} from './plan.js'
 import {addShovelEffects} from './shovel_effects.js'
@@ -106,10 +109,24 @@ async function fetchPlan(client: HttpClient, desired: DesiredState, options: Pru
   const comparedKinds = kinds.filter((kind) => categories.has(kind.category) && filter.matchesKind(kind))
   const live = await fetchLiveState(client, comparedKinds, desired.vhosts)
   const [caller, nodeVersions] = await Promise.all([session.whoami(client), versions.list(client)])
-  return createPlan(desired, live, {
+  return createPlan(withLiveNulls(desired, live), live, {
     ...options,
     username: caller.name,
     versions: nodeVersions,
     isSelected: filter.matches,
   })
+}
+
+/** An export has the text `undefined` for a null argument, so its item stands for the live objects with either value. */
+function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
+  const present = new Map(desired.present)
+  for (const {kind, item} of live.list()) {
+    if (findNullEntry(item.arguments) === undefined) continue
+    const exported = withNullsAsText(item)
+    const entry = desired.present.get(keyOf(kind, exported))
+    if (!entry?.isAmbiguous || toCanonicalJson(entry.item.arguments) !== toCanonicalJson(exported.arguments)) continue
+    if (!live.find(kind, exported)) present.delete(keyOf(kind, exported))
+    present.set(keyOf(kind, item), {...entry, item: {...entry.item, arguments: item.arguments ?? {}}})
+  }
+  return {...desired, present}
 }

@@ -2,7 +2,6 @@ import * as clients from '../../../client/api/clients.js'
 import type {PolicyRules} from '../../../client/api/effective_policy.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import * as federation from '../../../client/api/federation.js'
-import {findUnpublishableHeaders} from '../../../client/api/message_losses.js'
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions.js'
 import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
@@ -12,6 +11,7 @@ import * as session from '../../../client/api/session.js'
 import {hasRates} from '../../../client/api/statistics.js'
 import {listWithUnknownBindings} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {describeUnwritable} from '../../../client/table_values.js'
 import {clock} from '../../../lib/clock.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors.js'
@@ -201,9 +201,10 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
     if (change.kind === exchange && alternateExchanges.has(change.item.name))
       risks.push('messages routed during the replacement may be lost, because it is an alternate exchange')
     else if (await mayHavePublishers(change)) risks.push('messages published during the replacement may be lost')
-    for (const liveBinding of change.bindings ?? [])
-      for (const [argument, reason] of findUnpublishableHeaders(liveBinding.arguments as JsonObject))
-        risks.push(`a binding cannot be restored exactly, because its argument '${argument}' ${reason}`)
+    for (const liveBinding of change.bindings ?? []) {
+      const reason = describeUnwritable(liveBinding.arguments)
+      if (reason) change.objection ??= `a binding from '${liveBinding.source}' cannot be restored: ${reason}`
+    }
     if (change.kind === queue && change.blockedUsers && expiringQueues.has(String(change.item.name)))
       risks.push('it may expire with its messages and bindings while its clients are blocked')
     const overflow = await findRequeueOverflow(client, change, limits, startedAt)

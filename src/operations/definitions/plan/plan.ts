@@ -1,6 +1,7 @@
 import type {Count} from '../../../client/api/queue_counts.js'
 import {listItemFeatures} from '../../../client/api/required_features.js'
 import {describeMissing} from '../../../client/capabilities.js'
+import {describeUnwritable} from '../../../client/table_values.js'
 import {isObject, type JsonObject} from '../../../lib/json.js'
 import type {BehaviourChange} from '../../behaviour/change.js'
 import type {EffectiveSettings} from '../../behaviour/settings.js'
@@ -202,6 +203,8 @@ function planChange(
   const live = state.find(kind, item)
   const features = kind.listFeatures?.(item, live) ?? listItemFeatures(kind.category, toDefinition(kind, item))
   const objection = [
+    // A rollback would have to declare the live object again.
+    describeUnwritable(item.arguments) ?? describeUnwritable(live?.arguments),
     ...features.map((feature) => describeMissing(versions, feature)),
     ...versions.map((version) => kind.findObjection?.(item, live, version)),
   ].find((reason) => reason !== undefined)

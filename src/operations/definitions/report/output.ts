@@ -1,4 +1,6 @@
-import type {Row} from '../../../lib/erlang/term.js'
+import {replaceValue} from '../../../client/table_values.js'
+import {atom, type Row} from '../../../lib/erlang/term.js'
+import type {Json} from '../../../lib/json.js'
 import {green, red, yellow} from '../../../output/colors.js'
 import {fromJson} from '../../../output/columns.js'
 import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdown.js'
@@ -31,7 +33,8 @@ export function renderPlan(
   return {
     text: lines.map((line) => `${line}\n`).join(''),
     markdown: formatPlanMarkdown(cluster, groups, summary, failures),
-    object: fromJson(report.toPlanJson(cluster, plan)),
+    // Formatters print `nil` as null, and `null` as an empty string.
+    object: fromJson(replaceValue(report.toPlanJson(cluster, plan), null, atom('nil') as unknown as Json)),
     rows: [...plan.recoveries.map(toRecoveryRow), ...plan.changes.map(toRow), ...failures.map(toFailureRow)],
     isRedacted: true,
   }

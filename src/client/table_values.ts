@@ -1,0 +1,73 @@
+/**
+ * AMQP tables, such as arguments and headers, can hold values that the management API cannot write: null (`void`), which
+ * its JSON has as the string `undefined`, and bytes that are not UTF-8, which it describes in a string. See `amqp_table`
+ * and `to_amqp_table` in rabbit_misc.erl.
+ */
+
+import {ToolError} from '../lib/errors.js'
+import {isObject, type Json, type JsonObject} from '../lib/json.js'
+
+const tableFields = ['arguments', 'client_properties']
+
+const listChildren = (value: Json) => (Array.isArray(value) || isObject(value) ? Object.values<Json>(value) : [])
+
+const contains = (value: Json, isMatch: (value: Json) => boolean): boolean =>
+  isMatch(value) || listChildren(value).some((child) => contains(child, isMatch))
+
+const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): string | undefined =>
+  Object.entries(table ?? {}).find(([name, value]) => !isUndefinedType(name, value) && contains(value, isMatch))?.[0]
+
+/** A queue type is always a string. */
+const isUndefinedType = (name: string, value: Json) => name === 'x-queue-type' && value === 'undefined'
+
+/** Returns the name of an entry with the string `undefined`, which stands either for itself or for null. */
+export const findAmbiguousEntry = (table: Json | undefined) => findEntry(table, (value) => value === 'undefined')
+
+/** Returns the name of an entry that is or contains null. */
+export const findNullEntry = (table: Json | undefined) => findEntry(table, (value) => value === null)
+
+/** Whether a value is the API's description of bytes that are not UTF-8. */
+export const isBinary = (value: Json) => typeof value === 'string' && value.startsWith('Not UTF-8, base64 is: ')
+
+/** Returns, as a clause, why the API cannot write a table, or `undefined` if it can. */
+export function describeUnwritable(table: Json | undefined, noun = 'argument'): string | undefined {
+  const nullName = findNullEntry(table)
+  const name = nullName ?? findEntry(table, isBinary)
+  if (name === undefined) return undefined
+  return `the ${noun} '${name}' is ${name === nullName ? 'null' : 'binary'}, which only an AMQP client can set`
+}
+
+/** @throws ToolError (65) if the API cannot write a table */
+export function assertWritable(table: Json | undefined, noun?: string): void {
+  const reason = describeUnwritable(table, noun)
+  if (reason) throw new ToolError(`${reason}.`, 'dataError')
+}
+
+/** Returns a copy of a value with `to` in place of every `from`. */
+export function replaceValue(value: Json, from: Json, to: Json): Json {
+  if (Array.isArray(value)) return value.map((item) => replaceValue(item, from, to))
+  if (!isObject(value)) return value === from ? to : value
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, replaceValue(item, from, to)]))
+}
+
+/** Returns a copy of a response in which `replace` has replaced each table. The value of a parameter has none. */
+export function mapTables(value: Json, replace: (table: Json, owner: JsonObject) => Json): Json {
+  if (Array.isArray(value)) return value.map((item) => mapTables(item, replace))
+  if (!isObject(value) || 'value' in value) return value
+  const mapField = (name: string, field: Json) =>
+    tableFields.includes(name) ? replace(field, value) : mapTables(field, replace)
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, mapField(name, field)]))
+}
+
+/** Whether a response has a table with an ambiguous entry. */
+export const hasAmbiguousTable = (body: Json): boolean =>
+  isObject(body)
+    ? !('value' in body) &&
+      Object.entries(body).some(([name, field]) =>
+        tableFields.includes(name) ? findAmbiguousEntry(field) !== undefined : hasAmbiguousTable(field),
+      )
+    : listChildren(body).some(hasAmbiguousTable)
+
+/** Returns an object with its tables as the API's JSON and RabbitMQ's exports have them. */
+export const withNullsAsText = (value: JsonObject) =>
+  mapTables(value, (table) => replaceValue(table, null, 'undefined')) as JsonObject
