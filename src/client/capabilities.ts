@@ -306,6 +306,12 @@ const capabilities = {
   globalPrefetchOnQuorumQueues: {since: '4.3', source: 'seen on 4.3.6'},
   /** Quorum queues have 32 priorities, which they follow strictly. */
   strictQuorumPriorities: {since: '4.3', source: 'release notes of 4.3.0'},
+  /** A policy or an argument can set the consumer timeout of a queue. */
+  queueConsumerTimeout: {since: '3.12', source: 'rabbit_policies.erl'},
+  /** Streams have Bloom filters of a configurable size. */
+  streamFilterSize: {since: '3.13', source: 'rabbit_amqqueue.erl'},
+  /** Quorum queues can delay redeliveries, and time out disconnected consumers. */
+  quorumRedeliverySettings: {since: '4.3', source: 'rabbit_quorum_queue.erl'},
   /** The consumer timeout also applies to classic queues. */
   classicConsumerTimeout: {before: '4.3', source: 'release notes of 4.3.0'},
   /** Connections are listed without statistics too. */

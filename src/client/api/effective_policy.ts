@@ -189,14 +189,14 @@ const applyToByQueueType: Partial<Record<string, string>> = {
 
 /**
  * Merges the definitions of a policy and an operator policy. If both set a limit, the stricter one applies, and for
- * `target-group-size` the larger value. For other settings, the operator policy takes precedence.
+ * a minimum the larger value. For other settings, the operator policy takes precedence.
  */
 export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinition: JsonObject): JsonObject {
   const mergedEntries = Object.entries(operatorDefinition).map(([name, limit]): [string, Json] => {
     const value = policyDefinition[name]
     if (value === undefined) return [name, limit]
     // From 4.0 on a negative delivery limit means unlimited.
-    const prefersLarger = name === 'target-group-size' || (name === 'delivery-limit' && [value, limit].some(isNegative))
+    const prefersLarger = higherWinsSettings.has(name) || (name === 'delivery-limit' && [value, limit].some(isNegative))
     if (!prefersLarger && !lowerWinsSettings.has(name)) return [name, limit]
     return [name, Number(value) > Number(limit) === prefersLarger ? value : limit]
   })
@@ -205,7 +205,9 @@ export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinitio
 
 const isNegative = (value: Json) => Number(value) < 0
 
+const higherWinsSettings = new Set(['target-group-size', 'delayed-retry-min'])
 const lowerWinsSettings = new Set([
+  'delayed-retry-max',
   'message-ttl',
   'expires',
   'max-length',

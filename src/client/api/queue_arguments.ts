@@ -1,5 +1,5 @@
 import type {JsonObject} from '../../lib/json.js'
-import {supports} from '../capabilities.js'
+import {type Capability, supports} from '../capabilities.js'
 
 /** Arguments that classic queues support and quorum queues reject (3.10.8 to 4.3.6). */
 export const classicArguments = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator']
@@ -46,3 +46,13 @@ export function listRejectedArguments(type: string, args: JsonObject, version: s
   const isClassicQueueV1 = (name: string) => name === 'x-queue-version' && Number(args[name]) === 1
   return Object.keys(args).filter((name) => rejectedSince43[type]?.includes(name) || isClassicQueueV1(name))
 }
+
+const capabilitiesBySetting: readonly [RegExp, Capability][] = [
+  [/^(x-)?consumer-timeout$/, 'queueConsumerTimeout'],
+  [/^(x-)?stream-filter-size-bytes$/, 'streamFilterSize'],
+  [/^(x-)?(delayed-retry-(type|min|max)|consumer-disconnected-timeout)$/, 'quorumRedeliverySettings'],
+]
+
+/** Whether a setting is newer than a RabbitMQ version, which ignores it as an argument and rejects it in a policy. */
+export const isNewerSetting = (name: string, version: string): boolean =>
+  capabilitiesBySetting.some(([pattern, capability]) => !supports(version, capability) && pattern.test(name))

@@ -29,6 +29,10 @@ const sharedSettings = {
   'dead-letter-strategy': oneOf('at-most-once', 'at-least-once'),
   'delivery-limit': {type: 'integer'},
   'consumer-timeout': {...atLeast(0), description: 'In milliseconds'},
+  'consumer-disconnected-timeout': {...atLeast(0), description: 'In milliseconds; from RabbitMQ 4.3 on'},
+  'delayed-retry-type': {...oneOf('all', 'failed', 'returned', 'disabled'), description: 'From RabbitMQ 4.3 on'},
+  'delayed-retry-min': {...atLeast(0), description: 'In milliseconds; from RabbitMQ 4.3 on'},
+  'delayed-retry-max': {...atLeast(0), description: 'In milliseconds; from RabbitMQ 4.3 on'},
   'queue-leader-locator': oneOf(...leaderLocators),
   'queue-master-locator': stringSchema,
   'queue-mode': oneOf('default', 'lazy'),
@@ -54,8 +58,11 @@ export const policySettings = {
   'ha-promote-on-failure': oneOf('always', 'when-synced'),
 }
 
-/** The keys that an operator policy accepts: the `operator_policy_validator` entries of RabbitMQ 4.2. */
+/** The keys that an operator policy accepts: the `operator_policy_validator` entries of RabbitMQ 4.3. */
 export const operatorPolicyKeys: readonly (keyof typeof policySettings)[] = [
+  'delayed-retry-max',
+  'delayed-retry-min',
+  'delayed-retry-type',
   'delivery-limit',
   'expires',
   'max-in-memory-bytes',

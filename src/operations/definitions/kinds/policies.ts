@@ -1,5 +1,6 @@
 import type {PolicyRules} from '../../../client/api/effective_policy.js'
 import * as policies from '../../../client/api/policies.js'
+import {isNewerSetting} from '../../../client/api/queue_arguments.js'
 import {supports} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
@@ -25,6 +26,8 @@ function createPolicyOperations(kind: policies.PolicyKind) {
       return livePolicies.map((livePolicy) => normalize(livePolicy as unknown as JsonObject))
     },
     findObjection({definition}: JsonObject, _live: unknown, version: string) {
+      const newerKeys = Object.keys(toMap(definition)).filter((key) => isNewerSetting(key, version))
+      if (newerKeys.length > 0) return `RabbitMQ ${version} rejects ${newerKeys.join(', ')}`
       const mirroringKeys = Object.keys(toMap(definition)).filter((key) => key.startsWith('ha-'))
       if (mirroringKeys.length === 0 || supports(version, 'mirroring')) return undefined
       return `RabbitMQ ${version} has no mirrored queues and rejects ${mirroringKeys.join(', ')}`

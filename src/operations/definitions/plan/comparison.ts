@@ -1,4 +1,5 @@
 import * as overview from '../../../client/api/overview.js'
+import {isNewerSetting} from '../../../client/api/queue_arguments.js'
 import * as session from '../../../client/api/session.js'
 import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -7,7 +8,7 @@ import {ConfigError} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import {listEncodings} from '../../../output/redactor.js'
 import type {Selection} from '../../recreate/recovery.js'
-import {kinds} from '../kinds/index.js'
+import {kinds, queue} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import type {Difference} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
@@ -96,10 +97,17 @@ export class Comparison {
     const shovelNotes = await addShovelEffects(client, listedItems, plan.changes)
     const {recoveries, notes: journalNotes} = await planRecoveries(client, listedItems, plan, options.selection)
     plan.recoveries = recoveries
-    const notes = [...new Set([...desired.notes, ...shovelNotes, ...journalNotes])]
+    const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
+    const notes = [...new Set([...desired.notes, ...argumentNotes, ...shovelNotes, ...journalNotes])]
     return new Comparison(cluster, plan, desired.secrets, notes, replan, excludedChanges)
   }
 }
+
+const describeIgnoredArguments = ({changes}: Plan, version: string): string[] =>
+  changes
+    .flatMap(({kind, action, item}) => (kind === queue && action !== 'delete' ? Object.keys(item.arguments ?? {}) : []))
+    .filter((name) => isNewerSetting(name, version))
+    .map((name) => `the queue argument ${name} has no effect on RabbitMQ ${version}`)
 
 async function fetchPlan(client: HttpClient, desired: DesiredState, options: PruneOptions, filter: ItemFilter) {
   const categories = new Set([

@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {
+  mergeDefinitions,
   type PolicyTarget,
   resolveEffectivePolicy,
   resolvePossiblePolicies,
@@ -99,4 +100,9 @@ describe('the effective policy', () => {
     expect(possible(all)).toEqual(['odd', 'next'])
     expect(possible(all.slice(0, 1))).toEqual(['odd', undefined])
   })
+})
+
+it('merges the retry delays of a policy and an operator policy into the narrower range', () => {
+  const narrow = {'delayed-retry-min': 5, 'delayed-retry-max': 6}
+  expect(mergeDefinitions(narrow, {'delayed-retry-min': 1, 'delayed-retry-max': 9})).toEqual(narrow)
 })
