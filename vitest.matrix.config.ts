@@ -20,6 +20,8 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/migration_behaviour': ['3.13.7'],
   'safety/migration_tenants': ['4.2.5'],
   'safety/doctor': ['3.13.7', '4.2.5'],
+  'safety/dumps': ['3.13.7', '4.2.5', '4.3'],
+  'safety/null_arguments': ['3.13.7', '4.2.5', '4.3'],
   'safety/interrupted_requests': ['4.2.5'],
   'safety/failed_operations': ['3.13.7', '4.2.5'],
   'safety/faults': ['4.2.5'],

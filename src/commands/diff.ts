@@ -5,7 +5,8 @@ import {vhost} from '../cli/parser/flags.js'
 import {resolveCluster} from '../config/clusters.js'
 import {connect} from '../config/connect.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {toExport} from '../operations/definitions/apply/undo.js'
+import {groupByCategory, toExport} from '../operations/definitions/apply/undo.js'
+import {kinds} from '../operations/definitions/kinds/index.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
@@ -74,7 +75,8 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const settings = await resolveCluster(flags.from, {...flags, vhost: undefined, node: undefined}, this.context)
     const source = connect(this.io, settings, {idleMs: 0})
     try {
-      const definitions = toExport('', await fetchUserDefinedItems(source, explicitVhost))
+      const items = await fetchUserDefinedItems(source, explicitVhost)
+      const definitions = {rmqctl: {covers_vhosts: true}, ...groupByCategory([], kinds), ...toExport('', items)}
       const desired = await toDesiredState(source.url, definitions, options)
       const scope = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
       return await Comparison.fromDesiredState(client, desired, scope, new ItemFilter(flags.only))

@@ -60,7 +60,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const more = omitted.length > names.length ? [`${omitted.length - names.length} more`] : []
     if (names.length > 0)
       this.io.warn(
-        `Note: temporary objects and their bindings were omitted, because clients declare them: ${[...names, ...more].join(', ')}.`,
+        `Note: temporary objects and their bindings were omitted, because they delete themselves: ${[...names, ...more].join(', ')}.`,
       )
     if (variables.length > 0)
       this.io.warn(

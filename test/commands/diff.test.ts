@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {FakeBroker} from '../helpers/fake_broker.js'
 import {mockClusters} from '../helpers/migration.js'
 import {createClassicQueue, mockBroker, mockQueueUsage} from '../helpers/provisioning.js'
 import {run, runAs} from '../helpers/run.js'
@@ -148,4 +149,59 @@ To apply this, add --replace --allow-data-loss.
     })
     expect(await run('diff', 'some.yaml', ...words)).toMatchObject({exitCode: 64})
   })
+})
+
+describe.each(['diff', 'apply --dry-run'])('%s of a plan that would fail', (line) => {
+  it.each(['string', 'markdown', 'json', 'yaml', 'table', 'csv', 'erlang'])(
+    'has the reason in the %s plan',
+    async (formatter) => {
+      new FakeBroker().on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['management']}])
+      const file = writeDefinitionsFile('policies: [{name: p, pattern: a, definition: {max-length: 5}}]')
+      const outcome = await run(...line.split(' '), '--quiet', '--formatter', formatter, file)
+      expect(outcome).toMatchObject({exitCode: 77, stdout: expect.stringContaining('policymaker')})
+    },
+  )
+
+  it('exits with 2 if the broker would reject a change', async () => {
+    new FakeBroker()
+    const file = writeDefinitionsFile('policies: [{name: p, pattern: a, definition: {ha-mode: all}}]')
+    expect(await run(...line.split(' '), file)).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('would fail'),
+    })
+  })
+
+  it('redacts referenced values in the reason', async () => {
+    const broker = new FakeBroker()
+    broker.addExchange('north-jobs', 'headers')
+    broker.bind('north-jobs', 'a', '', {arguments: {tenant: null}})
+    const file = writeDefinitionsFile("exchanges: [{name: '${env:REGION}-jobs', type: topic}]")
+    const {stdout} = await runAs('rmqctl', {REGION: 'north'}, ...line.split(' '), file)
+    expect(stdout).toMatch(/would fail.*REGION}-jobs/)
+  })
+})
+
+it('diff --from finds the only queue of the target', async () => {
+  const vhosts = {'/api/vhosts': [{name: '/'}]}
+  mockClusters({blue: vhosts, green: {...vhosts, '/api/queues/%2F': [createClassicQueue('a')]}})
+  const {stdout} = await run(
+    'diff',
+    '--from',
+    'http://guest:s3cret@blue:15672',
+    '--to',
+    'http://guest:s3cret@green:15672',
+  )
+  expect(stdout).toMatch(/- queue +a/)
+})
+
+it.each([
+  ['4.2.5', true],
+  ['4.3.6', false],
+])('diff reports the queue arguments that RabbitMQ %s ignores', async (version, isIgnored) => {
+  new FakeBroker(version)
+  const {stderr} = await run(
+    'diff',
+    writeDefinitionsFile('queues: [{name: a, type: quorum, arguments: {x-delayed-retry-min: 5}}]'),
+  )
+  expect(stderr.includes('x-delayed-retry-min has no effect')).toBe(isIgnored)
 })

@@ -27,6 +27,23 @@ describe('dump', () => {
     expect(broker.writes).toEqual([])
   })
 
+  it.each(['src-delete-after', 'delete-after', 'src-delete-after-duration'])(
+    'reports and omits a shovel with %s',
+    async (key) => {
+      broker.shovels.set('once', {[key]: 60})
+      expect(await run('dump')).toMatchObject({
+        stdout: expect.not.stringContaining('once'),
+        stderr: expect.stringContaining('shovel once'),
+      })
+    },
+  )
+
+  it('does not cover a virtual host that is created while it runs', async () => {
+    const responses = [[{name: '/'}]]
+    broker.on(/^GET \/vhosts$/, () => [200, responses.pop() ?? [{name: '/'}, {name: 'new'}]])
+    expect(JSON.parse((await run('dump', '--formatter', 'json')).stdout).vhosts).toMatchObject([{name: '/'}])
+  })
+
   it('exits with 77 and prints nothing if the broker refuses access', async () => {
     broker.on(/^GET \/vhosts/, () => accessRefused)
     expect(await run('dump')).toMatchObject({exitCode: 77, stdout: ''})

@@ -447,7 +447,7 @@ describe('dump', () => {
       const channel = await client.createChannel()
       const {queue} = await channel.assertQueue('', {durable: true, exclusive: false})
       await channel.bindQueue(queue, 'amq.topic', 'orders.#')
-      expect((await rmqctl('dump', '-p', vhost)).stdout).not.toContain('bindings')
+      expect((await rmqctl('dump', '-p', vhost)).stdout).toContain('bindings: []')
     } finally {
       await client.close()
     }

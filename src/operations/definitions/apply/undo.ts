@@ -60,9 +60,17 @@ export const toExport = (version: string, items: readonly DefinitionItem[]): Jso
   ...groupByCategory(items.map(({kind, item}) => [kind.category, toDefinition(kind, item)])),
 })
 
-/** Groups items into the top-level lists of a definitions file. Empty categories are omitted. */
-export function groupByCategory(items: readonly (readonly [Category, JsonObject])[]): JsonObject {
+/**
+ * Groups items into the top-level lists of a definitions file.
+ *
+ * @param listedKinds the kinds that get a list even if it is empty
+ */
+export function groupByCategory(
+  items: readonly (readonly [Category, JsonObject])[],
+  listedKinds: readonly Kind[] = [],
+): JsonObject {
   const lists: Partial<Record<Category, JsonObject[]>> = {}
+  for (const {category} of listedKinds) lists[category] = []
   for (const [category] of items) lists[category] = []
   for (const [category, item] of items) lists[category]?.push(item)
   return Object.fromEntries(categories.flatMap((category) => (lists[category] ? [[category, lists[category]]] : [])))

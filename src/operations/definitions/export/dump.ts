@@ -1,10 +1,12 @@
 import {createHash, randomUUID} from 'node:crypto'
+import {VhostNotFound} from '../../../client/api/broker_errors.js'
 import {assertAllBindingsListed} from '../../../client/api/unavailable_queues.js'
+import {nodeSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import {groupByCategory} from '../apply/undo.js'
-import {binding, byKindAndName, exchange, kinds, queue, user, vhost} from '../kinds/index.js'
+import {binding, byKindAndName, exchange, kinds, queue, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {mapScalars} from '../kinds/values.js'
 import {mayContainSecrets} from '../load/secrets.js'
@@ -13,7 +15,7 @@ import {escapeReferences, InterpolatedString} from './serialize.js'
 
 export interface DumpResult {
   definitions: JsonObject
-  /** Queues and exchanges that were omitted because they are auto-delete or expire. */
+  /** The queues, exchanges and shovels that were omitted because they delete themselves. */
   omitted: DefinitionItem[]
   /** The variables that stand for secrets. */
   variables: string[]
@@ -21,18 +23,25 @@ export interface DumpResult {
 
 /**
  * Reads the broker's definitions as a starting point for a definitions file: without built-in objects and default
- * values, and with references in place of secrets.
+ * values, and with references in place of secrets. Every type that was read has a list, even an empty one.
  *
  * @param onlyVhost the only virtual host to dump; its items then omit `vhost`
+ * @throws VhostNotFound (65)
  */
 export async function dump(client: HttpClient, onlyVhost?: string): Promise<DumpResult> {
   const vhosts = onlyVhost === undefined ? await listVhostNames(client) : [onlyVhost]
   const live = await fetchLiveState(client, kinds, vhosts)
+  if (onlyVhost !== undefined && !live.find(vhost, {name: onlyVhost})) throw new VhostNotFound(onlyVhost)
   await assertAllBindingsListed(client, vhosts)
+  const hasTopicPermissions = await nodeSupports(client, 'topicPermissions')
+  const dumpedKinds = kinds.filter(
+    (kind) => (onlyVhost === undefined || isInVhost(kind)) && (kind !== topicPermission || hasTopicPermissions),
+  )
   const references = new ReferenceFactory()
   const liveItems = live
     .list()
-    .filter(({kind}) => onlyVhost === undefined || isInVhost(kind))
+    // The contents of a virtual host that has just been created were not read.
+    .filter(({kind, item}) => dumpedKinds.includes(kind) && (kind !== vhost || vhosts.includes(String(item.name))))
     .sort(byKindAndName)
   const items = liveItems
     .filter(({kind, item}) => isUserDefined(kind, item, live))
@@ -43,10 +52,13 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
       return [kind.category, isVhostOmitted ? fields : {...fields, vhost: vhostName}] as const
     })
   return {
-    definitions: {...(onlyVhost !== undefined && {rmqctl: {vhost: onlyVhost}}), ...groupByCategory(items)},
+    definitions: {
+      rmqctl: onlyVhost === undefined ? {covers_vhosts: true} : {vhost: onlyVhost},
+      ...groupByCategory(items, dumpedKinds),
+    },
     variables: references.variables,
-    omitted: liveItems.filter(
-      ({kind, item}) => (kind === queue || kind === exchange) && isSelfDeleting(item) && !kind.isBuiltIn?.(item),
+    omitted: liveItems.filter(({kind, item}) =>
+      kind.isBuiltIn?.(item) ? item.component === 'shovel' : isSelfDeleting(item),
     ),
   }
 }
@@ -99,8 +111,10 @@ function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFacto
 
 /** Removes optional fields that have their default value, and puts the name first. */
 function withoutDefaults(kind: Kind, item: JsonObject): JsonObject {
+  // Omitted tags and limits are unmanaged, not empty.
+  const keptFields = [...(kind.schema.required as string[]), 'tags', 'limits']
   const isNeeded = ([name, value]: readonly [string, Json]) =>
-    (kind.schema.required as string[]).includes(name) || !isDefaultValue(kind, name, value)
+    keptFields.includes(name) || !isDefaultValue(kind, name, value)
   return Object.fromEntries(
     Object.entries(item.name === undefined ? item : {name: item.name, ...item}).filter(isNeeded),
   )

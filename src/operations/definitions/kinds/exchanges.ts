@@ -49,7 +49,8 @@ export const exchange: FindableKind = {
     return liveExchange && exchange.normalize({...liveExchange, vhost: vhost ?? ''})
   },
   isBuiltIn: ({name}) => name === '' || String(name).startsWith('amq.'),
-  isExemptFromPrune: ({internal, auto_delete}) => internal === true || auto_delete === true,
+  isExemptFromPrune: ({internal, auto_delete, arguments: args}) =>
+    internal === true || auto_delete === true || 'x-internal-purpose' in toMap(args),
   isImportable: true,
   create: (client, {vhost, name, ...declaration}) =>
     exchanges.declare(client, String(vhost), String(name), declaration as unknown as exchanges.ExchangeDeclaration),

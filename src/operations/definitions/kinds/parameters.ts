@@ -57,9 +57,10 @@ export const parameter: Kind = {
   remove: (client, item) => parameters.clear(client, item as unknown as parameters.Parameter),
 }
 
-/** A shovel that deletes itself after moving the existing messages is a one-off task, not desired state. */
+/** A shovel that deletes itself after a number of messages or seconds is a one-off task, not desired state. */
 const isSelfDeletingShovel = (shovel: Json | undefined) =>
-  isObject(shovel) && (shovel['src-delete-after'] ?? 'never') !== 'never'
+  isObject(shovel) &&
+  ['src-delete-after', 'delete-after', 'src-delete-after-duration'].some((key) => (shovel[key] ?? 'never') !== 'never')
 
 function set(client: HttpClient, item: JsonObject): Promise<void> {
   return parameters.set(client, item as unknown as parameters.Parameter)

@@ -96,6 +96,7 @@ export const queue: FindableKind = {
     auto_delete === true ||
     'x-expires' in toMap(args) ||
     'x-internal-purpose' in toMap(args) ||
+    String(name).startsWith('amq.') ||
     isPluginQueue(String(name)),
   findObjection({type, arguments: args}, live, version) {
     if (live?.auto_delete === true)

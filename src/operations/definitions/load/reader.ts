@@ -155,14 +155,16 @@ class DesiredStateBuilder {
     const vhost = named ?? this.options.defaultVhost
     for (const {text} of replaced) this.#desired.secrets.add(text)
     const referencesByItem = groupBy(replaced, ({path}) => path.slice(0, 2).join('\0'))
-    const {absent = {}, vhost: fileVhost} = (definitions.rmqctl as FileSettings | undefined) ?? {}
+    const {absent = {}, vhost: fileVhost, covers_vhosts} = (definitions.rmqctl as FileSettings | undefined) ?? {}
     this.#redactedVhosts.set(fileVhost, (redacted.rmqctl as FileSettings | undefined)?.vhost)
     const redactedAt = (category: Category, path: DocumentPath) =>
       withVhost(category, valueAt(redacted, path) as JsonObject, this.#redactedVhosts.get(vhost) ?? vhost)
     for (const category of categories) {
       const items = definitions[category] as JsonObject[] | undefined
+      if (items && covers_vhosts)
+        for (const {name} of (definitions.vhosts ?? []) as JsonObject[]) this.#addScope(category, String(name), owns)
       // An export has empty lists for categories that were not exported.
-      if (items?.length === 0 && !isExport) this.#addScope(category, named, owns)
+      else if (items?.length === 0 && !isExport) this.#addScope(category, named, owns)
       for (const [index, item] of (items ?? []).entries()) {
         const path = [category, index]
         await this.#addItem(this.#desired.present, document, path, category, withVhost(category, item, vhost), {
@@ -358,6 +360,7 @@ class DesiredStateBuilder {
 interface FileSettings {
   cluster?: string
   vhost?: string | undefined
+  covers_vhosts?: boolean
   owns?: {name: string} | undefined
   absent?: Partial<Record<Category, JsonObject[]>>
 }

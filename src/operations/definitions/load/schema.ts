@@ -47,6 +47,11 @@ const settingsSchema = {
   properties: {
     cluster: {type: 'string', description: 'Apply only to the cluster with this name'},
     vhost: {type: 'string', minLength: 1, description: 'Default virtual host of all items; -p overrides it'},
+    covers_vhosts: {
+      type: 'boolean',
+      description:
+        'Each list of this document is complete for every virtual host under vhosts, so --prune applies there',
+    },
     owns: {
       type: 'object',
       description: 'The part of the virtual host that these files own',
