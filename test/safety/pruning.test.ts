@@ -90,7 +90,7 @@ policies: [{vhost: prune-b, name: p, pattern: '^x', definition: {max-length: 9}}
     expect(await prune(path)).toMatchObject({exitCode: 0, deleted: ['delete policy prune-a p']})
     const file = join(filesOf({'b.yaml': 'queues: []'}), 'b.yaml')
     expect(await prune(file, '--vhost', 'prune-b')).toMatchObject({exitCode: 0, deleted: ['delete queue prune-b q']})
-    expect(await prune(file)).toEqual(nothing)
+    expect(await prune(file)).toEqual({...nothing, stderr: expect.stringContaining('queues has no effect')})
   })
 
   it('in the virtual host of the file, also for its second document', async () => {

@@ -148,14 +148,14 @@ describe('a directory', () => {
     ['b.yaml', '../other/b.yaml'],
     ['sub', '../other'],
   ])('may contain the link %s to %s only with --allow-dir', async (name, target) => {
-    write('other/b.yaml', 'queues: []')
+    write('other/b.yaml', 'users: []')
     symlinkSync(target, at(`defs/${name}`))
     expect(await run('validate', at('defs'))).toEqual(refusal('outside the given directories'))
     expect(await run('validate', at('defs'), '--allow-dir', at('other'))).toMatchObject(success)
   })
 
   it('must not be a link out of the working directory', async () => {
-    write('other/b.yaml', 'queues: []')
+    write('other/b.yaml', 'users: []')
     symlinkSync('../other', at('defs/link'))
     vi.spyOn(process, 'cwd').mockReturnValue(at('defs'))
     expect(await run('validate', at('defs/link'))).toEqual(refusal('the target of the symbolic link'))
@@ -165,7 +165,7 @@ describe('a directory', () => {
     write('defs/key', 's3cret')
     symlinkSync('defs', at('link'))
     vi.spyOn(process, 'cwd').mockReturnValue(root)
-    define('queues: []')
+    define('users: []')
     expect(await run('validate', at(path))).toMatchObject(success)
     refer('file:key')
     expect(await run('validate', at(path))).toEqual(refusal('--allow-dir'))
@@ -182,7 +182,7 @@ describe('a directory', () => {
   })
 
   it('may contain cycles', async () => {
-    define('queues: []')
+    define('users: []')
     for (const name of ['x', 'y']) symlinkSync('.', at(`defs/${name}`))
     expect(await run('validate', at('defs'))).toMatchObject(success)
   })

@@ -63,7 +63,7 @@ export const operatorPolicy: Kind = {
   access: 'administrator',
   schema: parameterSchema,
   includes: ({component}) => component === 'operator_policy',
-  normalize: ({value, ...item}) => normalize({...item, ...toMap(value)}),
+  normalize: ({vhost, name, value}) => normalize({...toMap(value), vhost, name} as JsonObject),
   toDefinition: ({vhost, name, ...value}) => ({vhost, component: 'operator_policy', name, value}) as JsonObject,
 }
 

@@ -11,6 +11,7 @@ import {isInternalItem} from '../plan/live_state.js'
 import {Access, type AccessOptions} from './access.js'
 import type {DesiredItem, DesiredState, NamePredicate} from './desired_state.js'
 import {type DefinitionsDocument, readDocuments} from './documents.js'
+import {findIgnoredFields} from './ignored_fields.js'
 import {interpolate} from './interpolation.js'
 import {describeField, describeItem, formatLocation, quote} from './naming.js'
 import {normalizeExport} from './normalize_export.js'
@@ -154,6 +155,12 @@ class DesiredStateBuilder {
     const {named, owns} = await this.#readSettings(document, definitions, isExport)
     const vhost = named ?? this.options.defaultVhost
     for (const {text} of replaced) this.#desired.secrets.add(text)
+    const addIgnoredNote = async (path: DocumentPath, hint = '') =>
+      this.#desired.notes.push(
+        `${await formatLocation(document, path)}: ${describeField(redacted, path)} has no effect${hint}`,
+      )
+    for (const path of findIgnoredFields(definitions, isExport))
+      await addIgnoredNote(path, path[0] === 'vhosts' && path[2] === 'limits' ? ': use a vhost-limits parameter' : '')
     const referencesByItem = groupBy(replaced, ({path}) => path.slice(0, 2).join('\0'))
     const {absent = {}, vhost: fileVhost, covers_vhosts} = (definitions.rmqctl as FileSettings | undefined) ?? {}
     this.#redactedVhosts.set(fileVhost, (redacted.rmqctl as FileSettings | undefined)?.vhost)
@@ -164,7 +171,10 @@ class DesiredStateBuilder {
       if (items && covers_vhosts)
         for (const {name} of (definitions.vhosts ?? []) as JsonObject[]) this.#addScope(category, String(name), owns)
       // An export has empty lists for categories that were not exported.
-      else if (items?.length === 0 && !isExport) this.#addScope(category, named, owns)
+      else if (items?.length === 0 && !isExport) {
+        if (named !== undefined || clusterWideCategories.includes(category)) this.#addScope(category, named, owns)
+        else await addIgnoredNote([category], ': an empty list needs rmqctl.vhost or --vhost')
+      }
       for (const [index, item] of (items ?? []).entries()) {
         const path = [category, index]
         await this.#addItem(this.#desired.present, document, path, category, withVhost(category, item, vhost), {
@@ -242,7 +252,6 @@ class DesiredStateBuilder {
   /** Records that a file lists all objects of a category, per virtual host unless the category is cluster-wide. */
   #addScope(category: Category, vhost: string | undefined, owns: NamePredicate | undefined): void {
     const isClusterWide = clusterWideCategories.includes(category)
-    if (!isClusterWide && vhost === undefined) return
     const key = JSON.stringify([category, isClusterWide ? null : vhost, this.#settings.owns?.name ?? null])
     if (this.#scopeKeys.has(key)) return
     this.#scopeKeys.add(key)
@@ -307,6 +316,8 @@ class DesiredStateBuilder {
       await addProblem(`${describeItem(desiredItem)} is not one of the names that rmqctl.owns allows`)
     if (isReserved || kind.isBuiltIn?.(item)) {
       desired.builtIn.push(desiredItem)
+      if (!desiredItem.isExported)
+        desired.notes.push(`${await where()}: ${describeItem(desiredItem)} has no effect: it is built in or temporary`)
       return
     }
     if (!desiredItem.isExported)

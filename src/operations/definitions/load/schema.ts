@@ -72,8 +72,8 @@ const settingsSchema = {
   },
 }
 
-/** The metadata fields that RabbitMQ adds to an export. */
-const exportMetadataFields = [
+/** The fields that say where an export comes from. */
+export const provenanceFields = [
   'rabbit_version',
   'rabbitmq_version',
   'product_name',
@@ -82,7 +82,6 @@ const exportMetadataFields = [
   'original_cluster_name',
   'original_vhost_name',
   'explanation',
-  'metadata',
 ]
 
 /** The JSON Schema of a definitions file. It is also published, for completion and validation in editors. */
@@ -94,7 +93,7 @@ export const schema = {
   properties: {
     rmqctl: settingsSchema,
     ...Object.fromEntries(categories.map((category) => [category, listSchema(category)])),
-    ...Object.fromEntries(exportMetadataFields.map((name) => [name, {description: 'Part of an export'}])),
+    ...Object.fromEntries([...provenanceFields, 'metadata'].map((name) => [name, {description: 'Part of an export'}])),
   },
   definitions: {
     vhost: {type: 'string', minLength: 1, description: 'Defaults to rmqctl.vhost'},
@@ -166,7 +165,6 @@ const typeDescriptions: Readonly<Record<string, string>> = {
 /** Messages for fields that users commonly put in the wrong place. */
 const misplacedFieldHints: Readonly<Record<string, string>> = {
   '#/absent': 'must be nested under rmqctl',
-  '#/vhosts/*/limits': 'is ignored by RabbitMQ: use a parameter with the component vhost-limits and the name limits',
 }
 
 /** Returns `undefined` for an error that only wraps a nested one. */
@@ -183,7 +181,7 @@ function describeValidationError({instanceLocation, keyword, error}: OutputUnit)
   if (keyword === 'minLength') return 'must not be empty'
   if (keyword === 'required') return `has no ${/"(.+)"/.exec(error)?.[1]}`
   if (keyword !== 'false') return undefined
-  return misplacedFieldHints[instanceLocation.replaceAll(/\d+/g, '*')] ?? 'is unknown'
+  return misplacedFieldHints[instanceLocation] ?? 'is unknown'
 }
 
 interface Subschema {

@@ -1,0 +1,50 @@
+import {getItems} from '../../../client/api/definitions.js'
+import {groupValues} from '../../../lib/collections.js'
+import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {kindOf} from '../kinds/index.js'
+import {categories, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {type DocumentPath, isEmpty, toMap} from '../kinds/values.js'
+import {provenanceFields} from './schema.js'
+
+/** Finds the fields of a valid document that have no effect. Each is reported once, for the first item that has it. */
+export function findIgnoredFields(document: JsonObject, isExport: boolean): DocumentPath[] {
+  const knownFields = ['rmqctl', ...categories, ...(isExport ? provenanceFields : [])]
+  const paths: DocumentPath[] = Object.entries(document).flatMap(([name, value]) =>
+    knownFields.includes(name) || isEmpty(value) ? [] : [[name]],
+  )
+  const {absent, covers_vhosts} = toMap(document.rmqctl)
+  if (covers_vhosts && getItems(document, 'vhosts').length === 0) paths.push(['rmqctl', 'covers_vhosts'])
+  // An export has the limits of a virtual host twice.
+  const isRepeated = ({name, limits}: JsonObject) =>
+    getItems(document, 'parameters').some(({vhost, value}) => vhost === name && isSame(toMap(value), toMap(limits)))
+  for (const category of categories) {
+    for (const [index, item] of getItems(document, category).entries())
+      for (const path of findIgnoredInItem(kindOf(category, item), item, false))
+        if (path[0] !== 'limits' || !isRepeated(item)) paths.push([category, index, ...path])
+    for (const [index, item] of getItems(toMap(absent), category).entries())
+      for (const path of findIgnoredInItem(kindOf(category, item), item, true))
+        paths.push(['rmqctl', 'absent', category, index, ...path])
+  }
+  return groupValues(paths, (path) => path.filter((segment) => typeof segment === 'string').join()).map(
+    ([first]) => first,
+  )
+}
+
+const isSame = (a: Json | undefined, b: Json | undefined) => a === b || toCanonicalJson(a) === toCanonicalJson(b)
+
+/** A field has no effect if another value gives the same object. Only the identity of an absent object counts. */
+function findIgnoredInItem(kind: Kind, item: JsonObject, isAbsent: boolean): DocumentPath[] {
+  const otherValue = '\0'
+  const evaluate = (fields: JsonObject) => (isAbsent ? keyOf(kind, kind.normalize(fields)) : kind.normalize(fields))
+  const hasNoEffect = (patch: JsonObject) => isSame(evaluate({...item, ...patch}), evaluate(item))
+  const definition = toDefinition(kind, kind.normalize(item))
+  return Object.entries(item).flatMap(([name, value]): DocumentPath[] => {
+    const isKept = isSame(value, definition[name]) || isSame(value, toMap(item.metadata)[name])
+    if (isEmpty(value) || (isKept && (!isAbsent || name === 'component' || name === 'name'))) return []
+    if (!isObject(value)) return hasNoEffect({[name]: otherValue}) ? [[name]] : []
+    const keys = Object.keys(value).filter(
+      (key) => !isEmpty(value[key] as Json) && hasNoEffect({[name]: {...value, [key]: otherValue}}),
+    )
+    return keys.length === Object.keys(value).length ? [[name]] : keys.map((key) => [name, key])
+  })
+}
