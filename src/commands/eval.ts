@@ -13,4 +13,8 @@ export default class Eval extends ViaCommand<typeof Eval> {
   static override args = {
     expression: Args.string({multiple: true, description: 'Erlang expression, ending with a full stop'}),
   }
+
+  protected override get toolReadsStdin() {
+    return this.args.expression === undefined
+  }
 }

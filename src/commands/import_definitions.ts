@@ -40,6 +40,10 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
 
   private size = 0
 
+  protected override get toolReadsStdin() {
+    return this.args.file_path === undefined
+  }
+
   protected override get avoidsVia() {
     return this.args.file_path !== undefined
   }

@@ -1,6 +1,8 @@
+import {execFile} from 'node:child_process'
 import {chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import {promisify} from 'node:util'
 
 import * as amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
@@ -18,10 +20,10 @@ const user = 'via_user'
 /** Writes a program for --via that runs the node's own tools and logs their command lines. */
 function wayTo({tools: {prefix, bin, env}}: typeof broker, name = 'way'): string {
   const path = join(folder, name)
-  const settings = Object.entries(env).map(([key, value]) => `${key}=${value}`)
+  const settings = Object.entries({...env, PATH: `${bin}:${env.PATH}`}).map(([key, value]) => `${key}=${value}`)
   writeFileSync(
     path,
-    `#!/bin/sh\necho "$*" >> ${log}\ntool=$1\nshift\nexec env -i ${shellJoin(settings)} ${shellJoin([...prefix])} ${bin}/"$tool" "$@"\n`,
+    `#!/bin/sh\necho "$*" >> ${log}\nexec env -i ${shellJoin(settings)} ${shellJoin([...prefix])} timeout 60 "$@"\n`,
   )
   chmodSync(path, 0o755)
   return path
@@ -121,12 +123,9 @@ describe('with --via, if the management API does not answer', () => {
   })
 
   it('runs changes on the node, without passwords on its command line', async () => {
-    // Later releases of the original do not read passwords from a pipe.
-    if (isOld) {
-      const {exitCode, told} = await asked(['add_user', user, 's3cret'], {env: nowhere})
-      expect({exitCode, told}).toEqual({exitCode: 0, told: [`rabbitmqctl add_user ${user}`]})
-      expect((await runRabbitmqctl(broker, ['authenticate_user', user, 's3cret'])).exitCode).toBe(0)
-    } else await callApi(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: ''})
+    const {exitCode, told} = await asked(['add_user', user, 's3cret'], {env: nowhere})
+    expect({exitCode, told}).toEqual({exitCode: 0, told: [`rabbitmqctl add_user ${user}`]})
+    expect((await runRabbitmqctl(broker, ['authenticate_user', user, 's3cret'])).exitCode).toBe(0)
     expect((await asked(['set_user_tags', user, 'monitoring'], {env: nowhere})).exitCode).toBe(0)
     expect((await callApi(broker, 'GET', `/users/${user}`)).body.tags).toEqual(['monitoring'])
   })
@@ -136,6 +135,36 @@ describe('with --via, if the management API does not answer', () => {
     const {told, ...own} = await asked(args, {env: nowhere})
     expect(told).toHaveLength(1)
     expect(own).toEqual(await runRabbitmqctl(broker, args))
+  })
+})
+
+describe('standard input with --via', () => {
+  const always = ['--via-always', '-n', broker.node]
+
+  it('stays with a shell loop if the command does not read it', async () => {
+    // Like ssh, it consumes its input even if the remote command does not.
+    const greedy = join(folder, 'greedy')
+    writeFileSync(greedy, `#!/bin/sh\ncat | ${way} "$@"\n`, {mode: 0o755})
+    const command = shellJoin([process.execPath, createToolLink('rabbitmqctl'), '--via', greedy, 'set_log_level'])
+    const script = `printf 'error\\nwarning\\ninfo\\n' | while read level; do ${command} $level; done`
+    const {stdout} = await promisify(execFile)('sh', ['-c', script])
+    expect(stdout.match(/error|warning|info/g)).toEqual(['error', 'warning', 'info'])
+  })
+
+  it('supplies a password to a command with options', async () => {
+    await callApi(broker, 'DELETE', `/users/${user}`)
+    expect(await asked([...always, 'add_user', user], {env, stdin: 's3cret\n'})).toMatchObject({exitCode: 0})
+    expect(await asked([...always, '-q', 'authenticate_user', user, 's3cret'])).toMatchObject({exitCode: 0})
+    const {exitCode, told} = await asked([...always, '-q', 'change_password', user, 'hunter2'])
+    expect({exitCode, told}).toEqual({exitCode: 0, told: [expect.not.stringContaining('hunter2')]})
+    expect((await runRabbitmqctl(broker, ['authenticate_user', user, 'hunter2'])).exitCode).toBe(0)
+  })
+
+  it('supplies an expression and definitions to a command with options', async () => {
+    expect(await asked([...always, 'eval'], {env, stdin: '6 * 7.'})).toMatchObject({exitCode: 0, stdout: '42\n'})
+    const stdin = JSON.stringify({users: [{name: user, password_hash: '', tags: ['imported']}]})
+    expect(await asked([...always, 'import_definitions'], {env, stdin})).toMatchObject({exitCode: 0})
+    await expect.poll(async () => (await callApi(broker, 'GET', `/users/${user}`)).body.tags).toEqual(['imported'])
   })
 })
 

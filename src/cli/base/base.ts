@@ -259,12 +259,17 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return ''
   }
 
+  /** Whether the node's CLI tool reads stdin for this command line. By default, it does if a secret is omitted. */
+  protected get toolReadsStdin(): boolean {
+    return Object.entries(this.ctor.args).some(([name, arg]) => 'secret' in arg && this.args[name] === undefined)
+  }
+
   /** Runs the command with the node's CLI tool. @throws AlreadyReported if the tool fails */
   protected async runVia(plannedCall?: ViaCall): Promise<void> {
     const call = plannedCall ?? (await this.planVia())
     if (this.recording) return
     const {runProgram} = await import('../via/run.js')
-    await runProgram(this.context.env, call.argv, call.source, call.stdin)
+    await runProgram(this.context.env, call)
     if (this.isDryRun) this.reportDryRun()
   }
 
@@ -277,9 +282,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   protected async planVia(reason = this.statics.viaReason): Promise<ViaCall> {
     const {planViaCall} = await import('../via/call.js')
     const secretIndex = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
-    const {context, invocation, commandLineFlags: flags, recording} = this
+    const {context, invocation, commandLineFlags: flags, recording, toolReadsStdin: readsStdin} = this
     const argValues = Object.values(this.args)
-    const call = await planViaCall(context, {invocation, argValues, flags, secretIndex, reason})
+    const call = await planViaCall(context, {invocation, argValues, flags, secretIndex, readsStdin, reason})
     if (recording) recording.call = call
     return call
   }

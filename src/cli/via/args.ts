@@ -11,7 +11,7 @@ export interface ToolCommandLine {
   argv: string[]
   /** The same, with secrets redacted. */
   redactedArgv: string[]
-  /** Input for the tool's stdin. If it is `undefined`, the tool inherits stdin. */
+  /** A secret argument, as a line for the tool's stdin. */
   stdin?: string
 }
 
@@ -20,6 +20,12 @@ const omittedFlags = new Set([
   ...Object.keys({...connectionFlags, ...yesFlag}),
   ...['script-name', 'aliases-file', 'node', 'vhost', 'timeout'],
 ])
+
+/**
+ * The launcher script of rabbitmqctl (seen from 3.12.13 on) counts the arguments to guess whether a command reads stdin.
+ * With any option it passes `-noinput` to Erlang, and the read never returns. A later `-noshell` overrides that.
+ */
+const stdinPrefix = ['env', 'ERL_ZFLAGS=-noshell']
 
 interface Token {
   text: string
@@ -34,12 +40,13 @@ interface Token {
  * rmqctl has. A secret argument is passed on the tool's stdin.
  *
  * @param secretIndex the index of the secret argument, or -1
+ * @param readsStdin whether the tool reads rmqctl's stdin
  * @throws ToolError (64) for any other secret, unless the settings allow secrets in argv, where every user of the
  *   machine can see them
  */
 export function buildToolCommandLine(
   {topic, name, args: inputArgs, options: inputFlags}: Invocation,
-  secretIndex: number,
+  {secretIndex, readsStdin}: {secretIndex: number; readsStdin: boolean},
   {forwardedFlags, allowsSecretsInArgv}: Pick<ViaSettings, 'forwardedFlags' | 'allowsSecretsInArgv'>,
 ): ToolCommandLine {
   const tool = getToolName(topic)
@@ -54,8 +61,10 @@ export function buildToolCommandLine(
   const args = inputArgs.map(
     (text, index): Token => ({text, redacted: index === secretIndex && text !== '' ? '****' : redactSecrets(text)}),
   )
-  const password = args[secretIndex]
-  const stdin = password?.text && !allowsSecretsInArgv ? `${password.text}\n` : undefined
+  const password = args[secretIndex]?.text ?? ''
+  // The tool reads one line, and trims it.
+  const isReadable = /^\S(.*\S)?$/.test(password)
+  const stdin = isReadable && !allowsSecretsInArgv ? `${password}\n` : undefined
   if (stdin !== undefined) args.splice(secretIndex, 1)
   const secret = [...flagTokens, ...args].find(({text, redacted}) => text !== redacted)
   if (secret && !allowsSecretsInArgv) {
@@ -65,12 +74,10 @@ export function buildToolCommandLine(
       'usage',
     )
   }
-  const tokens = [
-    ...[tool, name].map(toPlainToken),
-    ...flagTokens,
-    ...(args.some(({text}) => isFlag(text)) ? [toPlainToken('--')] : []),
-    ...args,
-  ]
+  if (args.some(({text}) => isFlag(text))) flagTokens.push(toPlainToken('--'))
+  const needsPrefix = tool === 'rabbitmqctl' && flagTokens.length > 0 && (readsStdin || stdin !== undefined)
+  const command = needsPrefix ? [...stdinPrefix, tool, name] : [tool, name]
+  const tokens = [...command.map(toPlainToken), ...flagTokens, ...args]
   const commandLine = {argv: tokens.map(({text}) => text), redactedArgv: tokens.map(({redacted}) => redacted)}
   return stdin === undefined ? commandLine : {...commandLine, stdin}
 }

@@ -16,6 +16,8 @@ export interface ViaCall extends ToolCommandLine {
   source: string
   /** A clause that explains why the tool runs the command. */
   rationale: string
+  /** Whether the tool reads rmqctl's stdin. */
+  readsStdin: boolean
 }
 
 interface ViaCallOptions {
@@ -25,13 +27,14 @@ interface ViaCallOptions {
   flags: ConnectionFlags & {formatter?: string | undefined}
   /** The index of the secret argument, or -1. */
   secretIndex: number
+  readsStdin: boolean
   /** A clause that explains why the management API cannot run the command, or `undefined` if it can. */
   reason: string | undefined
 }
 
 /** @throws ToolError if `--via` is not configured, or if the tool cannot run the command */
 export async function planViaCall(context: Context, options: ViaCallOptions): Promise<ViaCall> {
-  const {invocation, flags, secretIndex, reason} = options
+  const {invocation, flags, readsStdin, reason} = options
   const {topic, name} = invocation
   const tool = getToolName(topic)
   const via = await resolveViaSettings(flags, context)
@@ -45,11 +48,12 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   const formatter = flags.formatter?.toLowerCase()
   if (formatter === 'yaml' || formatter === 'markdown')
     throw new ToolError(`${tool} has no formatter '${formatter}'.`, 'usage')
-  const {argv, redactedArgv, stdin} = buildToolCommandLine(inlineJsonFiles(options), secretIndex, via)
+  const {argv, redactedArgv, stdin} = buildToolCommandLine(inlineJsonFiles(options), options, via)
   const call = {
     argv: fillTemplate(via.template, via.placeholders, argv),
     redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),
     source: via.source,
+    readsStdin,
     rationale: reason === undefined ? 'because --via-always is set' : `because ${reason}`,
   }
   return stdin === undefined ? call : {...call, stdin}

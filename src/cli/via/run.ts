@@ -6,24 +6,23 @@ import {spawnProgram} from '../../config/executables.js'
 import {clock} from '../../lib/clock.js'
 import {AlreadyReported, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
+import type {ViaCall} from './call.js'
 
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
 
 /**
- * Runs a program in place of rmqctl: it inherits stdin, stdout and stderr, receives the signals, and determines the
- * exit code.
+ * A program gets stdin only if its command reads it, because ssh would consume the input of the calling script. A
+ * terminal is always passed on, for password prompts.
+ */
+const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit' : 'ignore')
+
+/**
+ * Runs a program in place of rmqctl: it inherits stdout and stderr, receives the signals, and determines the exit code.
  *
- * @param source the setting that `argv` comes from, for error messages
- * @param stdin input to pass instead of inheriting stdin
  * @throws AlreadyReported if the program fails, ToolError (69) if it cannot be started
  */
-export async function runProgram(
-  env: NodeJS.ProcessEnv,
-  argv: readonly string[],
-  source: string,
-  stdin?: string,
-): Promise<void> {
+export async function runProgram(env: NodeJS.ProcessEnv, {argv, source, stdin, readsStdin}: ViaCall): Promise<void> {
   const [program = '', ...args] = argv
   // Avoids `process.stdin`: accessing it makes a pipe non-blocking for the child process too, and most programs cannot
   // read such a pipe.
@@ -39,7 +38,7 @@ export async function runProgram(
   for (const signal of handledSignals) process.on(signal, forward)
   try {
     child = spawnProgram(program, args, {
-      stdio: [stdin === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
+      stdio: [stdin === undefined ? chooseStdin(readsStdin) : 'pipe', 'inherit', 'inherit'],
       env: withoutOwnVariables(env),
     })
     // A program may close its stdin without reading it, which is not an error.
@@ -72,9 +71,8 @@ export async function runStep(
 ): Promise<string | undefined> {
   let cancelTimer = () => {}
   try {
-    // At a terminal it may ask for a password. In a script, ssh would consume the rest of the script.
     const child = spawnProgram(program, args, {
-      stdio: [isatty(0) ? 'inherit' : 'ignore', 2, 2],
+      stdio: [chooseStdin(false), 2, 2],
       env: withoutOwnVariables(env),
     })
     let hasTimedOut = false

@@ -10,4 +10,8 @@ export default class Observer extends ViaCommand<typeof Observer> {
   static override flags = {
     interval: Flags.integer({char: 'i', helpValue: '<seconds>', summary: 'Refresh interval in seconds'}),
   }
+
+  protected override get toolReadsStdin() {
+    return true
+  }
 }

@@ -6,4 +6,8 @@ export default class RemoteShell extends ViaCommand<typeof RemoteShell> {
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['cli']
   static override viaReason = runsCodeReason
+
+  protected override get toolReadsStdin() {
+    return true
+  }
 }

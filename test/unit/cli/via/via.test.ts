@@ -35,6 +35,8 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
     ],
     ['queues peek -p x q -- 1', ['rabbitmq-queues', 'peek', '--vhost', 'x', 'q', '1']],
     ['shutdown --no-wait --dry-run', ['rabbitmqctl', 'shutdown', '--no-wait', '--dry-run']],
+    ['wait --pid 5', ['rabbitmqctl', 'wait', '--pid', '5']],
+    ['plugins directories --offline', ['rabbitmq-plugins', 'directories', '--offline']],
     ['eval -- -x', ['rabbitmqctl', 'eval', '--', '-x']],
     [
       '--url http://a:s3cret@mq --via TOOL --username a --password s3cret --retries 3 stop_app',
@@ -83,6 +85,28 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
       expect({words, stdin}).toEqual({words: ['rabbitmqctl', ...line.split(' ')], stdin: 's3cret\n'})
     })
   }
+
+  it.each([
+    ['set_log_level info', ''],
+    ['eval a.', ''],
+    ['import_definitions package.json', ''],
+    ['add_user alice bunny --via-secrets-in-argv', ''],
+    ['import_definitions', 'input'],
+    ['diagnostics remote_shell', 'input'],
+    ['diagnostics observer', 'input'],
+  ])('%s: passes stdin on only if the tool reads it', async (line, stdin) => {
+    expect((await given(line.split(' '), always, 'input')).stdin).toBe(stdin)
+  })
+
+  it('makes rabbitmqctl read stdin despite options', async () => {
+    const {words} = await given(['add_user', 'alice', '-q'], always)
+    expect(words.join(' ')).toBe('env ERL_ZFLAGS=-noshell rabbitmqctl add_user --quiet alice')
+  })
+
+  it.each(['s3cret ', 's3cret\nmore'])('refuses the password %j, which the tool would cut', async (password) => {
+    const outcome = await runVia(['add_user', 'alice', password], {RMQCTL_VIA: tell, ...always})
+    expect(outcome).toMatchObject({exitCode: 64, stdout: '', stderr: expect.stringContaining('--via-secrets-in-argv')})
+  })
 
   it('leaves stdin alone if no password was typed', async () => {
     expect((await given(['add_user', 'alice'], always, 's3cret\n')).stdin).toBe('s3cret\n')
