@@ -12,6 +12,7 @@ import {
   runRabbitmqctl,
   runRmqctl,
   runRmqctlInNewProcess,
+  toSortedRows,
 } from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
@@ -82,6 +83,16 @@ describe('a cluster of two nodes', () => {
     const outcome = await runRmqctl(one, ['sync_queue', small])
     expect(outcome).toEqual({exitCode: 0, stdout: `Synchronising queue '${small}' in vhost '/' ...\n`, stderr: ''})
     expect(await mirrors(small)).toEqual({all: 1, synchronised: 1})
+  })
+
+  it('list_queues names the node of each mirror', async () => {
+    recordDifference('the API has the nodes of mirrors, but not their process numbers')
+    for (const formatter of ['table', 'json']) {
+      const args = ['list_queues', 'name', 'slave_pids', 'synchronised_slave_pids', '--formatter', formatter]
+      const expected = (await runRabbitmqctl(one, args)).stdout.replaceAll(/(\.\d+){3}>/g, '>')
+      expect(expected).toContain(`<${two.node}>`)
+      expect(toSortedRows((await runRmqctl(one, args)).stdout)).toEqual(toSortedRows(expected))
+    }
   })
 
   it('sync_queue does nothing for a synchronised queue', async () => {

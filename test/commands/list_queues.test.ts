@@ -262,11 +262,11 @@ describe('list_queues', () => {
 
     it('are empty, with one warning, if the API lacks them', async () => {
       get('name', definitions).reply(200, [{name: 'q'}])
-      expect(await run('-s', ...words, 'pid', 'name', 'slave_pids')).toEqual({
+      expect(await run('-s', ...words, 'pid', 'name', 'owner_pid')).toEqual({
         exitCode: 0,
         stdout: '\tq\t\n',
         stderr:
-          'Warning: the management API has no pid (nearest: node), slave_pids (nearest: slave_nodes); the values are left empty.\n',
+          'Warning: the management API has no pid (nearest: node), owner_pid (nearest: exclusive); the values are left empty.\n',
       })
     })
 

@@ -9,11 +9,19 @@ import {
   fromAtoms,
   fromJson,
   paths,
+  substituteFor,
   unavailable,
 } from '../../output/columns.js'
 
 /** rabbitmqctl leaves these empty for quorum queues and streams, even if the API has a value. */
 const classicFields = fields<Queue>((value, {type}) => (type === 'classic' ? fromJson(value) : null), 'type')
+
+/** One `<node>` for each mirror: a pid without its numbers, which the API lacks. */
+const mirrorPids = (field: 'slave_nodes' | 'synchronised_slave_nodes') =>
+  substituteFor(
+    'process IDs',
+    column<Queue>([field], (queue) => queue[field]?.map((node) => `<${node}>`) ?? null),
+  )
 
 export const queueColumns = {
   ...fields<Queue>()('name', 'durable', 'auto_delete', 'policy', 'operator_policy', 'consumers'),
@@ -36,8 +44,10 @@ export const queueColumns = {
   ...extension(displayAs('rate', paths('messages_details.rate'))),
   ...extension(paths('idle_since')),
   ...unavailable({pid: 'node', owner_pid: 'exclusive', exclusive_consumer_pid: 'exclusive_consumer_tag'}),
-  ...unavailable({slave_pids: 'slave_nodes', synchronised_slave_pids: 'synchronised_slave_nodes'}),
-  ...unavailable({mirror_pids: 'slave_nodes', synchronised_mirror_pids: 'synchronised_slave_nodes'}),
+  slave_pids: mirrorPids('slave_nodes'),
+  synchronised_slave_pids: mirrorPids('synchronised_slave_nodes'),
+  mirror_pids: mirrorPids('slave_nodes'),
+  synchronised_mirror_pids: mirrorPids('synchronised_slave_nodes'),
   arguments: column<Queue>(['arguments'], (queue) => amqpTable(queue.arguments)),
   disk_reads: column<Queue>(['message_stats.disk_reads'], (queue) => queue.message_stats?.disk_reads ?? null),
   disk_writes: column<Queue>(['message_stats.disk_writes'], (queue) => queue.message_stats?.disk_writes ?? null),
