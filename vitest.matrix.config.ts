@@ -48,6 +48,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/failover': ['3.10.8'],
   'cluster/fleet': ['4.3'],
   'cluster/mirrors': ['3.10.8', '3.13.7'],
+  'cluster/new_replicas': ['3.13.7', '4.2.5', '4.3'],
   'cluster/placement': ['3.13.7', '4.2.5'],
   'cluster/replicas': ['3.10.8', '4.0.5', '4.2.5', '4.3'],
   'cluster/rolling_restart/endpoints': ['4.2.5'],
@@ -62,6 +63,8 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/upgrade/single_node': ['3.13.7'],
   'cluster/upgrade/three_nodes': ['3.13.7'],
   'cluster/upgrade/two_nodes': ['3.13.7'],
+
+  'parity/entrypoints': ['3.13.7', '4.2.5', '4.3'],
 
   'system/access': ['3.10.8'],
   'system/ansible': ['3.10.8'],
@@ -87,6 +90,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/system_ca': ['4.2.5'],
   'system/tab_completion': ['3.10.8'],
   'system/terminal_signals': ['3.10.8'],
+  'system/topic_wildcards': ['4.2.5', '4.3'],
   'system/wasm_tiering': ['3.10.8'],
   'system/watch': ['3.10.8'],
   'system/windows': ['4.2.5'],

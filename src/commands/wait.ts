@@ -1,27 +1,83 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
+import {StartupCommand} from '../cli/base/startup.js'
 import {timeout} from '../cli/parser/flags.js'
-import {UsageError} from '../lib/errors.js'
+import {ToolError, UsageError} from '../lib/errors.js'
+import {readTextFile} from '../output/input.js'
 
-export default class Wait extends ViaCommand<typeof Wait> {
+export default class Wait extends StartupCommand<typeof Wait> {
   static override summary = 'Wait for a node to start, given its PID or PID file'
+  static override description =
+    'Wait until the management API responds and the node accepts clients. The timeout covers the whole boot. With --pid, fail as soon as that local process exits'
   static override usage = 'wait [<pidfile>] [--pid|-P <pid>]'
   static override aliases = ['diagnostics:wait']
   static override examples = ['<%= config.bin %> <%= command.id %> /var/lib/rabbitmq/mnesia/rabbit@mq1.pid']
-  static override section = 'Nodes'
   static override guides = ['cli']
-  static override viaReason = nodeFilesReason
   static override args = {pidfile: Args.string({description: "PID file of the node, on the node's machine"})}
   static override flags = {
     pid: Flags.integer({char: 'P', helpValue: '<pid>', summary: 'Process ID of the node'}),
     ...timeout,
   }
 
+  private readonly messages: string[] = []
+
   protected override validate() {
     const {pidfile} = this.args
     const {pid} = this.flags
     if (pid === undefined && pidfile === undefined) throw new UsageError('"No pid or pidfile specified"')
     if (pid !== undefined && pidfile !== undefined) throw new UsageError('"Cannot specify both pid and pidfile"')
+  }
+
+  protected override async prepare() {
+    await this.preferVia("cannot watch a process on the node's machine")
+    await super.prepare()
+  }
+
+  protected override async work() {
+    const {pidfile} = this.args
+    if (pidfile !== undefined) this.report(`Waiting for pid file '${pidfile}' to appear`)
+    const pid = pidfile === undefined ? await this.awaitProcess(Number(this.flags.pid)) : await this.awaitFile(pidfile)
+    const node = await this.node()
+    if (pid === undefined) this.warn("the node's process was not found on this machine, so only its API was checked.")
+    else this.report(`Waiting for erlang distribution on node '${node}' while OS process '${pid}' is running`)
+    this.report(`Waiting for applications 'rabbit_and_plugins' to start on node '${node}'`)
+    this.report(`Applications 'rabbit_and_plugins' are running on node '${node}'`)
+    if (this.formatterName !== 'string') await this.printRows(this.messages.map((text) => [['message', text]]))
+  }
+
+  /** Returns the PID if the process is local. One that is absent from the start may run on another machine. */
+  private async awaitProcess(pid: number): Promise<number | undefined> {
+    const isLocal = isRunning(pid)
+    await this.awaitStartup(() => {
+      if (isLocal && !isRunning(pid)) throw ToolError.block('process_not_running', 'unavailable')
+    })
+    return isLocal ? pid : undefined
+  }
+
+  /** Returns the PID if the file is readable here. Until the node has started, it may be that of an earlier run. */
+  private async awaitFile(path: string): Promise<number | undefined> {
+    await this.awaitStartup()
+    const text = await readTextFile(path).catch(() => '')
+    if (text === '') return undefined
+    const pid = Number.parseInt(text, 10)
+    if (Number.isNaN(pid)) throw ToolError.block(`{:garbage_in_pid_file, ${JSON.stringify(path)}}`, 'unavailable')
+    this.report(`pid is ${pid}`)
+    return isRunning(pid) ? pid : undefined
+  }
+
+  /** Like rabbitmqctl, prints the steps despite --silent. */
+  private report(message: string): void {
+    if (this.flags.quiet) return
+    if (this.formatterName === 'string') this.io.log(message)
+    else this.messages.push(message)
+  }
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return pid > 0 && process.kill(pid, 0)
+  } catch (error) {
+    // The process belongs to another user.
+    return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
 }

@@ -466,6 +466,7 @@ const diagnostics: Record<string, Case | Case[]> = {
     shows: (scene) => new RegExp(describeIncident(scene) || `RabbitMQ ${scene.broker.release}`),
   },
   await_online_nodes: {args: '1'},
+  wait: {args: '--timeout 20 /nonexistent/pid', shows: /are running on node/},
   await_startup: {args: '--timeout 20'},
   list_feature_flags: {
     shows: ({state}) => (state.version === '3.6.15' ? /flags \.\.\.\n+$/ : /^quorum_queue\tenabled$/m),
@@ -484,6 +485,7 @@ const diagnostics: Record<string, Case | Case[]> = {
   list_deprecated_features: {since: '3.13'},
   check_if_any_deprecated_features_are_used: {since: '3.13'},
   has_reached_target_cluster_size: {since: '4.2.4', isLocal: true},
+  'plugins:directories': {since: '3.10.13', shows: /^Enabled plugins file: \//m},
   'plugins:list': {...statistics, shows: /rabbitmq_shovel/},
   'plugins:is_enabled': {args: 'rabbitmq_shovel', ...statistics},
   'diagnostics:listeners': {...statistics, shows: /protocol: amqp/},

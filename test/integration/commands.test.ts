@@ -649,6 +649,7 @@ const cluster: Record<string, Test> = {
     await expect.poll(() => rowsOf(run)).toMatchObject({from: broker.release})
   },
   await_startup: prints(/^$/),
+  wait: prints(`are running on node '${node}'`, '--no-quiet', '--pid', `${process.pid}`),
   await_online_nodes: prints(/^$/, '1'),
   has_reached_target_cluster_size: prints(/true|reached/),
   node_health_check: eventuallyPrints(isVersionAtLeast('3.13') ? 'is a no-op' : 'Health check passed', '--no-quiet'),
@@ -679,6 +680,7 @@ const cluster: Record<string, Test> = {
     await run()
     expect(await countFailures()).toBeLessThan(failures)
   },
+  'plugins:directories': prints(/^Enabled plugins file: \//m),
   'plugins:list': eventuallyPrints('rabbitmq_management'),
   'plugins:is_enabled': eventuallyPrints(/rabbitmq_management is enabled/, 'rabbitmq_management'),
   'diagnostics:alarms': prints('reported no alarms'),

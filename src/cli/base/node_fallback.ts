@@ -21,6 +21,7 @@ export class NodeFallback {
    * Sends one request before the command prints, reads or changes anything, after which it could not be handed over.
    */
   async assertApiResponds(client: HttpClient): Promise<void> {
+    if (!this.isAvailable) return
     await overview.get(client).catch((error) => {
       this.#outage = describeOutage(error)
       if (this.#outage !== undefined) throw error

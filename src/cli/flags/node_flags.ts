@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
 
-import {UsageError} from '../../lib/errors.js'
+import {MissingFromApi, UsageError} from '../../lib/errors.js'
 
 export const pluginModeFlags = {
   online: Flags.boolean({allowNo: true, summary: 'Contact the node, which must be running'}),
@@ -12,6 +12,18 @@ type PluginModeFlags = Partial<InferredFlags<typeof pluginModeFlags>>
 
 export function assertSingleMode({online: isOnline, offline: isOffline}: PluginModeFlags): void {
   if (isOnline && isOffline) throw UsageError.badArgument('Cannot set both online and offline')
+}
+
+/**
+ * For a query that the management API answers.
+ *
+ * @param subject what --offline reads, such as `the enabled plugins file`
+ * @throws MissingFromApi (69) for --offline
+ */
+export function assertOnlineMode(flags: PluginModeFlags, subject: string): void {
+  assertSingleMode(flags)
+  if (flags.offline) throw new MissingFromApi(`the management API cannot read ${subject}`, 'omit --offline')
+  if (flags.online === false) throw UsageError.badArgument('Cannot set online and offline to false')
 }
 
 export function assertPluginSelection(

@@ -1,19 +1,46 @@
-import {pluginsFileReason, ViaCommand} from '../../cli/base/via.js'
-import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
-import {UsageError} from '../../lib/errors.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printMessage} from '../../cli/base/print.js'
+import {assertOnlineMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
+import * as environment from '../../client/api/environment.js'
+import {getProplistValue, parseTerm, termToString} from '../../lib/erlang/parse.js'
+import {MissingFromApi} from '../../lib/errors.js'
 
-export default class Directories extends ViaCommand<typeof Directories> {
+const labels = {
+  plugins_dir: 'Plugin archives directory',
+  plugins_expand_dir: 'Plugin expansion directory',
+  enabled_plugins_file: 'Enabled plugins file',
+}
+
+export default class Directories extends ApiCommand<typeof Directories> {
   static override summary = 'Show the plugin directories and the enabled plugins file'
   static override usage = 'directories [--offline] [--online]'
-  static override examples = ['<%= config.bin %> <%= command.id %> --offline']
+  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
-  static override viaReason = pluginsFileReason
+  static override limitation = 'the API reports the directories only for the serving node, and not with --offline'
+  static override access = 'the administrator tag'
   static override flags = pluginModeFlags
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override validate() {
-    assertSingleMode(this.flags)
-    if (this.flags.online === false && !this.flags.offline)
-      throw UsageError.badArgument('Cannot set online and offline to false')
+    assertOnlineMode(this.flags, 'the environment of a stopped node')
+  }
+
+  protected override banner() {
+    return `Listing plugin directories used by node ${this.flags.node}`
+  }
+
+  protected override async work() {
+    await this.assertServingNode('the plugin directories')
+    const settings = parseTerm(await environment.getText(this.client))
+    const paths: Record<string, string> = {}
+    for (const key of Object.keys(labels)) {
+      const path = termToString(getProplistValue(settings, 'rabbit', key))
+      if (path === undefined) throw new MissingFromApi(`the management API does not report ${key}`)
+      paths[key] = path
+    }
+    const lines = Object.entries(labels).map(([key, label]) => `${label}: ${paths[key]}`)
+    await printMessage(this, lines.join('\n'), paths)
   }
 }

@@ -2,11 +2,11 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {printMessage} from '../../cli/base/print.js'
-import {assertSingleMode} from '../../cli/flags/node_flags.js'
+import {assertOnlineMode} from '../../cli/flags/node_flags.js'
 import {pluginDelayLimitation} from '../../cli/views/plugins.js'
 import * as plugins from '../../client/api/plugins.js'
 import {termMap} from '../../lib/erlang/term.js'
-import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
+import {ToolError} from '../../lib/errors.js'
 
 export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
   static override summary = 'Fail if any of the plugins is not enabled on a node'
@@ -25,10 +25,7 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
   static override actsOnNode = true
 
   protected override validate() {
-    const {online, offline} = this.flags
-    assertSingleMode(this.flags)
-    if (online === false && !offline) throw UsageError.badArgument('Cannot set online and offline to false')
-    if (offline) throw new MissingFromApi('the management API cannot read the enabled plugins file', 'omit --offline')
+    assertOnlineMode(this.flags, 'the enabled plugins file')
   }
 
   protected override banner() {

@@ -59,20 +59,20 @@ function batch(lines: string[], ...options: string[]) {
 }
 
 describe('a node of another cluster', () => {
+  const mockStartup = () => {
+    management()
+      .get('/api/overview')
+      .query({columns: 'node,listeners.node,listeners.protocol'})
+      .reply(200, {node: 'rabbit@one'})
+    mockNodes({'rabbit@one': true})
+  }
   const special: Record<string, {banner?: RegExp; stderr?: RegExp; arrange?: () => void}> = {
     ping: {
       banner: /^Will ping rabbit@elsewhere/,
       stderr: /^Error:\nFailed to connect and authenticate to rabbit@elsew/,
     },
-    await_startup: {
-      arrange: () => {
-        management()
-          .get('/api/overview')
-          .query({columns: 'node,listeners.node,listeners.protocol'})
-          .reply(200, {node: 'rabbit@one'})
-        mockNodes({'rabbit@one': true})
-      },
-    },
+    await_startup: {arrange: mockStartup},
+    wait: {arrange: mockStartup, banner: /^Waiting for pid file/},
     'diagnostics:check_running': {arrange: () => clusterOfOne('name')},
     'diagnostics:is_booting': {arrange: () => clusterOfOne('name')},
     'diagnostics:is_running': {arrange: () => clusterOfOne('name')},
