@@ -404,6 +404,10 @@ const topology: Record<string, Test> = {
 
 const replicas: Record<string, Test> = {
   'queues:quorum_status': eventuallyPrints(new RegExp(`${node}.*leader`), ...inVhost, 'quorum'),
+  'diagnostics:check_if_new_quorum_queue_replicas_have_finished_initial_sync': prints('reported no queues'),
+  async 'queues:grow_to_count'(run) {
+    expect(await rowsOf(run, '3', 'all', '--vhost-pattern', `^${prefix}`)).toEqual([])
+  },
   async 'queues:grow'(run) {
     // The queue already has a replica on the only node.
     expect(await rowsOf(run, node, 'all', '--vhost-pattern', `^${prefix}`)).toEqual([])
@@ -815,6 +819,7 @@ const unsupported: Record<string, string[]> = {
     'diagnostics:check_if_metadata_store_is_initialized_with_data': [],
   }),
   ...(!isVersionAtLeast('4.1') && {'diagnostics:check_for_quorum_queues_without_an_elected_leader': ['.*']}),
+  ...(!isVersionAtLeast('3.13') && {'diagnostics:check_if_new_quorum_queue_replicas_have_finished_initial_sync': []}),
   ...(!isVersionAtLeast('4.2.4') && {has_reached_target_cluster_size: []}),
   ...(!hasMirroring && {
     sync_queue: [...inVhost, 'classic'],

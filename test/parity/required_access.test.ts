@@ -218,6 +218,8 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
       ['queues', ...there('add_member', 'quorum', broker.node)],
       ['queues', ...there('delete_member', 'quorum', broker.node)],
       ['queues', 'shrink', broker.node],
+      ['queues', 'grow_to_count', '1', 'all'],
+      ['diagnostics', 'check_if_new_quorum_queue_replicas_have_finished_initial_sync'],
       ['queues', 'grow', broker.node, 'all'],
       ['queues', 'rebalance', 'all'],
       ['upgrade', 'post_upgrade'],

@@ -1,6 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
+import {compileBytePattern} from '../../client/api/byte_pattern.js'
+import type {GrowOptions} from '../../client/api/replicas.js'
 import {UsageError} from '../../lib/errors.js'
 
 export const membershipFlag = {
@@ -39,6 +41,16 @@ export const patternFlags = {
     summary: 'Regular expression for the names of the queues',
   }),
 }
+
+type GrowFlags = Record<keyof typeof patternFlags, string> & Pick<GrowOptions, 'membership'>
+
+export const toGrowOptions = (strategy: string, flags: GrowFlags): GrowOptions => ({
+  strategy: strategy as GrowOptions['strategy'],
+  // Like rabbitmq-queues, compiles the patterns only when there is a queue to match.
+  isMatch: (vhost, queue) =>
+    compileBytePattern(flags['vhost-pattern'])(vhost) && compileBytePattern(flags['queue-pattern'])(queue),
+  membership: flags.membership,
+})
 
 export const errorsOnlyFlag = {
   'errors-only': Flags.boolean({summary: 'Print only the queues whose change failed'}),

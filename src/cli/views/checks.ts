@@ -9,7 +9,7 @@ export function createSingleNodeResult(node: string) {
   return {passed: true, message: `Node ${node} ${reason}`, object: {result: 'ok', message: `Target node ${reason}`}}
 }
 
-/** For JSON: the queues that would lose quorum, or their last mirror, without the node. */
+/** For JSON: the queues that fail a check of a node. */
 export const toCriticalQueuesObject = (queues: readonly CriticalQueue[], message: string): Record<string, Term> => ({
   result: 'error',
   message,

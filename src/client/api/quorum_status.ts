@@ -1,9 +1,17 @@
-import {HttpError, ignoreError, type ToolError, UnsupportedFeature} from '../../lib/errors.js'
+import {
+  HttpError,
+  ignoreError,
+  MissingFromApi,
+  NoSuchObject,
+  type ToolError,
+  UnsupportedFeature,
+} from '../../lib/errors.js'
+import {consumeConcurrently} from '../../lib/parallel.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound, objectNotFoundError, QueueNotFound, rejectionError} from './broker_errors.js'
 import type {Queue} from './queue.js'
 import {find as findQueue} from './queues.js'
-import {describeWrongType, queueNotFoundError} from './replicas.js'
+import {describeWrongType, listQuorumQueues, queueNotFoundError} from './replicas.js'
 import {queueTotalsOnly} from './statistics.js'
 import {assertSupported, nodeSupports} from './versions.js'
 
@@ -38,6 +46,32 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
     await assertSupported(client, ['quorumQueues'])
     return {replicas: await fetchPartialStatus(client, vhost, queue), isPartial: true}
   }
+}
+
+/**
+ * Lists the quorum queues whose replica on a node is still catching up: `GET /api/queues`, then the request of `get` for
+ * each queue on the node.
+ *
+ * @throws MissingFromApi (69) if the membership of a replica is unknown, as it is before 3.13.7
+ * @throws ToolError (77) unless the user is an administrator
+ */
+export async function listPromotable(client: HttpClient, node: string): Promise<Pick<Queue, 'vhost' | 'name'>[]> {
+  await assertSupported(client, ['replicaMembership'])
+  // A queue that is down may be listed without its members.
+  const queues = (await listQuorumQueues(client)).filter(({members}) => members.length === 0 || members.includes(node))
+  const promotable = new Set<object>()
+  await consumeConcurrently([...queues], async (queue) => {
+    const status = await get(client, queue.vhost, queue.name).catch(ignoreError(NoSuchObject))
+    const replica = status?.replicas.find((each) => each['Node Name'] === node)
+    // The queue or the replica has just been deleted.
+    if (!replica && !status?.isPartial) return
+    if (replica?.Membership === 'promotable') promotable.add(queue)
+    else if (replica?.Membership !== 'voter' && replica?.Membership !== 'non_voter')
+      throw new MissingFromApi(
+        `the management API does not report whether queue '${queue.name}' in vhost '${queue.vhost}' has caught up on ${node}`,
+      )
+  })
+  return queues.filter((queue) => promotable.has(queue))
 }
 
 async function fetchPartialStatus(client: HttpClient, vhost: string, name: string): Promise<ReplicaStatus[]> {

@@ -1,5 +1,7 @@
 import {clock} from '../../lib/clock.js'
+import {countBy} from '../../lib/collections.js'
 import {HttpError, NoSuchObject, ToolError, UsageError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
@@ -29,6 +31,8 @@ type ReplicaAction = 'add' | 'delete'
 
 /** After a leader election, the broker needs this long before it accepts the next membership change. */
 const electionDelayMs = 500
+/** How long `growToCount` waits for the new replicas of one round to catch up. */
+const catchUpTimeoutMs = 60_000
 
 /**
  * Whether rabbitmq-queues words its output for all Raft-based queue types, as it does from 4.3 on: `GET /api/overview`.
@@ -95,6 +99,51 @@ export async function grow(client: HttpClient, node: string, options: GrowOption
 }
 
 /**
+ * Adds replicas to each matching quorum queue until it has `count`, or as many as there are running nodes:
+ * `GET /api/nodes`, then the requests of `grow`. Like rabbitmq-queues, it adds one replica per queue and round, and applies
+ * the strategy in each round. A queue whose change fails is left out of later rounds.
+ *
+ * @returns one result for each attempted replica
+ * @throws ToolError (77) unless the user is an administrator
+ */
+export async function growToCount(client: HttpClient, count: number, options: GrowOptions): Promise<ReplicaChange[]> {
+  const {strategy, isMatch, membership} = options
+  await assertMembershipSupported(client, membership)
+  const queues = await listQuorumQueues(client)
+  const running = (await nodes.list(client, ['name', 'running'])).filter((node) => node.running).map(({name}) => name)
+  const load = countBy(
+    queues.flatMap(({members}) => members),
+    String,
+  )
+  const loadOf = (node: string) => load.get(node) ?? 0
+  const needsReplica = ({members: {length}}: QuorumQueue) =>
+    length < Math.min(count, running.length) && (strategy === 'all' || length % 2 === 0)
+  let results: ReplicaChange[] = []
+  let pending = queues.filter((queue) => needsReplica(queue) && isMatch(queue.vhost, queue.name))
+  while (pending.length > 0) {
+    const grown: QuorumQueue[] = []
+    const changes = await changeAll(client, pending, 1, async (queue) => {
+      if (queue.members.length === 0) throw new ReplicaChangeError('its members are unknown')
+      const [node = ''] = running.filter((name) => !queue.members.includes(name)).sort((a, b) => loadOf(a) - loadOf(b))
+      await retryAfterElection(() => add(client, queue.vhost, queue.name, node, membership))
+      load.set(node, loadOf(node) + 1)
+      grown.push({...queue, members: [...queue.members, node]})
+    })
+    results = results.concat(changes)
+    pending = grown.filter(needsReplica)
+    await awaitStableMembership(client, pending)
+  }
+  return results
+}
+
+async function awaitStableMembership(client: HttpClient, queues: readonly QuorumQueue[]): Promise<void> {
+  if (!(await supportsAllRaftTypes(client))) return
+  const deadline = clock.now() + catchUpTimeoutMs
+  const until = (isStable: boolean) => isStable || clock.now() >= deadline
+  for (const queue of queues) await poll(() => hasStableMembership(client, queue), {until, intervalMs: 250})
+}
+
+/**
  * Removes all quorum queue replicas from a node: `GET /api/queues`, then
  * `DELETE /api/queues/quorum/{vhost}/{name}/replicas/delete` for each queue.
  *
@@ -122,11 +171,11 @@ export const isRunning = async (client: HttpClient, node: string) =>
   (await nodes.list(client, ['name', 'running'])).some(({name, running}) => name === node && running)
 
 /**
- * Lists the quorum queues of all virtual hosts.
+ * Lists the quorum queues of all virtual hosts: `GET /api/queues`.
  *
  * @throws ToolError (77) unless the user is an administrator
  */
-async function listQuorumQueues(client: HttpClient): Promise<QuorumQueue[]> {
+export async function listQuorumQueues(client: HttpClient): Promise<QuorumQueue[]> {
   const queues = await listWithTotals(client, createRequest(client, '/queues'), ['vhost', 'name', 'type', 'members'])
   await session.assertAdministrator(client, 'queues')
   // 4.0.5 may list a new replica twice, until the next periodic check of the queue.
@@ -144,7 +193,7 @@ async function changeAll(
   sizeDelta: number,
   change: (queue: QuorumQueue) => Promise<void>,
 ): Promise<ReplicaChange[]> {
-  client.changes.expectedCount = queues.length
+  client.changes.expectedCount = client.changes.completedCount + queues.length
   const results: ReplicaChange[] = []
   for (const queue of queues) {
     const {vhost, name, members} = queue
@@ -155,7 +204,7 @@ async function changeAll(
       results.push({vhost, name, size: members.length + sizeDelta, result: 'ok'})
     } catch (error) {
       if (!(error instanceof ReplicaChangeError)) throw error
-      const size = error.reason === 'timeout' ? '?' : members.length
+      const size = error.reason === 'timeout' || members.length === 0 ? '?' : members.length
       results.push({vhost, name, size, result: `error: ${reasonMessages[error.reason] ?? error.reason}`})
     }
   }

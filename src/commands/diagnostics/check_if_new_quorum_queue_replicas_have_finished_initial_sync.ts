@@ -1,13 +1,34 @@
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
+import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
+import {toCriticalQueuesObject} from '../../cli/views/checks.js'
+import * as quorumStatus from '../../client/api/quorum_status.js'
 
-export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extends ViaCommand<
+export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extends CheckCommand<
   typeof CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync
 > {
   static override summary = 'Fail if new replicas of quorum queues are still catching up'
   static override aliases = ['queues:check_if_new_quorum_queue_replicas_have_finished_initial_sync']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'quorum-queues']
-  static override viaReason = runtimeStateReason
+  static override limitation = 'the check fails if the API does not report the state of a replica, as before 3.13.7'
+  static override access = 'the administrator tag'
   static override flags = timeout
+
+  protected override banner() {
+    return `Checking if node ${this.flags.node} runs promotable replicas of any queues ...`
+  }
+
+  protected override async probe() {
+    const {node = ''} = this.flags
+    const queues = (await quorumStatus.listPromotable(this.client, node)).map(({vhost, name}) => ({
+      name,
+      readable_name: `queue '${name}' in vhost '${vhost}'`,
+      type: 'rabbit_quorum_queue',
+      virtual_host: vhost,
+    }))
+    this.metrics.push({label: 'promotable_replicas', value: queues.length})
+    if (queues.length === 0) return {passed: true, message: `Node ${node} reported no queues with promotable replicas`}
+    const lines = queues.map((queue) => `${queue.readable_name} hasn't finished synchronization with ${node}.`)
+    const object = toCriticalQueuesObject(queues, `Node ${node} reported local queues promotable replicas`)
+    return {passed: false, message: lines.join('\n'), object}
+  }
 }

@@ -7,9 +7,9 @@ import {
   membershipFlag,
   patternFlags,
   strategyArg,
+  toGrowOptions,
 } from '../../cli/flags/replicas.js'
 import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
-import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import * as replicas from '../../client/api/replicas.js'
 
 export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChange> {
@@ -53,12 +53,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   }
 
   protected override async items() {
-    const {'vhost-pattern': vhostPattern, 'queue-pattern': queuePattern, membership} = this.flags
-    // Like rabbitmq-queues, compiles the patterns only when there is a queue to match.
-    const isMatch = (vhost: string, queue: string) =>
-      compileBytePattern(vhostPattern)(vhost) && compileBytePattern(queuePattern)(queue)
-    const strategy = this.args.strategy as replicas.GrowOptions['strategy']
-    const changes = await replicas.grow(this.client, this.args.node, {strategy, isMatch, membership})
+    const changes = await replicas.grow(this.client, this.args.node, toGrowOptions(this.args.strategy, this.flags))
     return this.flags['errors-only'] ? filterFailedChanges(changes) : changes
   }
 }

@@ -205,6 +205,7 @@ const beyondVhosts = [
   'diagnostics:check_protocol_listener diagnostics:check_running diagnostics:check_virtual_hosts',
   'diagnostics:erlang_version diagnostics:is_booting diagnostics:is_running diagnostics:listeners',
   'diagnostics:log_location diagnostics:memory_breakdown diagnostics:reset_node_auth_attempt_metrics',
+  'diagnostics:check_if_new_quorum_queue_replicas_have_finished_initial_sync',
   'diagnostics:server_version plugins:directories plugins:is_enabled plugins:list wait',
   'upgrade:await_online_quorum_plus_one upgrade:await_online_synchronized_mirror upgrade:post_upgrade',
 ].flatMap((line) => line.split(' '))
