@@ -320,6 +320,8 @@ const capabilities = {
   uncountedRequeues: {since: '4.3', source: 'release notes of 4.3.0'},
   /** Replica changes are worded for all Raft-based queue types, and need a stable membership. */
   raftQueueTypes: {since: '4.3', source: 'seen on 4.3.6'},
+  /** A binding key of a topic exchange can have at most two `#` wildcards. */
+  topicWildcardLimit: {since: '4.3.5', source: 'release notes of 4.3.5'},
   /** A self-deleting shovel with a reconnect delay is restarted only after a failure, and not when it has finished. */
   transientShovels: {before: '4.3.5', source: 'rabbit_shovel_dyn_worker_sup.erl'},
 

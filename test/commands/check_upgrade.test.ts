@@ -45,6 +45,19 @@ describe('check_upgrade', () => {
     expect(stdout).toMatch(/^unknown {3}feature flags, .* also check the running cluster$/m)
   })
 
+  it('finds too many wildcards in a binding of amq.topic, which exports do not define', async () => {
+    const binding = {
+      vhost: '/',
+      source: 'amq.topic',
+      destination: 'q1',
+      destination_type: 'queue',
+      routing_key: '#.#.#',
+    }
+    const file = write('export.json', JSON.stringify({...exported, bindings: [binding]}))
+    expect((await run('check_upgrade', '4.3', '--file', file)).stdout).toMatch(/^breaking +exchange "amq.topic" has /m)
+    expect((await run('check_upgrade', '4.3.4', '--file', file)).stdout).not.toContain('amq.topic')
+  })
+
   it('prints findings for programs', async () => {
     const file = write('export.json', JSON.stringify({...exported, policies: []}))
     const {exitCode, stdout} = await run('check_upgrade', '4.3', '--file', file, '--formatter', 'json')

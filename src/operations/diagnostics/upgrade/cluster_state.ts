@@ -3,7 +3,7 @@ import {listDeprecated, listFlags} from '../../../client/api/features.js'
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions.js'
 import * as session from '../../../client/api/session.js'
-import {findIfVisible, takeSnapshot} from '../../../client/api/snapshot.js'
+import {createSnapshotLists, findIfVisible, takeSnapshot} from '../../../client/api/snapshot.js'
 import * as versions from '../../../client/api/versions.js'
 import * as vhosts from '../../../client/api/vhosts.js'
 import {supports} from '../../../client/capabilities.js'
@@ -40,6 +40,11 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
     ])
   const {node} = await overview.get(client)
   const settings = environmentText === undefined ? undefined : {node, environment: parseTerm(environmentText)}
+  // Without dead lettering, a snapshot has no bindings.
+  if (snapshot.bindings.length === 0 && !supports(from, 'topicWildcardLimit')) {
+    const topics = snapshot.exchanges.filter(({type}) => type === 'topic')
+    snapshot.bindings = await createSnapshotLists(client, undefined, inaccessible).bindings(topics)
+  }
   inaccessible.push(...snapshot.hidden)
   if (!session.isAdministrator(currentUser)) inaccessible.unshift('virtual hosts that it has no access to')
   const cluster = new ClusterView(snapshot)

@@ -2,6 +2,7 @@ import * as versions from '../../../client/api/versions.js'
 import {isAtLeast} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {type Finding, runRules} from '../finding.js'
+import * as bindings from './bindings.js'
 import * as clients from './clients.js'
 import {fetchPreUpgradeState} from './cluster_state.js'
 import * as mirroring from './mirroring.js'
@@ -35,6 +36,7 @@ export const upgradeRules: readonly UpgradeRule[] = [
   clients.frameMaxRule,
   nodes.delayedMessagesRule,
   queues.rejectedArgumentsRule,
+  bindings.topicWildcardsRule,
   unfinishedUpgradeRule,
   tooFewMembersRule,
   mirroring.ignoredMirroringPoliciesRule,
@@ -47,6 +49,7 @@ export const upgradeRules: readonly UpgradeRule[] = [
   policies.locatorPoliciesRule,
   nodes.twoNodeClusterRule,
   settings.partitionHandlingRule,
+  nodes.optionalFeatureFlagsRule,
   nodes.khepriRule,
   nodes.erlangLaterStepsRule,
   settings.messageSizeRule,
@@ -74,6 +77,7 @@ export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
 const applicationRules: readonly UpgradeRule[] = [
   permissions.passiveDeclaresRule,
   clients.frameMaxRule,
+  bindings.topicWildcardsRule,
   clients.globalPrefetchRule,
   unknown.xDeathRule,
   clients.amqpAddressV1Rule,

@@ -2,7 +2,7 @@ import {isKhepriEnabled} from '../../../client/api/features.js'
 import {isAtLeast, seriesOf} from '../../../client/capabilities.js'
 import {selectPlural} from '../../../lib/text.js'
 import {listTransientQueues} from './queues.js'
-import {clusterFinding, crossesVersion, findingsByVhost, type UpgradeRule} from './rule.js'
+import {clusterFinding, crossesVersion, findingsByVhost, type UpgradeContext, type UpgradeRule} from './rule.js'
 import {minErlangVersion, oldestSeries} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {
@@ -34,18 +34,38 @@ export const experimentalKhepriRule: UpgradeRule = {
 /** The series that require the stable feature flags of their predecessor. 3.13 requires none, and 4.3 enables them itself. */
 const seriesRequiringFlags = ['3.11', '3.12', '4.0']
 
+const requiresFlags = (upgrade: UpgradeContext) => seriesRequiringFlags.some((each) => crossesVersion(upgrade, each))
+
+function listDisabledFlags({cluster, featureFlags = []}: UpgradeContext) {
+  // An upgraded node lists its own flags, which must not be enabled until all nodes have its version.
+  if (cluster.hasMixedVersions) return []
+  return featureFlags.filter(({state, stability}) => state === 'disabled' && stability === 'stable')
+}
+
 export const featureFlagsRule: UpgradeRule = {
   name: 'feature-flags',
   category: 'blocker',
   source: 'https://www.rabbitmq.com/docs/feature-flags, seen on 4.0.5 and 4.3.6',
-  find({cluster, from, to, featureFlags = []}) {
-    // An upgraded node lists its own flags, which must not be enabled until all nodes have its version.
-    if (cluster.hasMixedVersions) return []
-    const disabled = featureFlags.filter(({state, stability}) => state === 'disabled' && stability === 'stable')
-    if (!seriesRequiringFlags.some((series) => crossesVersion({from, to}, series))) return []
+  find(upgrade) {
+    const disabled = requiresFlags(upgrade) ? listDisabledFlags(upgrade) : []
     return findingsByVhost('feature flag', disabled, () => ({
       message: `${selectPlural(disabled, 'is', 'are')} disabled: enable all stable feature flags before each upgrade, or upgraded nodes may fail to start`,
       command: ['enable_feature_flag', 'all'],
+    }))
+  },
+}
+
+export const optionalFeatureFlagsRule: UpgradeRule = {
+  name: 'optional-feature-flags',
+  category: 'change',
+  source: 'https://www.rabbitmq.com/docs/upgrade',
+  find(upgrade) {
+    const disabled = requiresFlags(upgrade) ? [] : listDisabledFlags(upgrade)
+    // `khepriRule` decides whether Khepri is safe to enable, so `all` must not include it.
+    const others = disabled.filter(({name}) => name !== 'khepri_db')
+    return findingsByVhost('feature flag', others, ([first]) => ({
+      message: `${selectPlural(others, 'is', 'are')} disabled: RabbitMQ advises enabling stable feature flags before any upgrade`,
+      command: ['enable_feature_flag', others.length === disabled.length ? 'all' : first.name],
     }))
   },
 }

@@ -63,6 +63,8 @@ const grant = (user: string, patterns: Partial<Grant> = {}): Grant => ({
   ...patterns,
 })
 const channelOf = (user: string) => ({vhost: '/', name: `${user} (1)`, user}) as ChannelSnapshot
+const binding = (source: string, key: string) =>
+  ({vhost: '/', source, routing_key: key}) as Snapshot['bindings'][number]
 const undefinedType = {arguments: {'x-queue-type': 'undefined'}}
 const brokenVhost = {name: '/', metadata: {default_queue_type: 'undefined'}}
 const abandoned = {durable: false, messages: 0, consumers: 0}
@@ -309,6 +311,32 @@ const found: Record<string, Case[]> = {
       command: 'list_bindings -p /',
     },
   ],
+  'optional-feature-flags': [
+    {
+      from: '4.0.5',
+      to: '4.2',
+      more: {featureFlags: [flag('a', 'disabled'), flag('khepri_db', 'disabled', 'experimental')]},
+      says: /^feature flag "a" is disabled/,
+      command: 'enable_feature_flag all',
+    },
+    {
+      from: '4.2.5',
+      to: '4.3',
+      more: {featureFlags: [flag('khepri_db', 'disabled'), flag('a', 'disabled')]},
+      says: /^feature flag "a" is disabled/,
+      command: 'enable_feature_flag a',
+    },
+  ],
+  'topic-wildcards': ['4.2.5', '4.3.4'].map((from) => ({
+    from,
+    to: '4.3.6',
+    now: {
+      exchanges: ['topic', 'direct'].map((type) => ({vhost: '/', name: type, type}) as ExchangeSnapshot),
+      bindings: [binding('topic', '#.a.#.#'), binding('topic', '#.a#.##.#'), binding('direct', '#.#.#')],
+    },
+    says: /^exchange "topic" has the binding key "#\.a\.#\.#" with more than two/,
+    command: 'list_bindings -p / --where source_name=topic',
+  })),
   'rejected-arguments': [
     {
       from: '4.2.1',
