@@ -59,6 +59,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   // These choose their versions themselves.
   'cluster/rolling_restart/upgrade_guide': ['3.13.7'],
   'cluster/upgrade/early_khepri': ['3.13.7'],
+  'cluster/upgrade/flags_and_bindings': ['3.13.7'],
   'cluster/upgrade/ram_node': ['3.13.7'],
   'cluster/upgrade/single_node': ['3.13.7'],
   'cluster/upgrade/three_nodes': ['3.13.7'],
@@ -90,7 +91,6 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/system_ca': ['4.2.5'],
   'system/tab_completion': ['3.10.8'],
   'system/terminal_signals': ['3.10.8'],
-  'system/topic_wildcards': ['4.2.5', '4.3'],
   'system/wasm_tiering': ['3.10.8'],
   'system/watch': ['3.10.8'],
   'system/windows': ['4.2.5'],
