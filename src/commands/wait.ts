@@ -3,6 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {StartupCommand} from '../cli/base/startup.js'
 import {timeout} from '../cli/parser/flags.js'
 import {ToolError, UsageError} from '../lib/errors.js'
+import {isRunning} from '../lib/processes.js'
 import {readTextFile} from '../output/input.js'
 
 export default class Wait extends StartupCommand<typeof Wait> {
@@ -70,14 +71,5 @@ export default class Wait extends StartupCommand<typeof Wait> {
     if (this.flags.quiet) return
     if (this.formatterName === 'string') this.io.log(message)
     else this.messages.push(message)
-  }
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return pid > 0 && process.kill(pid, 0)
-  } catch (error) {
-    // The process belongs to another user.
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
 }

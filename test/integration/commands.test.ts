@@ -806,7 +806,10 @@ const impossible = {
 /** The commands that this version of RabbitMQ cannot serve, with arguments. They must say so. */
 const unsupported: Record<string, string[]> = {
   ...(!isVersionAtLeast('3.10.8') && {close_all_user_connections: [user, 'maintenance']}),
-  ...(!isVersionAtLeast(isVersionAtLeast('3.11') ? '3.11.5' : '3.10.13') && {environment: []}),
+  ...(!isVersionAtLeast(isVersionAtLeast('3.11') ? '3.11.5' : '3.10.13') && {
+    environment: [],
+    'plugins:directories': [],
+  }),
   ...(!isVersionAtLeast('3.13') && {
     list_deprecated_features: [],
     check_if_any_deprecated_features_are_used: [],

@@ -6,6 +6,7 @@ import {dirname, join, resolve} from 'node:path'
 import {ConfigError, ToolError} from '../../lib/errors.js'
 import {assertTrusted} from '../../lib/file_owners.js'
 import {poll} from '../../lib/poll.js'
+import {isRunning} from '../../lib/processes.js'
 import {readTextFile} from '../../output/input.js'
 import type {Shutdown} from '../../output/signals.js'
 
@@ -109,14 +110,6 @@ async function isStale(file: string, name: string): Promise<boolean> {
   if (host === hostname() && !isRunning(Number(pid))) return true
   const {mtimeMs} = await stat(file).catch(() => ({mtimeMs: Date.now()}))
   return Math.abs(Date.now() - mtimeMs) > staleLockMs
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
-  }
 }
 
 const falseOnErrorCodes =

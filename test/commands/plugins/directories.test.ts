@@ -28,7 +28,10 @@ describe('plugins directories', () => {
     expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining('only for the serving node')})
   })
 
-  it('needs --via for --offline', async () => {
-    expect(await run(...argv, '--offline')).toMatchObject({exitCode: 69, stderr: expect.stringContaining('--via')})
+  it('rejects --offline without --via', async () => {
+    expect(await run(...argv, '--offline')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('omit --offline'),
+    })
   })
 })
