@@ -1,19 +1,38 @@
-import {StartupCommand} from '../cli/base/startup.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {waitFor} from '../cli/base/wait.js'
+import * as startup from '../client/api/startup.js'
+import type {TargetNode} from '../config/resolve.js'
 
-export default class AwaitStartup extends StartupCommand<typeof AwaitStartup> {
+export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override summary = 'Wait until a node has started and accepts clients'
   static override description =
     'Wait until the management API responds and the node accepts clients; refused connections are retried until the timeout'
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 60']
+  static override section = 'Nodes'
   static override guides = ['monitoring']
+  static override limitation =
+    'up to 4.1.0, a node counts as started once it has client listeners, so the command times out on a node without any'
+  static override access =
+    'the management tag; the monitoring tag to wait for a node other than the serving node and, up to 4.1.0, to see whether it accepts clients'
+  static override defaultTimeout = 300
+  static override effect = 'read' as const
 
   /** The command waits for the API, so an unreachable API is no reason to use the node's CLI tool. */
   protected override get avoidsVia() {
     return true
   }
 
-  protected override async work() {
-    await this.awaitStartup()
-    await this.printOutcome(undefined)
+  /** With `--timeout 0` it checks once. */
+  protected override assertTimeLeft() {}
+
+  /** The broker may not respond yet, so `perform` checks the node instead. */
+  protected override verifyNode({name}: TargetNode) {
+    return this.connection.preferNode(name)
+  }
+
+  protected override async perform() {
+    const findBlocker = () => startup.findBlocker(this.client, this.flags.node)
+    if (this.flags.timeout !== 0) await waitFor(this.io, findBlocker)
+    else if (await findBlocker()) throw this.timeoutError()
   }
 }

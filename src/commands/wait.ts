@@ -1,24 +1,32 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {StartupCommand} from '../cli/base/startup.js'
+import {ApiCommand} from '../cli/base/api.js'
+import {waitFor} from '../cli/base/wait.js'
 import {timeout} from '../cli/parser/flags.js'
+import * as startup from '../client/api/startup.js'
+import type {TargetNode} from '../config/resolve.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {isRunning} from '../lib/processes.js'
 import {readTextFile} from '../output/input.js'
 
-export default class Wait extends StartupCommand<typeof Wait> {
+export default class Wait extends ApiCommand<typeof Wait> {
   static override summary = 'Wait for a node to start, given its PID or PID file'
   static override description =
     'Wait until the management API responds and the node accepts clients. The timeout covers the whole boot. With --pid, fail as soon as that local process exits'
   static override usage = 'wait [<pidfile>] [--pid|-P <pid>]'
   static override aliases = ['diagnostics:wait']
   static override examples = ['<%= config.bin %> <%= command.id %> /var/lib/rabbitmq/mnesia/rabbit@mq1.pid']
+  static override section = 'Nodes'
   static override guides = ['cli']
+  static override limitation = 'without --via, it waits like await_startup, and ignores a missing PID file or process'
+  static override access = 'the management tag; the monitoring tag where await_startup needs it'
   static override args = {pidfile: Args.string({description: "PID file of the node, on the node's machine"})}
   static override flags = {
     pid: Flags.integer({char: 'P', helpValue: '<pid>', summary: 'Process ID of the node'}),
     ...timeout,
   }
+  static override defaultTimeout = 300
+  static override effect = 'read' as const
 
   private readonly messages: string[] = []
 
@@ -32,6 +40,11 @@ export default class Wait extends StartupCommand<typeof Wait> {
   protected override async prepare() {
     await this.preferVia("cannot watch a process on the node's machine")
     await super.prepare()
+  }
+
+  /** The broker may not respond yet, so `work` checks the node instead. */
+  protected override verifyNode({name}: TargetNode) {
+    return this.connection.preferNode(name)
   }
 
   protected override async work() {
@@ -49,15 +62,16 @@ export default class Wait extends StartupCommand<typeof Wait> {
   /** Returns the PID if the process is local. One that is absent from the start may run on another machine. */
   private async awaitProcess(pid: number): Promise<number | undefined> {
     const isLocal = isRunning(pid)
-    await this.awaitStartup(() => {
+    await waitFor(this.io, () => {
       if (isLocal && !isRunning(pid)) throw ToolError.block('process_not_running', 'unavailable')
+      return startup.findBlocker(this.client, this.flags.node)
     })
     return isLocal ? pid : undefined
   }
 
   /** Returns the PID if the file is readable here. Until the node has started, it may be that of an earlier run. */
   private async awaitFile(path: string): Promise<number | undefined> {
-    await this.awaitStartup()
+    await waitFor(this.io, () => startup.findBlocker(this.client, this.flags.node))
     const text = await readTextFile(path).catch(() => '')
     if (text === '') return undefined
     const pid = Number.parseInt(text, 10)

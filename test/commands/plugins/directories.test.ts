@@ -6,7 +6,9 @@ const argv = ['plugins', 'directories', '-q']
 
 function mockSettings(settings: string) {
   mockOverview()
-  management().get('/api/config/effective').reply(200, `[{rabbit,[${settings}]}]`, {'content-type': 'text/plain'})
+  management()
+    .get('/api/config/effective')
+    .reply(200, Buffer.from(`[{rabbit,[${settings}]}]`, 'latin1'), {'content-type': 'text/plain'})
 }
 
 describe('plugins directories', () => {
