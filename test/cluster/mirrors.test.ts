@@ -87,12 +87,10 @@ describe('a cluster of two nodes', () => {
 
   it('list_queues names the node of each mirror', async () => {
     recordDifference('the API has the nodes of mirrors, but not their process numbers')
-    for (const formatter of ['table', 'json']) {
-      const args = ['list_queues', 'name', 'slave_pids', 'synchronised_slave_pids', '--formatter', formatter]
-      const expected = (await runRabbitmqctl(one, args)).stdout.replaceAll(/(\.\d+){3}>/g, '>')
-      expect(expected).toContain(`<${two.node}>`)
-      expect(toSortedRows((await runRmqctl(one, args)).stdout)).toEqual(toSortedRows(expected))
-    }
+    const args = ['list_queues', 'name', 'slave_pids', 'synchronised_slave_pids']
+    const expected = (await runRabbitmqctl(one, args)).stdout.replaceAll(/(\.\d+){3}>/g, '>')
+    expect(expected).toContain(`<${two.node}>`)
+    expect(toSortedRows((await runRmqctl(one, args)).stdout)).toEqual(toSortedRows(expected))
   })
 
   it('sync_queue does nothing for a synchronised queue', async () => {

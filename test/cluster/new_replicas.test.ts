@@ -70,6 +70,8 @@ it('the check of the initial sync fails only on the node of a replica that is ca
   const status = `#{membership => promotable, uid => ${uid}, target => 1000000}`
   const member = `#{id => {'%2F_behind', '${two.node}'}, voter_status => ${status}}`
   await evalErlang(one, `{ok, _, _} = ra:add_member({'%2F_behind', node()}, ${member})`)
+  // On 3.13, a running replica does not record its demotion.
+  if (!isVersionAtLeast('4.0')) await evalErlang(two, `ets:update_element(ra_state, '%2F_behind', {3, promotable})`)
   await expect.poll(() => listMemberships('behind')).toContain('promotable')
   for (const options of [[], ['-s'], ['--formatter', 'json']])
     for (const {node} of [one, two]) {
