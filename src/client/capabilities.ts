@@ -208,6 +208,13 @@ export const features = {
     endpoint: /^\/api\/queues\/quorum\/[^/]+\/[^/]+\/status/,
     source: 'rabbit_mgmt_dispatcher.erl',
   },
+  /** Earlier versions report every replica as a voter (seen on 3.13.7). */
+  reportedMembership: {
+    description: 'the membership of quorum queue replicas in its API',
+    since: '4.0.3',
+    isApiOnly: true,
+    source: 'rabbit_quorum_queue.erl',
+  },
   deletionProtection: {
     description: 'deletion protection of virtual hosts',
     since: '4.0.6',

@@ -63,16 +63,20 @@ it.runIf(isVersionAtLeast('4.3')).each([
   expect(results[0]).toEqual(results[1])
 })
 
-it('the check of the initial sync fails only on the node of a replica that is catching up', async () => {
+it('the check of the initial sync fails on the node of a replica that is catching up', async () => {
   await declare('behind', 3)
   // The replica is promoted when it reaches a log index, which it never does.
   const uid = `rpc:call('${two.node}', ra_directory, uid_of, [quorum_queues, '%2F_behind'])`
   const status = `#{membership => promotable, uid => ${uid}, target => 1000000}`
   const member = `#{id => {'%2F_behind', '${two.node}'}, voter_status => ${status}}`
   await evalErlang(one, `{ok, _, _} = ra:add_member({'%2F_behind', node()}, ${member})`)
-  // On 3.13, a running replica does not record its demotion.
-  if (!isVersionAtLeast('4.0')) await evalErlang(two, `ets:update_element(ra_state, '%2F_behind', {3, promotable})`)
-  await expect.poll(() => listMemberships('behind')).toContain('promotable')
+  await expect.poll(() => runRabbitmqctl(two, [check], {tool})).toMatchObject({exitCode: 69})
+  if (!isVersionAtLeast('4.0.3')) {
+    // The API is wrong, so the check must not rely on it.
+    expect(await listMemberships('behind')).toEqual(['voter', 'voter', 'voter'])
+    expect(await run(check, '-n', two.node)).toMatchObject({exitCode: 69, stderr: expect.stringContaining('4.0.3')})
+    return
+  }
   for (const options of [[], ['-s'], ['--formatter', 'json']])
     for (const {node} of [one, two]) {
       const {exitCode} = await compareOnce(one, {tool, args: [check, '-n', node, ...options], normalize: sortJsonKeys})

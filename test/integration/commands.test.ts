@@ -822,7 +822,7 @@ const unsupported: Record<string, string[]> = {
     'diagnostics:check_if_metadata_store_is_initialized_with_data': [],
   }),
   ...(!isVersionAtLeast('4.1') && {'diagnostics:check_for_quorum_queues_without_an_elected_leader': ['.*']}),
-  ...(!isVersionAtLeast('3.13') && {'diagnostics:check_if_new_quorum_queue_replicas_have_finished_initial_sync': []}),
+  ...(!isVersionAtLeast('4.0.3') && {'diagnostics:check_if_new_quorum_queue_replicas_have_finished_initial_sync': []}),
   ...(!isVersionAtLeast('4.2.4') && {has_reached_target_cluster_size: []}),
   ...(!hasMirroring && {
     sync_queue: [...inVhost, 'classic'],

@@ -52,11 +52,11 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
  * Lists the quorum queues whose replica on a node is still catching up: `GET /api/queues`, then the request of `get` for
  * each queue on the node.
  *
- * @throws MissingFromApi (69) if the membership of a replica is unknown, as it is before 3.13.7
+ * @throws MissingFromApi (69) if the membership of a replica is unknown, as it is before 4.0.3
  * @throws ToolError (77) unless the user is an administrator
  */
 export async function listPromotable(client: HttpClient, node: string): Promise<Pick<Queue, 'vhost' | 'name'>[]> {
-  await assertSupported(client, ['replicaMembership'])
+  await assertSupported(client, ['reportedMembership'])
   // A queue that is down may be listed without its members.
   const queues = (await listQuorumQueues(client)).filter(({members}) => members.length === 0 || members.includes(node))
   const promotable = new Set<object>()

@@ -9,7 +9,7 @@ export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extend
   static override summary = 'Fail if new replicas of quorum queues are still catching up'
   static override aliases = ['queues:check_if_new_quorum_queue_replicas_have_finished_initial_sync']
   static override guides = ['monitoring', 'quorum-queues']
-  static override limitation = 'the check fails if the API does not report the state of a replica, as before 3.13.7'
+  static override limitation = 'the check fails if the API does not report the state of a replica, as before 4.0.3'
   static override access = 'the administrator tag'
   static override flags = timeout
 
