@@ -29,6 +29,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/interrupted_migrations': ['4.2.5'],
   'safety/lease': ['3.10.8', '4.2.5', '4.3'],
   'safety/large_selections': ['4.2.5'],
+  'safety/lockout': ['3.10.8', '4.2.5'],
   'safety/lost_responses': ['4.2.5'],
   'safety/migrate': ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
   'safety/provisioning_guide': ['4.2.5'],

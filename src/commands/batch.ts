@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
+import {withLogin} from '../cli/runners/batch/conflicts.js'
 import type {BatchJob} from '../cli/runners/batch/jobs.js'
 import {prepareJobs, readBatch} from '../cli/runners/batch/read.js'
 import {BatchPrinter, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
@@ -56,6 +57,8 @@ export default class Batch extends ApiCommand<typeof Batch> {
 
   protected override async work() {
     const {jobs, flags} = this
+    const login = flags.parallel > 1 && (await this.client.login.getCredentials())
+    if (login && 'username' in login) for (const job of jobs) job.access = withLogin(job.access, login.username)
     const isText = flags.formatter === undefined
     const isBrief = isText && this.io.stdout.isInteractive
     const printer = new BatchPrinter(jobs, this.io, isBrief)

@@ -1,4 +1,4 @@
-import {HttpClient} from '../client/http/client.js'
+import {type ChangeCheck, HttpClient} from '../client/http/client.js'
 import type {ClientHooks, ConnectionLimits} from '../client/http/options.js'
 import type {Io} from '../output/io.js'
 import type {Settings} from './resolve.js'
@@ -9,8 +9,14 @@ export function connect(io: Io, settings: Settings, limits?: Partial<ConnectionL
   // Node.js cannot cancel a DNS lookup, which takes 10 seconds if no name server responds. The system resolver reads
   // the process environment, not that of the context.
   if (timeout < 10) process.env.RES_OPTIONS ??= `timeout:1 attempts:${timeout}`
-  return HttpClient.connect({...settings, hooks: createHooks(io, settings)}, limits)
+  return HttpClient.connect({...settings, hooks: createHooks(io, settings)}, limits, preventLockout)
 }
+
+/** Sees every request that can change a user, whichever command sends it. */
+const preventLockout: ChangeCheck = async (client, request) =>
+  /^\/(users\/[^/]+|definitions)$/.test(request.path)
+    ? (await import('../client/api/lockout.js')).checkRequest(client, request)
+    : undefined
 
 /** Creates the hooks that print a client's progress, HTTP traces and warnings. */
 export const createHooks = (io: Io, {traceHttp}: Settings): ClientHooks => ({

@@ -48,6 +48,7 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
     describeSetting('wait_for_statistics', findSetting(layers, 'wait_for_statistics')),
     describeSetting('vhost', findSetting(layers, 'vhost') ?? {value: '/'}),
     describeSetting('node', findSetting(layers, 'node')),
+    describeSetting('allow_lockout', findSetting(layers, 'allow_lockout')),
     describeSetting('via', findSetting(layers, 'via')),
     describeSetting('via_always', findSetting(layers, 'via_always')),
     describeSetting('via_secrets_in_argv', findSetting(layers, 'via_secrets_in_argv')),

@@ -24,6 +24,7 @@ const settingKinds = {
   wait_for_statistics: 'switch',
   vhost: 'text',
   node: 'text',
+  allow_lockout: 'switch',
   via: 'text',
   via_always: 'switch',
   via_secrets_in_argv: 'switch',

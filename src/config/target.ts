@@ -33,6 +33,7 @@ const scopes: Readonly<Record<SettingKey, Scope>> = {
   key_passphrase: 'credentials',
   insecure: 'credentials',
   proxy: 'credentials',
+  allow_lockout: 'credentials',
   url: 'node',
   node: 'node',
   via: 'node',

@@ -6,6 +6,7 @@ import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} 
 import {rejectionError, VhostNotFound} from './broker_errors.js'
 import {PermissionCleanupError, withoutCreatorPermissions} from './creator_permissions.js'
 import * as deletionMarks from './deletion_marks.js'
+import {checkRequest} from './lockout.js'
 import {listItemFeatures, listVhostFeatures} from './required_features.js'
 import * as session from './session.js'
 import {assertAllBindingsListed} from './unavailable_queues.js'
@@ -125,6 +126,7 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
  * @throws VhostNotFound (65) on 3.x
  * @throws UnsupportedFeature (69) before any change, for definitions that the RabbitMQ version would ignore
  * @throws ToolError (69) with the broker's message if it rejects the definitions
+ * @throws NothingChanged (2) if it would lock out the last administrator
  * @throws PermissionCleanupError (3)
  */
 export async function importAll(client: HttpClient, file: JsonObject): Promise<void> {
@@ -135,6 +137,8 @@ export async function importAll(client: HttpClient, file: JsonObject): Promise<v
   const body = {...repairOperatorPolicies(definitions)}
   if (Array.isArray(body.users) && !(await nodeSupports(client, 'userTagLists')))
     body.users = getItems(body, 'users').map((user) => ({...user, tags: [user.tags ?? []].flat().join()}))
+  // The client checks each request, but this one is not the first change.
+  await checkRequest(client, {method: 'POST', path: '/definitions', body})
   await deletionMarks.clearBeforeImport(client, getItems(definitions, 'exchanges'))
   let cleanupError: PermissionCleanupError | undefined
   try {

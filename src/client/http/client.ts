@@ -18,7 +18,7 @@ import type {ChangeTracker} from './changes.js'
 import type {HttpRequest} from './endpoint.js'
 import {type ClientOptions, Failover, type SharedClientOptions} from './failover.js'
 import type {Login} from './login.js'
-import type {ConnectionLimits} from './options.js'
+import type {AccountSettings, ChangeRequest, ConnectionLimits} from './options.js'
 import {
   type HttpResponse,
   hasBrokerHeaders,
@@ -81,12 +81,20 @@ interface ChangeOptions {
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>)
 }
 
+/**
+ * Called before `put`, `post` and `delete`. If it throws, the request is not sent.
+ *
+ * @returns a warning, which is due if the change succeeds
+ */
+export type ChangeCheck = (client: HttpClient, request: ChangeRequest) => Promise<string | undefined>
+
 /** Settings that may differ between clients that share connections and a deadline. */
 interface ClientOverrides {
   /** Overrides the credentials of all endpoints. */
   credentials?: Credentials
   /** Called immediately before each request other than GET. If it throws, the request is not sent. */
   guard?: () => Promise<void>
+  checkChange?: ChangeCheck | undefined
   /** Set with `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
   statisticsWait?: {promise?: Promise<void>; isOver?: true} | undefined
 }
@@ -111,8 +119,11 @@ export class HttpClient {
   }
 
   /** Creates a client with its own connection pools. No connection is opened until the first request. */
-  static connect(options: ClientOptions, limits?: Partial<ConnectionLimits>): HttpClient {
-    return new HttpClient(Failover.connect(options, limits), {statisticsWait: createStatisticsWait(options)})
+  static connect(options: ClientOptions, limits?: Partial<ConnectionLimits>, checkChange?: ChangeCheck): HttpClient {
+    return new HttpClient(Failover.connect(options, limits), {
+      checkChange,
+      statisticsWait: createStatisticsWait(options),
+    })
   }
 
   /** The changes that are completed or in flight. */
@@ -140,6 +151,10 @@ export class HttpClient {
   /** The configured credentials of the current endpoint. */
   get login(): Login {
     return this.#failover.current.target.login
+  }
+
+  get account(): AccountSettings {
+    return this.#failover.current.target
   }
 
   /** Whether there is more than one URL to fail over between. */
@@ -417,7 +432,8 @@ export class HttpClient {
     const json = body === undefined ? undefined : await stringify(body)
     const request = {method, path: `/api${path}`, ...(headers && {headers}), body: json}
     const send = async () => (await this.#send(request)).status
-    return this.changes.track(request, async () => {
+    const warning = await this.#overrides.checkChange?.(this, {method, path, body})
+    const status = await this.changes.track(request, async () => {
       try {
         return await send()
       } catch (error) {
@@ -427,6 +443,8 @@ export class HttpClient {
         return recoverChange(error, {method, outcomeIfLost, resend: send, backOff})
       }
     })
+    if (warning) this.warn(warning)
+    return status
   }
 
   async #send(request: HttpRequest): Promise<HttpResponse> {

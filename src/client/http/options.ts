@@ -43,8 +43,14 @@ export interface HttpProxy {
   source: string
 }
 
+/** How changes may affect the user that rmqctl logs in as. */
+export interface AccountSettings {
+  /** Whether it may be locked out although no other administrator can log in. */
+  allowsLockout?: boolean
+}
+
 /** The connection settings for one management API endpoint. */
-export interface Target {
+export interface Target extends AccountSettings {
   /** The base URL, without userinfo. Its path is the prefix before `/api`, without a trailing slash. */
   url: URL
   login: Login
@@ -66,6 +72,13 @@ export interface ConnectionLimits {
   idleMs: number
   /** The maximum size of a response body, both before and after decompression. */
   maxResponseBytes: number
+}
+
+/** A PUT, POST or DELETE request. The path is relative to `/api`, and the body is not serialised. */
+export interface ChangeRequest {
+  method: string
+  path: string
+  body: unknown
 }
 
 /** Callbacks through which the client reports progress and warnings. The client itself never prints. */

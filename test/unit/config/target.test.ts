@@ -35,6 +35,7 @@ async function isUsed(key: SettingKey, values: Partial<Record<Source, object>>):
 describe.each(settingKeys.filter((key) => key !== 'url'))('the setting %s', (key) => {
   const samples: Partial<Record<SettingKey, unknown>> = {
     insecure: true,
+    allow_lockout: true,
     via_always: true,
     via_secrets_in_argv: true,
     timeout: 1,

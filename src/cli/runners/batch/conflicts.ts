@@ -78,6 +78,10 @@ export function getResourceAccess(id: string, vhost: string, args: CommandArgs):
   return /^(diagnostics:)?(list|check)_/.test(id) ? {...unrestrictedAccess, scope: 'reads'} : unrestrictedAccess
 }
 
+/** Every command depends on the user that the batch logs in as, so a change of that user runs alone. */
+export const withLogin = (access: ResourceAccess, username: string): ResourceAccess =>
+  access.changes.includes(key('user', username)) ? unrestrictedAccess : access
+
 /** Whether two commands must keep their order. */
 export function isConflicting(one: ResourceAccess, other: ResourceAccess): boolean {
   if (one.scope !== 'named' || other.scope !== 'named') return !(one.scope === 'reads' && other.scope === 'reads')

@@ -38,7 +38,7 @@ export class BatchJob {
 
   constructor(
     readonly line: number,
-    readonly access: ResourceAccess,
+    public access: ResourceAccess,
     /** Whether it makes a change, so that its output is only a confirmation. */
     readonly isChange: boolean,
     private readonly config: CommandConfig,

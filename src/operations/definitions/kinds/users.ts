@@ -1,5 +1,5 @@
-import {createHash, timingSafeEqual} from 'node:crypto'
 import * as limits from '../../../client/api/limits.js'
+import {hashAlgorithms, matchesStoredHash} from '../../../client/api/password_hashes.js'
 import * as session from '../../../client/api/session.js'
 import * as users from '../../../client/api/users.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -8,12 +8,6 @@ import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../
 import type {Kind} from './kind.js'
 import {itemSchema} from './kind.js'
 import {toMap} from './values.js'
-
-const hashAlgorithms: Readonly<Record<string, string>> = {
-  rabbit_password_hashing_sha256: 'sha256',
-  rabbit_password_hashing_sha512: 'sha512',
-  rabbit_password_hashing_md5: 'md5',
-}
 
 /** Fields that a file omits, such as the password, are left unchanged. */
 export const user: Kind = {
@@ -73,19 +67,6 @@ export const user: Kind = {
   },
   update,
   remove: (client, {name}) => users.remove(client, String(name)),
-}
-
-/**
- * Whether a password matches a user's stored hash, whose first four bytes are the salt.
- *
- * @see https://www.rabbitmq.com/docs/passwords
- */
-function matchesStoredHash(password: string, {password_hash, hashing_algorithm}: JsonObject): boolean {
-  const storedHash = Buffer.from(String(password_hash ?? ''), 'base64')
-  const algorithm = hashAlgorithms[String(hashing_algorithm)]
-  if (!algorithm || storedHash.length <= 4) return false
-  const hash = createHash(algorithm).update(storedHash.subarray(0, 4)).update(password).digest()
-  return hash.length === storedHash.length - 4 && timingSafeEqual(hash, storedHash.subarray(4))
 }
 
 const toPasswordFields = ({password, password_hash, hashing_algorithm}: JsonObject) =>

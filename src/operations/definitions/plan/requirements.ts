@@ -1,3 +1,4 @@
+import {checkLockout} from '../../../client/api/lockout.js'
 import type {Grant} from '../../../client/api/permissions.js'
 import * as session from '../../../client/api/session.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -9,14 +10,14 @@ import type {Requirements, ResourceAccess} from '../../preflight.js'
 import {preflight} from '../../preflight.js'
 import {temporaryObjectName} from '../../recreate/item.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../recreate/requirements.js'
-import {binding, exchange, parameter, permission, queue} from '../kinds/index.js'
+import {binding, exchange, parameter, permission, queue, user} from '../kinds/index.js'
 import type {Change, Plan, Recovery} from './plan.js'
 
 /**
  * Checks that the broker and the user can carry out the changes of a plan. The features that single objects need are
  * objections in the plan instead.
  *
- * @throws NothingChanged (69, 77) as `preflight` does
+ * @throws NothingChanged (69, 77) as `preflight` does, (2) if the plan would lock out the last administrator
  */
 export async function preflightPlan(client: HttpClient, plan: Plan): Promise<void> {
   const {name} = await session.whoami(client)
@@ -27,6 +28,10 @@ export async function preflightPlan(client: HttpClient, plan: Plan): Promise<voi
     if (!(error instanceof NothingChanged) || plan.recoveries.length === 0) throw error
     throw new NothingChanged(`${error.reason} To roll the interrupted run back instead, add --abort.`, error.exit)
   }
+  const userChanges = plan.changes
+    .filter(({kind}) => kind === user)
+    .map(({action, item}) => [String(item.name), action === 'delete' ? undefined : item] as const)
+  await checkLockout(client, new Map(userChanges))
 }
 
 /**
