@@ -257,6 +257,8 @@ const capabilities = {
   md5Exports: {since: '3.0', before: '3.6', source: 'release notes of 3.6.0'},
   /** The 404 for an unknown path has the headers of other responses. */
   markedUnknownPaths: {since: '3.7', source: 'seen on 3.6.15 and 3.8.19'},
+  /** An administrator can access the objects of a virtual host without permissions in it. */
+  administratorAccess: {since: '3.7', source: 'seen on 3.6.15 and 3.8.19'},
   /** A virtual host can be down on a running node. */
   vhostStates: {since: '3.7', source: 'release notes of 3.7.0'},
   /** The tags of a user may be sent as a list. */

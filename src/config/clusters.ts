@@ -7,6 +7,7 @@ import {readLayers} from './sources.js'
 /** The environment variables that specify neither an address nor credentials. */
 const clusterIndependentVariables = new Set([
   'RMQCTL_CONFIG',
+  'RMQCTL_KEEP_CREATOR_PERMISSIONS',
   'RMQCTL_TIMEOUT',
   'RMQCTL_RETRIES',
   'RMQCTL_TRACE_HTTP',

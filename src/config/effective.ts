@@ -49,6 +49,7 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
     describeSetting('vhost', findSetting(layers, 'vhost') ?? {value: '/'}),
     describeSetting('node', findSetting(layers, 'node')),
     describeSetting('allow_lockout', findSetting(layers, 'allow_lockout')),
+    describeSetting('keep_creator_permissions', findSetting(layers, 'keep_creator_permissions')),
     describeSetting('via', findSetting(layers, 'via')),
     describeSetting('via_always', findSetting(layers, 'via_always')),
     describeSetting('via_secrets_in_argv', findSetting(layers, 'via_secrets_in_argv')),

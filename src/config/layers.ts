@@ -24,6 +24,7 @@ const settingKinds = {
   wait_for_statistics: 'switch',
   vhost: 'text',
   node: 'text',
+  keep_creator_permissions: 'switch',
   allow_lockout: 'switch',
   via: 'text',
   via_always: 'switch',

@@ -126,6 +126,7 @@ async function resolveTargets(
       ...(isTls(urlSource) && {files}),
       ...(replacesApiPath && {replacesApiPath}),
       ...(proxy && {proxy}),
+      ...(findSetting(layers, 'keep_creator_permissions')?.value && {keepsCreatorPermissions: true}),
       ...(findSetting(layers, 'allow_lockout')?.value && {allowsLockout: true}),
     })
   }

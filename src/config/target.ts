@@ -17,6 +17,7 @@ type Scope = 'general' | 'trust' | 'credentials' | 'node'
 
 const scopes: Readonly<Record<SettingKey, Scope>> = {
   endpoint_order: 'general',
+  keep_creator_permissions: 'general',
   timeout: 'general',
   retries: 'general',
   wait_for_statistics: 'general',

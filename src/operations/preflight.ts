@@ -13,7 +13,7 @@ import {describeMissing, type FeatureName, seriesOf} from '../client/capabilitie
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
-import {shellQuote} from '../lib/shell_quote.js'
+
 /** The user tag that an operation needs. A higher one is accepted too. */
 export type AccessLevel = 'administrator' | 'policymaker' | 'management'
 
@@ -32,6 +32,8 @@ export interface Requirements {
   tag?: AccessLevel
   /** Checked only for internal administrators, because the API does not reveal the permissions of other users. */
   permissions?: readonly ResourceAccess[]
+  /** The virtual hosts that it creates and then fills. */
+  newVhosts?: readonly string[]
   /** The user's permissions that the operation itself sets before it needs them. */
   plannedGrants?: readonly permissions.Grant[]
   plugins?: readonly plugins.RequiredPlugin[]
@@ -132,8 +134,15 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
   if (!denied) return undefined
   if (isPermitted(denied) === undefined)
     return `the ${denied.access} pattern of user '${caller.name}' in vhost '${denied.vhost}' cannot be evaluated: simplify it to ${purpose}`
-  const command = `set_permissions -p ${[denied.vhost, caller.name, '.*', '.*', '.*'].map(shellQuote).join(' ')}`
-  return `to ${purpose}, even an administrator needs permissions in the virtual host: run ${command}`
+  return `to ${purpose}, even an administrator needs permissions in the virtual host: ${session.formatPermissionAdvice(denied.vhost, caller.name)}`
+}
+
+const checkNewVhosts: Check = async (client, {purpose, newVhosts = [], plannedGrants = []}) => {
+  const denied = newVhosts.find((name) => !plannedGrants.some(({vhost}) => vhost === name))
+  if (denied === undefined || (await versions.nodeSupports(client, 'administratorAccess'))) return undefined
+  if (!(await permissions.findOwn(client))) return undefined
+  const {name} = await session.whoami(client)
+  return `to ${purpose} in vhost '${denied}', user '${name}' needs permissions on this RabbitMQ version: add them to the definitions`
 }
 
 const checkPlugins: Check = async (client, {purpose, plugins: names = []}) => {
@@ -200,6 +209,7 @@ const checks: readonly (readonly [Check, ExitName])[] = [
   [checkFeatures, 'unavailable'],
   [checkTag, 'noPermission'],
   [checkPermissions, 'noPermission'],
+  [checkNewVhosts, 'noPermission'],
   [checkPlugins, 'unavailable'],
   [checkStatistics, 'unavailable'],
   [checkNodes, 'unavailable'],

@@ -1,12 +1,18 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {management, mockVhostCreationChecks, notFound, specialChars} from '../helpers/management.js'
+import {
+  interceptGrantRemoval,
+  management,
+  mockVhostCreationChecks,
+  notFound,
+  specialChars,
+} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const getVhost = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}`).query({disable_stats: 'true'})
 const post = (body?: object) => management().post('/api/definitions', body as undefined)
-const deletePermissions = (vhost = 'orders') => management().delete(`/api/permissions/${vhost}/guest`)
+const deletePermissions = (vhost = 'orders') => interceptGrantRemoval(vhost)
 const banner = 'Adding vhost "orders" ...\n'
 
 const typed = (type: string) => ({metadata: {default_queue_type: type}})

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockOverview, mockVhostCreationChecks} from '../helpers/management.js'
+import {interceptGrantRemoval, management, mockOverview, mockVhostCreationChecks} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'import-'))
@@ -151,9 +151,9 @@ describe('import_definitions', () => {
     vhosts('old')
     mockVhostCreationChecks()
     post({vhosts: added}).reply(204)
-    management().delete('/api/permissions/new%2F%C3%A4/guest').reply(204)
+    interceptGrantRemoval('new%2F%C3%A4').reply(204)
     // This failure does not count, because the file overwrites these permissions.
-    management().delete('/api/permissions/own/guest').reply(500, '')
+    interceptGrantRemoval('own').reply(500, '')
     post({vhosts: [{name: 'old'}], permissions}).reply(204)
     const text = JSON.stringify({vhosts: [{name: 'old'}, ...added], permissions})
     expect(await run('-q', 'import_definitions', holding(text))).toEqual(silent)
@@ -163,7 +163,7 @@ describe('import_definitions', () => {
     vhosts()
     mockVhostCreationChecks()
     post({vhosts: definitions.vhosts}).reply(204)
-    management().delete('/api/permissions/orders/guest').reply(500, '')
+    interceptGrantRemoval('orders').reply(500, '')
     post({...definitions, vhosts: []}).reply(204)
     const stderr = expect.stringContaining("virtual host 'orders' was created, but the permissions")
     expect(await run('-q', ...words)).toEqual({exitCode: 3, stdout: '', stderr})
@@ -173,7 +173,7 @@ describe('import_definitions', () => {
     vhosts()
     mockVhostCreationChecks()
     post({vhosts: definitions.vhosts}).reply(400, {error: 'bad_request', reason: 'timeout'})
-    management().delete('/api/permissions/orders/guest').reply(404, {error: 'Object Not Found', reason: 'Not Found'})
+    interceptGrantRemoval('orders').reply(404, {error: 'Object Not Found', reason: 'Not Found'})
     const stderr = 'Error:\ntimeout\nSome of the definitions may have been imported.\n'
     expect(await run('-q', ...words)).toEqual({exitCode: 69, stdout: '', stderr})
   })

@@ -25,7 +25,7 @@ describe('purge_queue', () => {
     firstRequest: () => purge(),
     arrange: () => purge().reply(204),
     advice:
-      "Even an administrator needs permissions in the virtual host for this: run set_permissions -p 'orders' 'guest' '.*' '.*' '.*'",
+      "Even an administrator needs permissions in the virtual host for this: set keep_creator_permissions before you create one, or run set_permissions -p 'orders' 'guest' '.*' '.*' '.*'",
   })
 
   it('quotes names for the shell in its advice', async () => {

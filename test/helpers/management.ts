@@ -32,6 +32,12 @@ export function mockVhostCreationChecks() {
   management().get('/api/config/effective').reply(200, '[{rabbit,[]}]', {'content-type': 'text/plain'})
 }
 
+/** Mocks the read of the permissions that the API grants the creator of a virtual host, and intercepts their removal. */
+export function interceptGrantRemoval(vhostSegment: string) {
+  const path = `/api/permissions/${vhostSegment}/guest`
+  return management().get(path).reply(200, {configure: '.*', write: '.*', read: '.*'}).delete(path)
+}
+
 /** The body of RabbitMQ's 404. */
 export const notFound = {error: 'Object Not Found', reason: 'Not Found'}
 

@@ -23,9 +23,10 @@ export class PermissionCleanupError extends ToolError {
 }
 
 /**
- * Creates virtual hosts and undoes a side effect of the API, which grants the caller `.*` in each (all versions;
+ * Creates virtual hosts and undoes a side effect of the API, which grants the caller `.*` in each (except on 3.6;
  * rabbitmqctl does not). Afterwards the caller has the permissions configured in `default_users`, or none:
- * `GET /api/config/effective`, then `PUT` or `DELETE /api/permissions/{vhost}/{user}`.
+ * `GET /api/config/effective`, then `GET` and `PUT` or `DELETE /api/permissions/{vhost}/{user}`. With
+ * `keep_creator_permissions`, nothing is undone.
  *
  * @param vhosts the names of virtual hosts that do not exist yet
  * @param create sends the request that creates them, passing `outcomeIfLost` as its option; must not modify the caller's user
@@ -37,13 +38,18 @@ export async function withoutCreatorPermissions(
   create: (outcomeIfLost: () => Promise<ChangeOutcome>) => Promise<unknown>,
 ): Promise<void> {
   const {name: caller} = await session.whoami(client)
+  const outcomeIfLost = async (): Promise<ChangeOutcome> => {
+    await waitForCreatorPermissions(client, vhosts, caller)
+    return 'undone'
+  }
+  if (client.account.keepsCreatorPermissions) {
+    await create(outcomeIfLost)
+    return
+  }
   const defaults = await getDefaultPermissions(client, caller).catch(() => undefined)
   const resetAll = () => resetPermissions(client, vhosts, caller, defaults)
   try {
-    await create(async () => {
-      await waitForCreatorPermissions(client, vhosts, caller)
-      return 'undone'
-    })
+    await create(outcomeIfLost)
   } catch (error) {
     // The broker may have created some virtual hosts before it rejected one.
     if (HttpError.is(error, 400, 500)) await resetAll().catch(() => {})
@@ -67,6 +73,8 @@ async function resetPermissions(
   for (const vhost of vhosts) {
     try {
       const permissionsPath = path`/permissions/${vhost}/${caller}`
+      // Anything but the automatic grant was set by another client in the meantime.
+      if (!client.isRecording && !isFullAccess(await client.get<UserPermissions>(permissionsPath))) continue
       const permissions = defaults?.(vhost)
       await (permissions ? client.put(permissionsPath, permissions) : client.delete(permissionsPath))
     } catch (error) {

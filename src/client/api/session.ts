@@ -63,12 +63,17 @@ export function parseTags(tags: string[] | string): string[] {
 export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
   if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
   const {name} = await whoami(client)
-  const command = ['set_permissions', '-p', ...[vhost, name, '.*', '.*', '.*'].map(shellQuote)].join(' ')
   return new ToolError(
-    `${error.message} Even an administrator needs permissions in the virtual host for this: run ${command}`,
+    `${error.message} Even an administrator needs permissions in the virtual host for this: ${formatPermissionAdvice(vhost, name)}`,
     'noPermission',
     {cause: error},
   )
+}
+
+/** Tells a user how to get permissions in a virtual host, as a clause. */
+export function formatPermissionAdvice(vhost: string, username: string): string {
+  const args = [vhost, username, '.*', '.*', '.*'].map(shellQuote).join(' ')
+  return `set keep_creator_permissions before you create one, or run set_permissions -p ${args}`
 }
 
 /**

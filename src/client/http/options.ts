@@ -45,6 +45,8 @@ export interface HttpProxy {
 
 /** How changes may affect the user that rmqctl logs in as. */
 export interface AccountSettings {
+  /** Whether it keeps the permissions that the API gives it in the virtual hosts that it creates. */
+  keepsCreatorPermissions?: boolean
   /** Whether it may be locked out although no other administrator can log in. */
   allowsLockout?: boolean
 }

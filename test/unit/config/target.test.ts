@@ -35,6 +35,7 @@ async function isUsed(key: SettingKey, values: Partial<Record<Source, object>>):
 describe.each(settingKeys.filter((key) => key !== 'url'))('the setting %s', (key) => {
   const samples: Partial<Record<SettingKey, unknown>> = {
     insecure: true,
+    keep_creator_permissions: true,
     allow_lockout: true,
     via_always: true,
     via_secrets_in_argv: true,
@@ -43,7 +44,14 @@ describe.each(settingKeys.filter((key) => key !== 'url'))('the setting %s', (key
     wait_for_statistics: true,
   }
   const setting = {[key]: samples[key] ?? 'x'}
-  const isGeneral = ['endpoint_order', 'timeout', 'retries', 'wait_for_statistics', 'vhost'].includes(key)
+  const isGeneral = [
+    'endpoint_order',
+    'keep_creator_permissions',
+    'timeout',
+    'retries',
+    'wait_for_statistics',
+    'vhost',
+  ].includes(key)
   const [url, otherUrl] = [{url: ['http://one']}, {url: ['http://two']}]
 
   function appliesWithoutUrl(source: Source, urlSource: Source): boolean {

@@ -10,7 +10,7 @@ import type {Requirements, ResourceAccess} from '../../preflight.js'
 import {preflight} from '../../preflight.js'
 import {temporaryObjectName} from '../../recreate/item.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../recreate/requirements.js'
-import {binding, exchange, parameter, permission, queue, user} from '../kinds/index.js'
+import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind} from '../kinds/index.js'
 import type {Change, Plan, Recovery} from './plan.js'
 
 /**
@@ -67,6 +67,11 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
   const ownGrants = changes.filter(
     ({kind, action, item}) => kind === permission && action !== 'delete' && item.user === username,
   )
+  const plannedGrants = ownGrants.map(({item}) => item as unknown as Grant)
+  const filledVhosts = new Set(changes.filter(({kind}) => kind !== permission).map(({item}) => item.vhost))
+  const newVhosts = changes
+    .filter(({kind, action, item}) => kind === vhostKind && action === 'create' && filledVhosts.has(item.name))
+    .map(({item}) => String(item.name))
   const replacements = changes.filter(({action}) => action === 'replace')
   const replacedQueueCounts = countBy(
     replacements.filter(({kind}) => kind === queue),
@@ -103,13 +108,14 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
       purpose: 'restart the shovels of a replaced queue',
       tag: 'administrator',
     },
+    {purpose: 'create objects', newVhosts, plannedGrants},
     hasShovel && {purpose: 'create shovels', plugins: ['rabbitmq_shovel']},
     {
       purpose: 'delete queues, exchanges and bindings',
       permissions: changes
         .filter(({action}) => action === 'delete' || action === 'replace')
         .flatMap(listResourceAccess),
-      plannedGrants: ownGrants.map(({item}) => item as unknown as Grant),
+      plannedGrants,
     },
   ]
   return requirements.filter((each) => each !== false)

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {describe, expect, it} from 'vitest'
 import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
 import {parseValues} from '../../../../src/cli/parser/values.js'
-import {management, mockVhostCreationChecks, notFound} from '../../../helpers/management.js'
+import {interceptGrantRemoval, management, mockVhostCreationChecks, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
@@ -189,7 +189,7 @@ describe('a command line', () => {
         .post('/api/definitions', /"name":"v","description":"text"/)
         .reply(204)
       management().get('/api/vhosts/v').query({disable_stats: 'true'}).reply(200, {name: 'v'})
-      management().delete('/api/permissions/v/guest').reply(204)
+      interceptGrantRemoval('v').reply(204)
       expect(await run(...typed)).toEqual({exitCode: 0, stdout: 'Adding vhost "v" ...\n', stderr: ''})
     })
   }
