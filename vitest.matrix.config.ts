@@ -77,6 +77,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/curl_interpolation': ['3.10.8'],
   'system/describe_queue': ['3.10.8', '4.2.5'],
   'system/harness': ['3.10.8'],
+  'system/hidden_vhosts': ['3.13.7', '4.3'],
   'system/man_pages': ['3.10.8'],
   'system/dns_timeout': ['3.10.8'],
   'system/narrow_terminal': ['3.10.8'],

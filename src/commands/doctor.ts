@@ -110,6 +110,11 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     try {
       const {vhost} = this.flags
       const withHistories = await addHistories(client, await takeSnapshot(client, vhost))
+      if (vhost !== undefined && withHistories.hidden.includes('queues'))
+        throw new ToolError(
+          `virtual host '${vhost}' cannot be checked, because the user has no permissions in it: run set_permissions.`,
+          'noPermission',
+        )
       const snapshot = await addLinks(client, await addLimits(client, withHistories, vhost), vhost)
       const cluster = new ClusterView(snapshot)
       if (cluster.unknownMaintenanceReason) this.io.warn(`Note: ${cluster.unknownMaintenanceReason}.`)

@@ -28,9 +28,13 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   }
 
   protected override async work() {
-    if (this.flags.global) return super.work()
+    if (this.flags.global || this.isAllVhosts) return super.work()
     const vhostLimits = await limits.getForVhost(this.client, this.flags.vhost)
     await this.printValue(vhostLimits ? await this.withNode(await stringify(vhostLimits)) : [])
+  }
+
+  protected override itemsInAllVhosts() {
+    return this.items()
   }
 
   protected override async items() {

@@ -74,7 +74,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   }
 
   /** Whether --all-vhosts applies, which lists each virtual host in turn. */
-  private get isAllVhosts(): boolean {
+  protected get isAllVhosts(): boolean {
     return this.listFlags['all-vhosts'] && this.statics.flags?.vhost !== undefined
   }
 
@@ -164,9 +164,9 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     return sortAndLimit(items, sort === undefined ? undefined : this.columns[sort], reverse, limit)
   }
 
-  private async itemsInAllVhosts(fields: string[]): Promise<R[]> {
+  protected async itemsInAllVhosts(fields: string[]): Promise<R[]> {
     const {listInAllVhosts} = await import('./list_options.js')
-    return listInAllVhosts(this.client, (vhost) => {
+    return listInAllVhosts(this.client, this.io, (vhost) => {
       this.flags.vhost = vhost
       return this.items(fields)
     })

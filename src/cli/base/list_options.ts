@@ -1,10 +1,15 @@
+import {hasAccess} from '../../client/api/access.js'
+import * as session from '../../client/api/session.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import type {Term} from '../../lib/erlang/term.js'
+import {ToolError} from '../../lib/errors.js'
 import {Float} from '../../lib/float.js'
+import {formatList} from '../../lib/text.js'
 import {formatCell} from '../../output/cell.js'
 import type {Column} from '../../output/columns.js'
+import type {Io} from '../../output/io.js'
 
 /**
  * Applies --sort, --reverse and --limit.
@@ -45,11 +50,35 @@ export async function hasItemsInOtherVhosts<R>(
   return false
 }
 
-/** Lists the items of each virtual host in turn, and adds a `vhost` field to them. */
-export async function listInAllVhosts<R>(client: HttpClient, list: (vhost: string) => Promise<R[]>): Promise<R[]> {
+/**
+ * Lists the items of each virtual host in turn, and adds a `vhost` field to them. A monitoring user also sees the names of
+ * virtual hosts that it cannot access. They are skipped with a note.
+ *
+ * @throws ToolError (77) if the user can access none
+ */
+export async function listInAllVhosts<R>(
+  client: HttpClient,
+  io: Io,
+  list: (vhost: string) => Promise<R[]>,
+): Promise<R[]> {
   const all: R[] = []
-  for (const {name: vhost} of await vhosts.list(client, ['name'])) {
-    for (const item of await list(vhost)) all.push({...item, vhost})
+  const hidden: string[] = []
+  const listed = await vhosts.list(client, ['name'])
+  for (const {name: vhost} of listed) {
+    try {
+      for (const item of await list(vhost)) all.push({...item, vhost})
+    } catch (error) {
+      const isDenied = error instanceof ToolError && error.exit === 'noPermission'
+      if (!isDenied || (await hasAccess(client, vhost))) throw error
+      hidden.push(`'${vhost}'`)
+      if (hidden.length === listed.length) throw error
+    }
+  }
+  if (hidden.length > 0) {
+    const {name} = await session.whoami(client)
+    io.warn(
+      `Note: the list omits the virtual hosts in which user '${name}' has no permissions: ${formatList(hidden, 10)}.`,
+    )
   }
   return all
 }

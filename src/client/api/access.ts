@@ -11,13 +11,16 @@ import * as session from './session.js'
  */
 export async function describeMissingAccess(client: HttpClient, vhost?: string): Promise<string | undefined> {
   const user = await session.whoami(client)
-  if (session.isAdministrator(user) || (await canListExchanges(client, vhost))) return undefined
+  if (session.isAdministrator(user) || (await hasAccess(client, vhost))) return undefined
   const scope = vhost === undefined ? 'any virtual host' : `virtual host '${vhost}'`
   return `User '${user.name}' has no permissions in ${scope}, so its objects are not visible. Grant them with set_permissions.`
 }
 
-/** Every virtual host has built-in exchanges, so an empty list means that the user has no access. */
-async function canListExchanges(client: HttpClient, vhost: string | undefined): Promise<boolean> {
+/**
+ * Whether the user can see the contents of a virtual host, or of any: `GET /api/exchanges[/{vhost}]`. Every virtual host
+ * has built-in exchanges, so an empty list means that it cannot.
+ */
+export async function hasAccess(client: HttpClient, vhost: string | undefined): Promise<boolean> {
   const requestPath = vhost === undefined ? '/exchanges' : path`/exchanges/${vhost}`
   const exchanges = await client.list(requestPath, {columns: 'name'}).catch(ignoreStatus(401, 403, 404))
   return exchanges !== undefined && exchanges.length > 0
