@@ -37,6 +37,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/provisioning_properties': ['4.2.5'],
   'safety/removed_messages': ['4.2.5'],
   'safety/rolling_restart': ['4.2.5'],
+  'safety/route_names': ['3.13.7', '4.3'],
   'safety/routing_properties': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/sequences/sequences': ['3.13.7', '4.2.5'],
   'safety/stale_replicas': ['3.10.8', '4.2.5', '4.3'],

@@ -17,6 +17,7 @@ import type {Credentials} from './auth.js'
 import type {ChangeTracker} from './changes.js'
 import type {HttpRequest} from './endpoint.js'
 import {type ClientOptions, Failover, type SharedClientOptions} from './failover.js'
+import {avoidFixedRoutes} from './fixed_routes.js'
 import type {Login} from './login.js'
 import type {AccountSettings, ChangeRequest, ConnectionLimits} from './options.js'
 import {
@@ -450,7 +451,7 @@ export class HttpClient {
   async #send(request: HttpRequest): Promise<HttpResponse> {
     const {credentials, guard} = this.#overrides
     if (guard && request.method !== 'GET') await guard()
-    const response = await this.#failover.send(request, credentials)
+    const response = await this.#failover.send(avoidFixedRoutes(request), credentials)
     // 3.6 labels an empty response as HTML.
     if (response.status < 300 && (!isHtml(response) || (response.status === 204 && hasBrokerHeaders(response)))) {
       this.#failover.recordSuccess(request)

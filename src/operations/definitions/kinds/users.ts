@@ -3,6 +3,7 @@ import {hashAlgorithms, matchesStoredHash} from '../../../client/api/password_ha
 import * as session from '../../../client/api/session.js'
 import * as users from '../../../client/api/users.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {findUserNameError} from '../../../client/http/fixed_routes.js'
 import {HttpError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
@@ -54,6 +55,7 @@ export const user: Kind = {
     const limitsByUser = new Map(userLimits.map(({user, limits}) => [user, limits]))
     return liveUsers.map((liveUser) => user.normalize({...liveUser, limits: limitsByUser.get(liveUser.name) ?? {}}))
   },
+  findObjection: ({name}) => findUserNameError(String(name))?.message.replace(/\.$/, ''),
   isExemptFromPrune: ({tags}) => Array.isArray(tags) && tags.includes('protected'),
   async create(client, item) {
     const name = String(item.name)

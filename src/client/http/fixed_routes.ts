@@ -1,0 +1,23 @@
+// A few fixed routes of the API take precedence over those that have a name in the same position
+// (rabbit_mgmt_dispatcher.erl). rmqctl uses none of the fixed ones, so such a path always means an object.
+import {InvalidName} from '../../lib/errors.js'
+import type {HttpRequest} from './endpoint.js'
+
+/** Returns the error for a name that `/api/users/{name}` cannot address, or `undefined`. */
+export const findUserNameError = (name: string): InvalidName | undefined =>
+  ['bulk-delete', 'without-permissions'].includes(name)
+    ? new InvalidName(name, `/api/users/${name} is another endpoint`)
+    : undefined
+
+/**
+ * Returns a request that reaches the object that its path names. From 3.13 on, `/api/queues/detailed` lists the queues
+ * of all virtual hosts, unless a header selects one.
+ *
+ * @throws InvalidName (65) if there is no such request
+ */
+export function avoidFixedRoutes(request: HttpRequest): HttpRequest {
+  const [, resource, name = ''] = /^\/api\/(\w+)\/([^/?]+)(?:\?|$)/.exec(request.path) ?? []
+  const error = resource === 'users' && findUserNameError(name)
+  if (error) throw error
+  return resource === 'queues' && name === 'detailed' ? {...request, headers: {'x-vhost': name}} : request
+}
