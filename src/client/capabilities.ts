@@ -336,6 +336,8 @@ const capabilities = {
 
   /** `cluster_status` shows CPU cores. */
   cliCpuCores: {since: ['3.10.18', '3.11.9'], source: 'deps/rabbitmq_cli'},
+  /** `set_vhost_tags` sorts the tags and removes duplicates. */
+  cliSortsVhostTags: {since: ['3.10.19', '3.11.10'], source: 'rabbit_vhost.erl'},
   /** `report` lists the operator policy and the effective policy of queues. */
   cliPolicyColumns: {since: ['3.9.27', '3.10.13', '3.11.5'], source: 'deps/rabbitmq_cli'},
   /** The error for invalid JSON quotes the text. */

@@ -1,6 +1,8 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
+import {nodeSupports} from '../client/api/versions.js'
 import * as vhosts from '../client/api/vhosts.js'
+import {compareBytes} from '../lib/byte_order.js'
 
 export default class SetVhostTags extends ActionCommand<typeof SetVhostTags> {
   static override summary = 'Set the tags of a virtual host'
@@ -29,6 +31,8 @@ export default class SetVhostTags extends ActionCommand<typeof SetVhostTags> {
   }
 
   protected override async perform() {
-    await vhosts.update(this.client, this.args.vhost, {tags: this.args.tag ?? []})
+    const {vhost, tag: tags = []} = this.args
+    const isSorted = tags.length > 1 && (await nodeSupports(this.client, 'cliSortsVhostTags'))
+    await vhosts.update(this.client, vhost, {tags: isSorted ? [...new Set(tags)].sort(compareBytes) : tags})
   }
 }

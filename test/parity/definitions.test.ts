@@ -156,7 +156,7 @@ describe('definitions', () => {
     }
     for (const category of Object.keys(one)) {
       const [mine, its] = [one, other].map((each) => comparable(each[category], category))
-      expect(mine).toEqual(its)
+      expect(mine).toEqual(omitUndefinedQueueTypes(its))
     }
   })
 

@@ -1,5 +1,6 @@
 import {assertImportable, getItems, serializeExport} from '../../client/api/definitions.js'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
+import {withoutUndefinedDefaultType} from '../../client/api/undefined_queue_type.js'
 import {path} from '../../client/http/client.js'
 import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {replaceFile} from '../../output/files.js'
@@ -12,7 +13,8 @@ export async function exportDefinitions(session: AdminSession, args: readonly st
   const file = parseFileArgument(args)
   const apiPath = getDefinitionsPath(session)
   const definitions = await session.send(apiPath, (client) => client.get<JsonObject>(apiPath))
-  const text = await serializeExport(session.client, definitions)
+  const vhosts = getItems(definitions, 'vhosts').map(withoutUndefinedDefaultType)
+  const text = await serializeExport(session.client, {...definitions, ...(vhosts.length > 0 && {vhosts})})
   await replaceFile(session.context.shutdown, file, text).catch(throwFileError(file, 'written'))
   session.log(`Exported definitions for ${session.host} to "${file}"`)
 }

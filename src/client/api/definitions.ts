@@ -60,11 +60,12 @@ export async function exportAll(client: HttpClient, vhost?: string): Promise<Def
     ),
   )
   const normalizers: Record<string, (item: JsonObject) => JsonObject | undefined> = {
-    vhosts: ({name, ...vhost}) => ({
-      name: String(name),
-      limits: vhost.limits ?? limits.get(String(name)) ?? {},
-      metadata: metadata.get(String(name)) ?? vhost.metadata ?? {},
-    }),
+    vhosts: ({name, ...vhost}) =>
+      withoutUndefinedDefaultType({
+        name: String(name),
+        limits: vhost.limits ?? limits.get(String(name)) ?? {},
+        metadata: metadata.get(String(name)) ?? vhost.metadata ?? {},
+      }),
     queues: (queue) => ({
       type: (withoutUndefinedQueueType(queue).arguments as JsonObject)['x-queue-type'] ?? 'classic',
       ...queue,
@@ -294,6 +295,7 @@ function repairOperatorPolicies(definitions: JsonObject): JsonObject {
   return {...definitions, parameters: parameters.map((item) => (isOperatorPolicy(item) ? repairParameter(item) : item))}
 }
 
+/** Returns definitions without the queue types and default queue types that are `undefined`. */
 function withoutUndefinedTypes(definitions: JsonObject): JsonObject {
   const repair = (category: string, repairItem: (item: JsonObject) => JsonObject) => {
     const items = definitions[category]

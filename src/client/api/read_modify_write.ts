@@ -6,17 +6,19 @@ import type {HttpClient} from '../http/client.js'
  * requests, so a concurrent change between the read and the PUT is lost. The PUT therefore follows the read
  * immediately. If its response is lost, it is retried only if a new read yields the same body.
  *
- * @param buildBody reads the object and returns the body of the PUT; the read must be its last request
+ * @param buildBody reads the object and returns the body of the PUT, or `undefined` if none is needed; the read must
+ *   be its last request
  * @returns 204, or 201 if the object was deleted after the read and the PUT has recreated it
  * @throws UnknownOutcome if the response was lost and the object has changed since
  */
 export async function readModifyWrite(
   client: HttpClient,
   path: string,
-  buildBody: () => Promise<JsonObject>,
+  buildBody: () => Promise<JsonObject | undefined>,
 ): Promise<number> {
   const body = await buildBody()
+  if (!body) return 204
   const outcomeIfLost = async () =>
-    toCanonicalJson(await buildBody()) === toCanonicalJson(body) ? 'undone' : 'unknown'
+    toCanonicalJson((await buildBody()) ?? body) === toCanonicalJson(body) ? 'undone' : 'unknown'
   return client.put(path, body, {outcomeIfLost})
 }

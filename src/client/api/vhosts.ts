@@ -1,3 +1,4 @@
+import {isDeepStrictEqual} from 'node:util'
 import {
   HttpError,
   InvalidName,
@@ -163,7 +164,10 @@ export async function update(client: HttpClient, name: string, change: VhostChan
   await assertStorableTags(client, 'vhost', change.tags ?? [])
   await assertSupported(client, listVhostFeatures(change, 'update'))
   const status = await readModifyWrite(client, vhostPath, async () => {
-    const body = {...(await getMetadata(client, name)), ...change}
+    const current = await getMetadata(client, name)
+    const body = {...current, ...change}
+    // After any PUT without a type, 3.13.7 reports `undefined`. Sending `classic` would change the arguments of new queues.
+    if (!body.default_queue_type && !client.isRecording && isDeepStrictEqual(body, current)) return undefined
     await assertStorableTags(client, 'vhost', body.tags)
     return body
   })

@@ -175,7 +175,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
       ])
 
       const file = join(node.folder, 'export.json')
-      await upgrade.runInShell(`rmqctl export_definitions ${file}`)
+      await node.tool('rabbitmqctl', ['export_definitions', file])
       const {findings} = await upgrade.check('4.2', '--file', file)
       expect(listNames(findings.filter(({rule}) => rule.startsWith('undefined')))).toEqual([
         'jobs',
@@ -184,6 +184,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
         'empty',
         'repaired',
       ])
+      await upgrade.runInShell(`rmqctl export_definitions ${file}`)
       // It exits with 2 if it would change something.
       await upgrade.runInShell(`rmqctl apply --dry-run ${file}`)
     })
