@@ -59,6 +59,23 @@ it('apply keeps the permissions that a concurrent run has granted', async () => 
   expect(await listPermissions()).toEqual(permissions)
 })
 
+it('apply grants permissions only after a concurrent run has removed the automatic ones', async () => {
+  let listingCount = 0
+  let isRemoved = false
+  const proxy = await putBehindProxy(broker, async (request, response, front) => {
+    // The other run creates the virtual host after the plan, and cleans up just after the next request for permissions.
+    if (request.url?.startsWith('/api/vhosts?') && ++listingCount === 2) await send('PUT', '/vhosts/new', {})
+    const {status, headers, body} = await front.forward(request)
+    if (request.url?.startsWith('/api/permissions') && !isRemoved) {
+      isRemoved = true
+      await send('DELETE', '/permissions/new/guest')
+    }
+    return response.writeHead(status, headers).end(body)
+  })
+  expect(await apply(proxy, {vhosts, permissions: [fullAccess]})).toMatchObject({exitCode: 0})
+  expect(await listPermissions()).toEqual([fullAccess])
+})
+
 it('apply fills a new virtual host on 3.6.15 only if it grants the caller permissions', async () => {
   const old = await startNode({version: '3.6.15'})
   onTestFinished(() => old.stop())

@@ -110,5 +110,27 @@ async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly st
   await poll(hasAllGrants, {until: Boolean, intervalMs: 100, timeoutMs: grantTimeoutMs})
 }
 
+/**
+ * Waits up to five seconds while another run may be creating one of the virtual hosts: `GET /api/vhosts` and
+ * `GET /api/permissions`. The broker lists a virtual host while it starts, and only then overwrites the creator's
+ * permissions with its grant, which that run removes.
+ */
+export async function waitForOtherCreators(
+  client: HttpClient,
+  vhosts: readonly string[],
+  caller: string,
+): Promise<void> {
+  if (vhosts.length === 0) return
+  const isBusy = async () => {
+    const query = {columns: 'name,cluster_state', ...noStatistics}
+    const states = await client.list<{name: string; cluster_state?: object}>('/vhosts', query)
+    const starting = states.filter(({cluster_state: nodes = {}}) => Object.values(nodes).includes('stopped'))
+    if (starting.some(({name}) => vhosts.includes(name))) return true
+    const grants = client.account.keepsCreatorPermissions ? [] : await client.list<UserPermissions>('/permissions')
+    return grants.some((grant) => grant.user === caller && vhosts.includes(grant.vhost) && isFullAccess(grant))
+  }
+  await poll(isBusy, {until: (busy) => !busy, intervalMs: 500, timeoutMs: grantTimeoutMs})
+}
+
 const isFullAccess = ({configure, write, read}: UserPermissions) =>
   [configure, write, read].every((pattern) => pattern === '.*')

@@ -1,6 +1,7 @@
 import pRetry from 'p-retry'
 import {isNotFound} from '../../../client/api/broker_errors.js'
 import * as bulk from '../../../client/api/bulk.js'
+import {waitForOtherCreators} from '../../../client/api/creator_permissions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {isDataError, isTransient, ToolError} from '../../../lib/errors.js'
@@ -148,6 +149,10 @@ async function applyStage(
   changesToRevalidate = changes,
 ): Promise<void> {
   const {isAdministrator, signal} = options
+  const grantedVhosts = changes
+    .filter(({kind, action, item}) => kind === permission && action === 'create' && item.user === options.username)
+    .map(({item}) => String(item.vhost))
+  await revalidate(client, changes, () => waitForOtherCreators(client, grantedVhosts, options.username))
   await revalidate(client, changesToRevalidate)
   await createWithSpreadLeaders(client, changes, signal)
   const isReplaced = (change: Change) => change.action === 'replace' || isDefaultTypeSwitch(change, changes)
