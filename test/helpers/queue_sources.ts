@@ -23,7 +23,7 @@ export function mockQueueSources(current: Fields[], ...statistics: Fields[][]): 
     .persist()
     .get('/api/queues/orders')
     .query(true)
-    .reply(200, (request) => {
+    .reply(200, (request: Request) => {
       const query = new URL(request.url).searchParams
       const source = query.has('enable_queue_totals')
         ? 'totals'

@@ -92,6 +92,7 @@ const inheritedVariables = [
   'HOME',
   'RMQCTL_TRACE_HTTP',
   'RMQCTL_RETRIES',
+  'RMQCTL_WAIT_FOR_STATISTICS',
   'RMQCTL_ALLOW_LOCKOUT',
   'SSL_CERT_FILE',
   'SSL_CERT_DIR',
