@@ -177,11 +177,11 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
       const file = join(node.folder, 'export.json')
       await node.tool('rabbitmqctl', ['export_definitions', file])
       const {findings} = await upgrade.check('4.2', '--file', file)
-      expect(listNames(findings.filter(({rule}) => rule.startsWith('undefined')))).toEqual([
-        'jobs',
-        'jobs',
+      expect(listNames(findings.filter(({rule}) => rule.startsWith('undefined'))).sort()).toEqual([
         'broken',
         'empty',
+        'jobs',
+        'jobs',
         'repaired',
       ])
       await upgrade.runInShell(`rmqctl export_definitions ${file}`)
