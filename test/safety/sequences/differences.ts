@@ -20,5 +20,7 @@ export function normalizeDefinitions(definitions: Record<string, unknown>): stri
 function normalizeValue(key: string, value: unknown): unknown {
   // Hashes have a random salt. `authenticate_user` compares the passwords.
   if (key === 'password_hash') return value !== ''
+  // The API of 3.13.7 stores this whenever it updates a virtual host that has no default queue type.
+  if (key === 'default_queue_type' && value === 'undefined') return undefined
   return value
 }
