@@ -16,6 +16,7 @@ const namesOfObjects = ['username', 'vhost', 'name', 'queue', 'queue_name', 'str
 const withoutPath = [
   'authenticate_user username',
   'close_all_connections --vhost',
+  'diagnostics:list_policies_that_match name',
   'export_definitions --vhost',
   'federation_status --vhost',
   'import_definitions --vhost',

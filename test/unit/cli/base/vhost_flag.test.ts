@@ -1,10 +1,11 @@
 import {describe, expect, it} from 'vitest'
 
 import {management, mockOverview, mockWhoami} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
+import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()
+useSettledStatistics()
 
 // These tests show how --vhost limits commands that are about all virtual hosts.
 
@@ -19,13 +20,13 @@ const connections = (columns: string) =>
 
 describe('--vhost', () => {
   it('makes a list of all virtual hosts print only one, with any columns', async () => {
-    connections('name,vhost,protocol,type')
+    connections('name,vhost,protocol,type,node')
     const outcome = await run('list_connections', '-s', '-p', 'orders', 'name')
     expect(outcome).toEqual({exitCode: 0, stdout: 'a\n', stderr: ''})
   })
 
   it('limits a list of all virtual hosts only from the command line', async () => {
-    connections('name,protocol,type')
+    connections('name,protocol,type,node')
     const outcome = await runAs('rmqctl', {RMQCTL_VHOST: 'orders'}, 'list_connections', '-s', 'name')
     expect(outcome).toEqual({exitCode: 0, stdout: 'a\nb\n', stderr: ''})
   })
