@@ -50,6 +50,13 @@ const lockouts: CommandLine[] = [
   ['rmqctl', 'clear_password', 'guest'],
   ['rmqctl', 'change_password', 'guest', ''],
   ['rmqctl', 'set_user_tags', 'guest', 'monitoring'],
+  ['rmqctl', 'set_user_tags', 'guest', 'administrator,x'],
+  ['rmqctl', 'import_definitions', {users: [{name: 'guest', tags: 'administrator', password_hash: btoa('guest')}]}],
+  [
+    'rmqctl',
+    'import_definitions',
+    {users: [{name: 'guest', tags: 'administrator', password_hash: btoa('x'.repeat(36)), hashing_algorithm: 'SHA256'}]},
+  ],
   ['rmqctl', 'import_definitions', {vhosts, users: [demoted]}],
   ['rmqctl', 'import_definitions', {users: [{name: 'guest', tags: 'administrator'}]}],
   ['rmqctl', 'apply', {vhosts, users: [{name: 'guest', tags: []}]}],

@@ -3,7 +3,7 @@ import {NothingChanged} from '../../lib/errors.js'
 import {isObject, type JsonObject} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
 import type {ChangeRequest} from '../http/options.js'
-import {matchesStoredHash} from './password_hashes.js'
+import {isWellFormedHash, matchesStoredHash} from './password_hashes.js'
 import type {CurrentUser} from './session.js'
 
 /** The fields that change, such as `tags` and `password`, by user name. `undefined` stands for a deletion. */
@@ -60,14 +60,16 @@ const withDefaults = (user: JsonObject): JsonObject => ({
   tags: user.tags ?? (String(user.administrator) === 'true' ? 'administrator' : ''),
 })
 
-/** Tags are a list or a comma-separated string. */
-const isAdministrator = ({tags}: JsonObject) => /(^|,) *administrator *(,|$)/.test(String(tags))
+/** Tags are a list or a comma-separated string. In a list, `administrator,x` is one tag. */
+const isAdministrator = ({tags}: JsonObject) =>
+  Array.isArray(tags) ? tags.includes('administrator') : /(^|,) *administrator *(,|$)/.test(String(tags))
 
 const canAdminister = (user: JsonObject) => isAdministrator(user) && hasPassword(user)
 
 /** The broker refuses a login with an empty password. RabbitMQ 4.4 returns `has_password` instead of the hash. */
 const hasPassword = (user: JsonObject) =>
-  Boolean(user.password ?? user.password_hash ?? user.has_password) && !accepts(user, '')
+  Boolean(user.password ?? (user.password_hash === undefined ? user.has_password : isWellFormedHash(user))) &&
+  !accepts(user, '')
 
 const accepts = (user: JsonObject, password: string) =>
   user.password === undefined ? matchesStoredHash(password, user) : user.password === password

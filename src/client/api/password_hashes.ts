@@ -20,3 +20,12 @@ export function matchesStoredHash(password: string, {password_hash, hashing_algo
   const hash = createHash(algorithm).update(storedHash.subarray(0, 4)).update(password).digest()
   return hash.length === storedHash.length - 4 && timingSafeEqual(hash, storedHash.subarray(4))
 }
+
+/** Whether any password can match a user's hash. The broker accepts other algorithm names and lengths without a check. */
+export function isWellFormedHash({password_hash, hashing_algorithm}: JsonObject): boolean {
+  const name = String(hashing_algorithm ?? 'rabbit_password_hashing_sha256')
+  const {length} = Buffer.from(String(password_hash ?? ''), 'base64')
+  // A plugin can add an algorithm.
+  if (!Object.hasOwn(hashAlgorithms, name)) return name.startsWith('rabbit') && length > 4
+  return length === 4 + createHash(hashAlgorithms[name] as string).digest().length
+}
