@@ -205,3 +205,12 @@ it.each([
   )
   expect(stderr.includes('x-delayed-retry-min has no effect')).toBe(isIgnored)
 })
+
+it.each(['diff', 'apply'])('%s refuses --vhost for a file that covers other virtual hosts', async (command) => {
+  new FakeBroker()
+  const file = writeDefinitionsFile('{rmqctl: {covers_vhosts: true}, vhosts: [{name: /}, {name: other}], policies: []}')
+  expect(await run(command, file, '--prune', '-p', '/')).toMatchObject({
+    exitCode: 65,
+    stderr: expect.stringContaining('covers other virtual hosts'),
+  })
+})

@@ -164,12 +164,20 @@ class DesiredStateBuilder {
     const referencesByItem = groupBy(replaced, ({path}) => path.slice(0, 2).join('\0'))
     const {absent = {}, vhost: fileVhost, covers_vhosts} = (definitions.rmqctl as FileSettings | undefined) ?? {}
     this.#redactedVhosts.set(fileVhost, (redacted.rmqctl as FileSettings | undefined)?.vhost)
+    const coveredVhosts = covers_vhosts
+      ? ((definitions.vhosts ?? []) as JsonObject[]).map(({name}) => String(name))
+      : []
+    if (this.options.vhost !== undefined && coveredVhosts.some((name) => name !== this.options.vhost))
+      return this.#addProblem(
+        document,
+        ['rmqctl', 'covers_vhosts'],
+        '--vhost cannot select from a file that covers other virtual hosts: omit it, or dump only that one',
+      )
     const redactedAt = (category: Category, path: DocumentPath) =>
       withVhost(category, valueAt(redacted, path) as JsonObject, this.#redactedVhosts.get(vhost) ?? vhost)
     for (const category of categories) {
       const items = definitions[category] as JsonObject[] | undefined
-      if (items && covers_vhosts)
-        for (const {name} of (definitions.vhosts ?? []) as JsonObject[]) this.#addScope(category, String(name), owns)
+      if (items && covers_vhosts) for (const name of coveredVhosts) this.#addScope(category, name, owns)
       // An export has empty lists for categories that were not exported.
       else if (items?.length === 0 && !isExport) {
         if (named !== undefined || clusterWideCategories.includes(category)) this.#addScope(category, named, owns)
