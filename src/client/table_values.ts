@@ -11,11 +11,21 @@ const tableFields = ['arguments', 'client_properties']
 
 const listChildren = (value: Json) => (Array.isArray(value) || isObject(value) ? Object.values<Json>(value) : [])
 
+/** Any client can declare a table that would overflow the stack of the functions here, so they skip a deeper one. */
+const maxDepth = 100
+
+const isTooDeep = (value: Json = null, depth = 0): boolean =>
+  depth > maxDepth || listChildren(value).some((child) => isTooDeep(child, depth + 1))
+
 const contains = (value: Json, isMatch: (value: Json) => boolean): boolean =>
   isMatch(value) || listChildren(value).some((child) => contains(child, isMatch))
 
 const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): string | undefined =>
-  Object.entries(table ?? {}).find(([name, value]) => !isUndefinedType(name, value) && contains(value, isMatch))?.[0]
+  isTooDeep(table)
+    ? undefined
+    : Object.entries(table ?? {}).find(
+        ([name, value]) => !isUndefinedType(name, value) && contains(value, isMatch),
+      )?.[0]
 
 /** A queue type is always a string. */
 const isUndefinedType = (name: string, value: Json) => name === 'x-queue-type' && value === 'undefined'
@@ -31,6 +41,7 @@ export const isBinary = (value: Json) => typeof value === 'string' && value.star
 
 /** Returns, as a clause, why the API cannot write a table, or `undefined` if it can. */
 export function describeUnwritable(table: Json | undefined, noun = 'argument'): string | undefined {
+  if (isTooDeep(table)) return `the ${noun}s are nested more than ${maxDepth} levels deep`
   const nullName = findNullEntry(table)
   const name = nullName ?? findEntry(table, isBinary)
   if (name === undefined) return undefined
@@ -54,8 +65,10 @@ export function replaceValue(value: Json, from: Json, to: Json): Json {
 export function mapTables(value: Json, replace: (table: Json, owner: JsonObject) => Json): Json {
   if (Array.isArray(value)) return value.map((item) => mapTables(item, replace))
   if (!isObject(value) || 'value' in value) return value
-  const mapField = (name: string, field: Json) =>
-    tableFields.includes(name) ? replace(field, value) : mapTables(field, replace)
+  const mapField = (name: string, field: Json) => {
+    if (!tableFields.includes(name)) return mapTables(field, replace)
+    return isTooDeep(field) ? field : replace(field, value)
+  }
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, mapField(name, field)]))
 }
 

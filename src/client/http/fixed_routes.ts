@@ -19,5 +19,7 @@ export function avoidFixedRoutes(request: HttpRequest): HttpRequest {
   const [, resource, name = ''] = /^\/api\/(\w+)\/([^/?]+)(?:\?|$)/.exec(request.path) ?? []
   const error = resource === 'users' && findUserNameError(name)
   if (error) throw error
-  return resource === 'queues' && name === 'detailed' ? {...request, headers: {'x-vhost': name}} : request
+  return resource === 'queues' && name === 'detailed'
+    ? {...request, headers: {...request.headers, 'x-vhost': name}}
+    : request
 }

@@ -1,5 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {matchBinding} from '../../../src/client/api/binding_match.js'
+import {avoidFixedRoutes} from '../../../src/client/http/fixed_routes.js'
 import {encodeTerm} from '../../../src/lib/erlang/external_term.js'
 import {atom, atomPairs, type Term, termMap} from '../../../src/lib/erlang/term.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
@@ -58,4 +59,22 @@ describe('a null argument of a binding', () => {
     expect(await run('import_definitions', writeFile())).toMatchObject({exitCode: 65})
     expect(broker.writes).toEqual([])
   })
+})
+
+it('reads a list in which a table is nested thousands of levels deep', async () => {
+  const table = `{"a":"undefined","b":${'['.repeat(3200)}"undefined"${']'.repeat(3200)}}`
+  management()
+    .get('/api/exchanges/%2F')
+    .query(true)
+    .reply(200, `[{"name":"e","arguments":${table}}]`, {'content-type': 'application/json'})
+  expect(await run('list_exchanges', '--silent', 'name')).toEqual({exitCode: 0, stdout: 'e\n', stderr: ''})
+})
+
+it('requests Erlang terms in the virtual host named detailed too', () => {
+  const {headers} = avoidFixedRoutes({
+    method: 'GET',
+    path: '/api/queues/detailed',
+    headers: {accept: 'application/bert'},
+  })
+  expect(headers).toEqual({accept: 'application/bert', 'x-vhost': 'detailed'})
 })
