@@ -189,12 +189,14 @@ const applyToByQueueType: Partial<Record<string, string>> = {
 
 /**
  * Merges the definitions of a policy and an operator policy. If both set a limit, the stricter one applies, and for
- * a minimum the larger value. For other settings, the operator policy takes precedence.
+ * a minimum or the number of mirrors the larger value. For other settings, the operator policy takes precedence.
  */
 export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinition: JsonObject): JsonObject {
   const mergedEntries = Object.entries(operatorDefinition).map(([name, limit]): [string, Json] => {
     const value = policyDefinition[name]
     if (value === undefined) return [name, limit]
+    if (name === 'ha-mode') return [name, ['all', 'exactly'].find((mode) => mode === value || mode === limit) ?? limit]
+    if (name === 'ha-params') return [name, rankMirrors(value) > rankMirrors(limit) ? value : limit]
     // From 4.0 on a negative delivery limit means unlimited.
     const prefersLarger = higherWinsSettings.has(name) || (name === 'delivery-limit' && [value, limit].some(isNegative))
     if (!prefersLarger && !lowerWinsSettings.has(name)) return [name, limit]
@@ -202,6 +204,9 @@ export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinitio
   })
   return {...policyDefinition, ...Object.fromEntries(mergedEntries)}
 }
+
+/** Any count outranks a list of nodes, and a longer list a shorter one (rabbit_mirror_queue_misc.erl). */
+const rankMirrors = (params: Json) => (Array.isArray(params) ? -1 / params.length : Number(params))
 
 const isNegative = (value: Json) => Number(value) < 0
 

@@ -106,3 +106,14 @@ it('merges the retry delays of a policy and an operator policy into the narrower
   const narrow = {'delayed-retry-min': 5, 'delayed-retry-max': 6}
   expect(mergeDefinitions(narrow, {'delayed-retry-min': 1, 'delayed-retry-max': 9})).toEqual(narrow)
 })
+
+it.each([
+  ['ha-mode', 'all', 'exactly'],
+  ['ha-mode', 'exactly', 'nodes'],
+  ['ha-params', 3, 2],
+  ['ha-params', 1, ['a', 'b']],
+  ['ha-params', ['a', 'b'], ['c']],
+])('%s: %j takes precedence over %j, whichever is in the operator policy', (key, winner, loser) => {
+  expect(mergeDefinitions({[key]: winner}, {[key]: loser})).toEqual({[key]: winner})
+  expect(mergeDefinitions({[key]: loser}, {[key]: winner})).toEqual({[key]: winner})
+})
