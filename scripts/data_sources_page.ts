@@ -29,7 +29,8 @@ const sections: Record<ResourceName, {title: string; commands: string; notes: st
 - Only its statistics reveal the protocol of a connection, so a list waits up to ${collectionDelay} for those of a new one. If
   statistics are disabled, \`list_connections\` prints the tracked fields, and recognises other protocols by their port.
 - RabbitMQ 4.3 lists tracked connections only by user. With more than 24 users, with an external authentication backend, or for a
-  \`monitoring\` user, the rows come from the statistics instead, and \`close_all_connections\` first waits ${collectionDelay}.`,
+  \`monitoring\` user, the rows come from the statistics instead, and \`close_all_connections\` first waits ${collectionDelay}.
+  There, the broker's own connections, as of a local shovel, always come from the statistics.`,
   },
   channels: {title: 'Channels', commands: 'list_channels', notes: ''},
   consumers: {title: 'Consumers', commands: 'list_consumers describe_queue', notes: ''},

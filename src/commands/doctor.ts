@@ -98,7 +98,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const fileFindings = await checkFilePermissions(await this.profiles({mayBeMissing: true}))
     const checks: Check[] = fileFindings.map(({message}) => ({endpoint: '', ...messageToResult('config', message)}))
     for (const target of settings.targets) {
-      const results = await checkEndpoint(this.io, target, settings)
+      const results = await checkEndpoint(this.io, target, {...settings, waitsForStatistics: false})
       checks.push(...results.map((result) => ({endpoint: toEndpoint(target), ...result})))
     }
     return checks

@@ -213,6 +213,19 @@ describe('list_queues', () => {
       expect(sources).toHaveLength(2)
     })
 
+    it('is omitted if it is declared during the wait for another', async () => {
+      const queues = [old, fresh]
+      mockQueueSources(queues, [old, fresh], [old, {...fresh, consumers: 0}])
+      management()
+        .get('/api/overview')
+        .query({columns: 'disable_stats'})
+        .reply(200, () => {
+          queues.push({...fresh, name: 'later'})
+          return {disable_stats: false}
+        })
+      expect(await list()).toMatchObject({stdout: 'fresh\t2\t0\nold\t5\t1\n'})
+    })
+
     it('is not waited for if it is down', async () => {
       const queues = [old, {...fresh, state: 'down'}]
       const sources = mockQueueSources(queues, queues)

@@ -118,6 +118,14 @@ describe('right after a write', () => {
     await read('plugins is_enabled rabbitmq_random_exchange')
   })
 
+  it('close_all_connections closes those of a local shovel too', async () => {
+    await createVhost(broker, 'shovels', ['guest'])
+    const value = {'src-uri': 'amqp:///shovels', 'src-queue': 'a', 'dest-uri': 'amqp:///shovels', 'dest-queue': 'b'}
+    await sendRequest(broker, 'PUT', '/parameters/shovel/shovels/s', {value})
+    await expect.poll(() => sendRequest(broker, 'GET', '/vhosts/shovels/connections')).toHaveLength(2)
+    expect(await read('close_all_connections -p shovels bye')).toBe('Closed 2 connections\n')
+  })
+
   it.for([1, 30])('close_all_connections closes a new connection, with %i more users', async (count) => {
     const vhost = `close${count}`
     for (let i = 0; i < count; i++) await sendRequest(broker, 'PUT', `/users/app${i}`, {password: 's3cret', tags: ''})

@@ -68,6 +68,7 @@ export const listAllProtocols = (client: HttpClient, fields: string[]): Promise<
   client.list<Connection>('/connections', {columns: fields.join()}, {name: 'string'})
 
 const keyOf = ({node, name}: Connection) => JSON.stringify([node, name])
+const deduplicate = (connections: Connection[]) => [...new Map(connections.map((each) => [keyOf(each), each])).values()]
 
 /** Lists the connections in the statistics, and the client connections that are not there yet, which have no `protocol`. */
 async function listKnown(client: HttpClient, fields: string[]): Promise<Connection[]> {
@@ -98,9 +99,12 @@ async function fetchConnections(client: HttpClient, fields: string[]): Promise<C
     const refetch = async () =>
       (await listKnown(client, fields)).filter((each) => !isUnreported(each) || pendingKeys.has(keyOf(each)))
     const until = (listed: Connection[]) => !listed.some(isUnreported)
+    // Part of a short --timeout is left for the last poll and the rest of the command.
+    const timeoutMs = Math.min(collectionDelayMs, client.remainingMs - 3000)
     connections = await client.waitFor('the statistics of new connections', () =>
-      poll(refetch, {initial: connections, until, intervalMs: 1000, timeoutMs: collectionDelayMs}),
+      poll(refetch, {initial: connections, until, intervalMs: 1000, timeoutMs}),
     )
+    if (!until(connections)) client.warn('some connections have no statistics yet, so the result is incomplete.')
   }
   return markDuplicateNames(connections, ({name}) => name)
 }
@@ -132,12 +136,14 @@ const isAmqpClient = ({protocol, type}: Connection) => type === 'network' && pro
  * @throws StatisticsDisabled (69) if it never will
  */
 export async function listOpen(client: HttpClient, scope: {vhost: string} | {node: string}): Promise<string[]> {
-  const listAfterCollection = async () => {
+  const tracked = await listTracked(client)
+  if (!tracked) {
     await assertStatistics(client, 'connections')
     await client.pause('the statistics of new connections', collectionDelayMs)
-    return listAllProtocols(client, ['name', 'vhost', 'node'])
   }
-  const connections = (await listTracked(client)) ?? (await listAfterCollection())
+  const isComplete = await nodeSupports(client, 'trackedConnections')
+  const reported = isComplete ? [] : await listAllProtocols(client, ['name', 'vhost', 'node'])
+  const connections = deduplicate([...(tracked ?? []), ...reported])
   const isInScope = ({vhost, node}: Connection) => ('node' in scope ? node === scope.node : vhost === scope.vhost)
   return connections.filter(isInScope).map(({name}) => name)
 }
@@ -292,6 +298,5 @@ export async function countOnNode(client: HttpClient, node: string, version: str
  * name of the connection, so the items are deduplicated.
  */
 export async function listAmqp10(client: HttpClient, fields: string[]): Promise<Connection[]> {
-  const connections = await listByProtocol(client, /^AMQP 1[.-]0$/, fields)
-  return [...new Map(connections.map((connection) => [keyOf(connection), connection])).values()]
+  return deduplicate(await listByProtocol(client, /^AMQP 1[.-]0$/, fields))
 }

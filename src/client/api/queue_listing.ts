@@ -72,7 +72,12 @@ export async function listQueues(
   const refetch = async () => {
     const options = {initial, until, intervalMs: pollIntervalMs, timeoutMs: statisticsDelayMs}
     const statistics = await poll(fetchStatistics, options)
-    return merge(await fetchCurrent(), statistics)
+    // Queues that were declared during the wait would have no statistics either.
+    const known = indexByKey(current)
+    return merge(
+      (await fetchCurrent()).filter((queue) => known.has(keyOf(queue))),
+      statistics,
+    )
   }
   // When --timeout expires, an incomplete list is better than none.
   return (await client.waitFor('the statistics of new queues', refetch).catch(ignoreError(TimedOut))) ?? merged

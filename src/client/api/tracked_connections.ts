@@ -25,7 +25,8 @@ const maxUserCount = 24
 
 /**
  * Lists the open connections that the user may see: `GET /api/connections?disable_stats=true`. From 4.3 on that reads
- * the statistics, so it sends `GET /api/connections/username/{username}` for each user instead.
+ * the statistics, so it sends `GET /api/connections/username/{username}` for each user instead, which omits the broker's
+ * own connections.
  *
  * @returns `undefined` from 4.3 on, if the users are unknown or too many
  */
@@ -50,8 +51,7 @@ async function listUsernames(client: HttpClient): Promise<string[] | undefined> 
   ])
   const isInternal = (backend: Term) => backend instanceof Atom && backend.name === 'rabbit_auth_backend_internal'
   if (users.length > maxUserCount || !Array.isArray(backends) || !backends.every(isInternal)) return undefined
-  // The broker's own shovels and federation links connect as `none`.
-  return [...new Set([...users.map(({name}) => name), 'none'])]
+  return users.map(({name}) => name)
 }
 
 /** A connection inside the broker is named after its process, and has no addresses. */

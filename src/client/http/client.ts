@@ -144,6 +144,11 @@ export class HttpClient {
     return this.#failover.recentRequests
   }
 
+  /** The time left of the timeout, or infinity. @throws TimedOut (75) if there is none */
+  get remainingMs(): number {
+    return this.#failover.checkDeadline()
+  }
+
   /** The URL of the current endpoint, without userinfo, for messages. */
   get url(): string {
     return this.#failover.current.url
@@ -214,7 +219,7 @@ export class HttpClient {
    * @throws ToolError (75) at once, if the timeout would expire first
    */
   async pause(subject: string, durationMs: number): Promise<void> {
-    if (this.#failover.checkDeadline() <= durationMs)
+    if (this.remainingMs <= durationMs)
       throw new ToolError(
         `waiting for ${subject} takes ${durationMs / 1000} seconds: use a longer --timeout.`,
         'temporary',

@@ -125,6 +125,18 @@ describe('a connection that is not in the statistics', () => {
     expect(await run('-s', 'list_connections', 'peer_host', 'peer_port')).toEqual({exitCode: 0, stdout, stderr})
   })
 
+  it('is listed at once, with a warning, if the timeout is short', async () => {
+    useFakeClock()
+    mockOverview('4.2.5')
+    mockTracked(tracked(1))
+    mockConnections().reply(200, [])
+    expect(await run('-s', 'list_connections', '-t', '2', 'peer_port')).toEqual({
+      exitCode: 0,
+      stdout: '1\n',
+      stderr: expect.stringContaining('no statistics yet'),
+    })
+  })
+
   it('is closed after a wait on 4.3 if its user may be external', async () => {
     const sleeps = useFakeClock()
     mockWhoami(['administrator'])
