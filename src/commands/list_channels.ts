@@ -11,8 +11,8 @@ import {
   fields,
   fromAtoms,
   paths,
+  pidColumn,
   substituteFor,
-  unavailable,
 } from '../output/columns.js'
 
 type Channel = channels.Channel
@@ -24,7 +24,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
   static override examples = ['<%= config.bin %> <%= command.id %> name user consumer_count messages_unacknowledged']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['channels']
-  static override limitation = 'pid columns are empty; a new channel appears after a few seconds'
+  static override limitation = 'a pid has only its node; a new channel appears after a few seconds'
   static override access = "the management tag; the monitoring tag to see other users' channels"
   static override args = columnArgs
   static override printsRowByRow = true
@@ -46,7 +46,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
         isShared ? null : encodeConnectionName(name),
       ),
     ),
-    ...unavailable({pid: 'name'}),
+    pid: pidColumn<Channel>(['node'], ({node}) => node),
   } satisfies Columns<Channel>
   static override defaultColumns = ['pid', 'user', 'consumer_count', 'messages_unacknowledged']
   static override interactiveColumns = [

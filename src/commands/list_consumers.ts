@@ -14,7 +14,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders queue_name consumer_tag active']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['consumers']
-  static override limitation = 'pid columns are empty'
+  static override limitation = 'a pid has only its node'
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {...vhost, ...timeout}

@@ -25,7 +25,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders stream offset offset_lag']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override limitation = 'pid columns are empty'
+  static override limitation = 'a pid has only its node'
   static override access = "the management tag; the monitoring tag to see other users' consumers"
   static override args = columnArgs
   static override flags = {...vhost, ...verboseFlag}

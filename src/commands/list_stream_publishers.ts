@@ -31,7 +31,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders stream reference messages_confirmed']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override limitation = 'pid columns are empty'
+  static override limitation = 'a pid has only its node'
   static override access = "the management tag; the monitoring tag to see other users' publishers"
   static override args = columnArgs
   static override flags = {...vhost, ...verboseFlag}

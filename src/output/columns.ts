@@ -113,3 +113,22 @@ export function fromJson(value: unknown): Term {
 
 const buildRecord = <K extends string, V>(names: readonly K[], createValue: (name: K) => V) =>
   Object.fromEntries(names.map((name) => [name, createValue(name)])) as Record<K, V>
+
+/**
+ * Defines a column for Erlang process IDs, which the API lacks, with `<node>` for each process. An empty value would
+ * shift the columns for awk and `read`.
+ *
+ * @param findNodes returns the node of the process, a list for several, or `undefined` if there is none
+ */
+export const pidColumn = <R>(
+  requiredFields: string[],
+  findNodes: (item: R) => string | string[] | undefined,
+): Column<R> =>
+  substituteFor(
+    'process IDs',
+    column(requiredFields, (item) => {
+      const nodes = findNodes(item)
+      if (nodes === undefined) return null
+      return Array.isArray(nodes) ? nodes.map((node) => `<${node}>`) : `<${nodes}>`
+    }),
+  )

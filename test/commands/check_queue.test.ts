@@ -144,7 +144,7 @@ describe('check_queue', () => {
   for (const [words, reason] of [
     [['messages'], "'messages' is not a valid condition: write it as column=value, such as messages=0"],
     [['size=0'], 'Info key(s) size are not supported'],
-    [['pid=0'], 'the management API has no pid'],
+    [['exclusive_consumer_pid=0'], 'the management API has no exclusive_consumer_pid'],
     [['--min', 'messages=few'], "messages>=few: 'few' is not a number, size or date"],
     [['messages= 0'], "'messages= 0' has an extra space"],
     [['state!=running '], "'state!=running ' has an extra space"],

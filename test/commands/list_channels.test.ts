@@ -4,10 +4,9 @@ import {testBrokerCommand} from '../helpers/base_commands.js'
 import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
-const get = (columns = 'name,user,consumer_count,messages_unacknowledged') =>
+const get = (columns = 'name,node,user,consumer_count,messages_unacknowledged') =>
   management().get('/api/channels').query({columns})
 const banner = 'Listing channels ...\n'
-const warning = 'Warning: the management API has no pid (nearest: name); the values are left empty.\n'
 const channel = {
   name: '127.0.0.1:50123 -> 127.0.0.1:5672 (2)',
   number: 2,
@@ -24,18 +23,19 @@ describe('list_channels', () => {
   testBrokerCommand({argv: ['list_channels', 'name'], banner: 'Listing channels ...', firstRequest: () => get('name')})
 
   for (const [options, stdout] of Object.entries({
-    '': `${banner}pid\tuser\tconsumer_count\tmessages_unacknowledged\n\talice\t2\t5\n\tbob\t0\t\n`,
-    '-q': 'pid\tuser\tconsumer_count\tmessages_unacknowledged\n\talice\t2\t5\n\tbob\t0\t\n',
-    '-s': '\talice\t2\t5\n\tbob\t0\t\n',
+    '': `${banner}pid\tuser\tconsumer_count\tmessages_unacknowledged\n<rabbit@one>\talice\t2\t5\n<rabbit@one>\tbob\t0\t\n`,
+    '-q': 'pid\tuser\tconsumer_count\tmessages_unacknowledged\n<rabbit@one>\talice\t2\t5\n<rabbit@one>\tbob\t0\t\n',
+    '-s': '<rabbit@one>\talice\t2\t5\n<rabbit@one>\tbob\t0\t\n',
     '--formatter json':
-      '[\n{"pid":"","user":"alice","consumer_count":2,"messages_unacknowledged":5}\n,{"pid":"","user":"bob","consumer_count":0,"messages_unacknowledged":""}\n]\n',
-    '--formatter csv': '"pid","user","consumer_count","messages_unacknowledged"\n"","alice","2","5"\n"","bob","0",""\n',
+      '[\n{"pid":"<rabbit@one>","user":"alice","consumer_count":2,"messages_unacknowledged":5}\n,{"pid":"<rabbit@one>","user":"bob","consumer_count":0,"messages_unacknowledged":""}\n]\n',
+    '--formatter csv':
+      '"pid","user","consumer_count","messages_unacknowledged"\n"<rabbit@one>","alice","2","5"\n"<rabbit@one>","bob","0",""\n',
   })) {
-    it(`prints an empty column of pids and a warning, with ${options || 'no option'}`, async () => {
-      const tenth = {name: '127.0.0.1:50123 -> 127.0.0.1:5672 (10)', user: 'bob', consumer_count: 0}
+    it(`prints the node of each pid, with ${options || 'no option'}`, async () => {
+      const tenth = {name: '127.0.0.1:50123 -> 127.0.0.1:5672 (10)', node: 'rabbit@one', user: 'bob', consumer_count: 0}
       get().reply(200, [tenth, channel])
       const outcome = await run('list_channels', ...options.split(' ').filter(Boolean))
-      expect(outcome).toEqual({exitCode: 0, stdout, stderr: warning})
+      expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -63,11 +63,11 @@ describe('list_channels', () => {
   }
 
   it('prints the same pid of the connection as list_connections', async () => {
-    get('name,connection_details.name,node,number').reply(200, [channel])
+    get('name,node,connection_details.name,number').reply(200, [channel])
     expect(await run('-s', 'list_channels', 'pid', 'connection', 'number')).toEqual({
       exitCode: 0,
-      stdout: '\t127.0.0.1:50123->127.0.0.1:5672\t2\n',
-      stderr: warning,
+      stdout: '<rabbit@one>\t127.0.0.1:50123->127.0.0.1:5672\t2\n',
+      stderr: '',
     })
   })
 

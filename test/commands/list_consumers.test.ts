@@ -5,7 +5,7 @@ import {management, mockWhoami, notFound, specialChars} from '../helpers/managem
 import {run} from '../helpers/run.js'
 
 const keys = 'queue.name,consumer_tag,channel_details.name'
-const get = (columns = `${keys},ack_required,prefetch_count,active,arguments`, vhost = 'orders') =>
+const get = (columns = `${keys},channel_details.node,ack_required,prefetch_count,active,arguments`, vhost = 'orders') =>
   management().get(`/api/consumers/${vhost}`).query({columns})
 const types = (queues: Record<string, string>, vhost = 'orders') =>
   management()
@@ -17,8 +17,6 @@ const types = (queues: Record<string, string>, vhost = 'orders') =>
     )
 const banner = 'Listing consumers in vhost orders ...\n'
 const words = ['list_consumers', '-p', 'orders']
-const warning =
-  'Warning: the management API has no channel_pid (nearest: channel_details.name); the values are left empty.\n'
 const consumer = (queue: string, consumer_tag: string, more = {}) => ({
   queue: {name: queue},
   consumer_tag,
@@ -26,7 +24,7 @@ const consumer = (queue: string, consumer_tag: string, more = {}) => ({
   prefetch_count: 2,
   active: true,
   arguments: {},
-  channel_details: {name: '127.0.0.1:1 -> 127.0.0.1:2 (1)'},
+  channel_details: {name: '127.0.0.1:1 -> 127.0.0.1:2 (1)', node: 'n'},
   ...more,
 })
 
@@ -34,18 +32,19 @@ describe('list_consumers', () => {
   testBrokerCommand({argv: [...words, 'queue_name'], banner: banner.trimEnd(), firstRequest: () => get(keys)})
 
   const header = 'queue_name\tchannel_pid\tconsumer_tag\tack_required\tprefetch_count\tactive\targuments\n'
-  const rows = 'a\t\tt\tfalse\t0\tfalse\t[]\nb\t\ts\ttrue\t2\ttrue\t[{"x-priority",5}]\nb\t\tt "ä"\ttrue\t2\ttrue\t[]\n'
+  const rows =
+    'a\t<n>\tt\tfalse\t0\tfalse\t[]\nb\t<n>\ts\ttrue\t2\ttrue\t[{"x-priority",5}]\nb\t<n>\tt "ä"\ttrue\t2\ttrue\t[]\n'
   for (const [options, stdout] of Object.entries({
     '': `${banner}${header}${rows}`,
     '-q': `${header}${rows}`,
     '-s': rows,
     '--no-table-headers': `${banner}${rows}`,
     '--formatter csv':
-      '"queue_name","channel_pid","consumer_tag","ack_required","prefetch_count","active","arguments"\n"a","","t","false","0","false","[]"\n"b","","s","true","2","true","[{""x-priority"",5}]"\n"b","","t ""ä""","true","2","true","[]"\n',
+      '"queue_name","channel_pid","consumer_tag","ack_required","prefetch_count","active","arguments"\n"a","<n>","t","false","0","false","[]"\n"b","<n>","s","true","2","true","[{""x-priority"",5}]"\n"b","<n>","t ""ä""","true","2","true","[]"\n',
     '--formatter json':
-      '[\n{"queue_name":"a","channel_pid":"","consumer_tag":"t","ack_required":false,"prefetch_count":0,"active":false,"arguments":[]}\n,{"queue_name":"b","channel_pid":"","consumer_tag":"s","ack_required":true,"prefetch_count":2,"active":true,"arguments":[["x-priority","long",5]]}\n,{"queue_name":"b","channel_pid":"","consumer_tag":"t \\"ä\\"","ack_required":true,"prefetch_count":2,"active":true,"arguments":[]}\n]\n',
+      '[\n{"queue_name":"a","channel_pid":"<n>","consumer_tag":"t","ack_required":false,"prefetch_count":0,"active":false,"arguments":[]}\n,{"queue_name":"b","channel_pid":"<n>","consumer_tag":"s","ack_required":true,"prefetch_count":2,"active":true,"arguments":[["x-priority","long",5]]}\n,{"queue_name":"b","channel_pid":"<n>","consumer_tag":"t \\"ä\\"","ack_required":true,"prefetch_count":2,"active":true,"arguments":[]}\n]\n',
   })) {
-    it(`prints its rows with empty pids and one warning, with ${options || 'no option'}`, async () => {
+    it(`prints its rows with the node of each pid, with ${options || 'no option'}`, async () => {
       get().reply(200, [
         consumer('b', 't "ä"'),
         consumer('b', 's', {arguments: {'x-priority': 5}}),
@@ -53,7 +52,7 @@ describe('list_consumers', () => {
       ])
       types({a: 'quorum', b: 'classic'})
       const outcome = await run(...words, ...options.split(' ').filter(Boolean))
-      expect(outcome).toEqual({exitCode: 0, stdout, stderr: warning})
+      expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 

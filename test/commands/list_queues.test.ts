@@ -275,11 +275,11 @@ describe('list_queues', () => {
 
     it('are empty, with one warning, if the API lacks them', async () => {
       get('name', definitions).reply(200, [{name: 'q'}])
-      expect(await run('-s', ...words, 'pid', 'name', 'owner_pid')).toEqual({
+      expect(await run('-s', ...words, 'exclusive_consumer_pid', 'name')).toEqual({
         exitCode: 0,
-        stdout: '\tq\t\n',
+        stdout: '\tq\n',
         stderr:
-          'Warning: the management API has no pid (nearest: node), owner_pid (nearest: exclusive); the values are left empty.\n',
+          'Warning: the management API has no exclusive_consumer_pid (nearest: exclusive_consumer_tag); the values are left empty.\n',
       })
     })
 

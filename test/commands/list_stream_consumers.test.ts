@@ -27,10 +27,10 @@ describe('list_stream_consumers', () => {
     [
       '3.10.8',
       [
-        '{"connection_pid":"","subscription_id":9,"stream":"s ä","messages_consumed":3,"offset":1,"offset_lag":2,"credits":9,"properties":{}}',
-        '{"connection_pid":"","subscription_id":10,"stream":"s ä","messages_consumed":3,"offset":1,"offset_lag":2,"credits":9,"properties":{"name":"g"}}',
+        '{"connection_pid":"<rabbit@one>","subscription_id":9,"stream":"s ä","messages_consumed":3,"offset":1,"offset_lag":2,"credits":9,"properties":{}}',
+        '{"connection_pid":"<rabbit@one>","subscription_id":10,"stream":"s ä","messages_consumed":3,"offset":1,"offset_lag":2,"credits":9,"properties":{"name":"g"}}',
       ],
-      'Warning: the management API has no connection_pid (nearest: connection_details.name); the values are left empty.\n',
+      '',
     ],
     [
       '4.3.6',

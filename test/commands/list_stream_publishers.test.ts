@@ -18,7 +18,7 @@ const columns = 'publisher_id\tstream\treference\tmessages_published\tmessages_c
 
 describe('list_stream_publishers', () => {
   for (const [release, stdout] of [
-    ['3.10.8', `connection_pid\t${columns}\n\t1\ts ä\tr "ä"\t3\t2\t1\n`],
+    ['3.10.8', `connection_pid\t${columns}\n<rabbit@one>\t1\ts ä\tr "ä"\t3\t2\t1\n`],
     ['4.3.6', `${columns}\n1\ts ä\tr "ä"\t3\t2\t1\n`],
   ] as const) {
     it(`prints the columns of ${release} for the virtual host`, async () => {

@@ -151,7 +151,7 @@ const cannotAgree: Disagreement[] = [
     reason: 'the API does not expose pids',
     args: ['pid', 'owner_pid'],
     theirs: /^exclusive\t<[^>]+>\t<[^>]+>$/m,
-    ours: /^exclusive\t\t$/m,
+    ours: /^exclusive\t<[^>]+@localhost>\t<[^>]+@localhost>$/m,
   },
   {
     reason: 'statistics lag by several seconds, and some appear only after the first message',

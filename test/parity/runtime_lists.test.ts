@@ -9,7 +9,7 @@ import {
   omitListColumns,
 } from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
+import {recordDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
 
 const isOld = inject('release').startsWith('3.')
 
@@ -81,17 +81,15 @@ describe('side by side: connections and channels', () => {
     ]),
   )
 
-  it('list_channels prints the same default columns, except for pids', async () => {
-    const steady = (text: string) => text.replace(/^<[^>]+>\t/gm, '\t')
+  it('list_channels prints the same default columns, except for the numbers in pids', async () => {
+    const steady = (text: string) => text.replace(/(\.\d+){3}>/g, '>')
     await compareRowsOn(broker, {args: ['list_channels'], normalize: steady})
-    const {stderr} = await runRmqctl(broker, ['list_channels'], asRmqctl)
-    expect(stderr).toBe('Warning: the management API has no pid (nearest: name); the values are left empty.\n')
   })
 
   it('list_channels prints the same JSON, except for pids', () =>
     compareRowsOn(broker, {
       args: ['list_channels', '--formatter', 'json'],
-      normalize: (text) => text.replace(/"[^"]*#PID[^"]+"/g, '""'),
+      normalize: (text) => text.replace(/(?<="pid":)"[^"]+"/g, '""'),
     }))
 
   for (const [command, column] of [

@@ -146,7 +146,7 @@ describe('side by side: clients of streams', () => {
       differs: crashes,
     },
   ])
-  const noPid = (text: string) => text.replace(/"((Pid\()?#PID<[^>]*>\)?|[^" ]+->[^" ]+)"/g, '""')
+  const noPid = (text: string) => text.replace(/"((Pid\()?#PID<[^>]*>\)?|<[^>"]+>|[^" ]+->[^" ]+)"/g, '""')
   compareRows(
     broker,
     lists.flatMap((command): ParityCase[] => [

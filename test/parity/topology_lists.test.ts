@@ -151,12 +151,10 @@ describe('side by side: lists of a topology', () => {
 })
 
 describe('what the API lacks', () => {
-  it('list_consumers prints empty pids and a warning', async () => {
+  it('list_consumers prints only the node of a pid', async () => {
     const {exitCode, stdout, stderr} = await runRmqctl(broker, ['list_consumers', ...inPlain], asRmqctl)
-    expect(stdout).toMatch(/^q\t\tt\ttrue\t0\ttrue\t\[\{"x-priority",2\},\{"x-rate",true\}\]$/m)
-    expect(stderr).toBe(
-      'Warning: the management API has no channel_pid (nearest: channel_details.name); the values are left empty.\n',
-    )
+    expect(stdout).toMatch(/^q\t<[^>]+@localhost>\tt\ttrue\t0\ttrue\t\[\{"x-priority",2\},\{"x-rate",true\}\]$/m)
+    expect(stderr).toBe('')
     expect(exitCode).toBe(0)
   })
 

@@ -18,7 +18,7 @@ const lines: Record<string, string[]> = {
   'a node that is not there': ['-n', 'nosuch@localhost', 'list_users'],
   YAML: ['list_vhosts', '--formatter', 'yaml'],
   'a trace of requests': ['--trace-http', 'list_users'],
-  'a warning': ['list_queues', 'name', 'pid'],
+  'a warning': ['list_queues', 'name', 'exclusive_consumer_pid'],
   'a password that nobody gives': ['add_user', 'res new'],
   'definitions that nobody gives': ['import_definitions'],
   'definitions that are exported': ['export_definitions', '-'],

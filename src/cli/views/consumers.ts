@@ -1,20 +1,11 @@
 import type {Consumer} from '../../client/api/consumers.js'
 import {amqpTable} from '../../lib/erlang/term.js'
-import {
-  type Columns,
-  column,
-  displayAs,
-  extension,
-  fields,
-  fromAtoms,
-  paths,
-  unavailable,
-} from '../../output/columns.js'
+import {type Columns, column, displayAs, extension, fields, fromAtoms, paths, pidColumn} from '../../output/columns.js'
 
 /** In the same order as in rabbitmqctl. */
 export const consumerColumns = {
   queue_name: column<Consumer>(['queue.name'], ({queue}) => queue.name),
-  ...unavailable({channel_pid: 'channel_details.name'}),
+  channel_pid: pidColumn<Consumer>(['channel_details.node'], ({channel_details: channel}) => channel.node),
   ...fields<Consumer>()('consumer_tag', 'ack_required', 'prefetch_count', 'active'),
   ...fields<Consumer>(fromAtoms)('activity_status'),
   arguments: column<Consumer>(['arguments'], (consumer) => amqpTable(consumer.arguments)),

@@ -9,19 +9,15 @@ import {
   fromAtoms,
   fromJson,
   paths,
-  substituteFor,
+  pidColumn,
   unavailable,
 } from '../../output/columns.js'
 
 /** rabbitmqctl leaves these empty for quorum queues and streams, even if the API has a value. */
 const classicFields = fields<Queue>((value, {type}) => (type === 'classic' ? fromJson(value) : null), 'type')
 
-/** One `<node>` for each mirror: a pid without its numbers, which the API lacks. */
 const mirrorPids = (field: 'slave_nodes' | 'synchronised_slave_nodes') =>
-  substituteFor(
-    'process IDs',
-    column<Queue>([field], (queue) => queue[field]?.map((node) => `<${node}>`) ?? null),
-  )
+  pidColumn<Queue>([field], (queue) => queue[field])
 
 export const queueColumns = {
   ...fields<Queue>()('name', 'durable', 'auto_delete', 'policy', 'operator_policy', 'consumers'),
@@ -43,7 +39,12 @@ export const queueColumns = {
   ...extension(displayAs('rate', paths('message_stats.ack_details.rate', 'message_stats.redeliver_details.rate'))),
   ...extension(displayAs('rate', paths('messages_details.rate'))),
   ...extension(paths('idle_since')),
-  ...unavailable({pid: 'node', owner_pid: 'exclusive', exclusive_consumer_pid: 'exclusive_consumer_tag'}),
+  pid: pidColumn<Queue>(['type', 'node', 'leader'], ({type, node, leader}) =>
+    type === 'stream' ? undefined : (leader ?? node),
+  ),
+  // An exclusive queue is on the node of its connection.
+  owner_pid: pidColumn<Queue>(['exclusive', 'node'], ({exclusive, node}) => (exclusive ? node : undefined)),
+  ...unavailable({exclusive_consumer_pid: 'exclusive_consumer_tag'}),
   slave_pids: mirrorPids('slave_nodes'),
   synchronised_slave_pids: mirrorPids('synchronised_slave_nodes'),
   mirror_pids: mirrorPids('slave_nodes'),

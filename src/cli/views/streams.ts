@@ -1,7 +1,7 @@
 import type {StreamClient} from '../../client/api/streams.js'
 import {groupValues} from '../../lib/collections.js'
 import {type Row, rowToTerm, type Term} from '../../lib/erlang/term.js'
-import {column, fromAtoms, unavailable} from '../../output/columns.js'
+import {column, fromAtoms, pidColumn} from '../../output/columns.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 
 /** The columns that publishers and consumers share. */
@@ -9,7 +9,7 @@ export const streamColumns = {
   stream: column<StreamClient>(['queue.name'], ({queue}) => queue.name),
   node: column<StreamClient>(['connection_details.node'], ({connection_details: {node}}) => fromAtoms(node)),
   'connection_details.name': column<StreamClient>(['connection_details.name'], (item) => item.connection_details.name),
-  ...unavailable({connection_pid: 'connection_details.name'}),
+  connection_pid: pidColumn<StreamClient>(['connection_details.node'], ({connection_details: {node}}) => node),
 }
 
 /**

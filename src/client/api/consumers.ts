@@ -19,7 +19,7 @@ export interface Consumer {
   arguments: JsonObject
   /** Added by `connections.withClientNames`. */
   user_provided_name?: string
-  channel_details: {name: string; connection_name?: string; user?: string}
+  channel_details: {name: string; node?: string; connection_name?: string; user?: string}
 }
 
 /**
