@@ -81,6 +81,7 @@ async function listRequests(kind: (typeof kinds)[number], item: JsonObject): Pro
     getServingNode: get,
     list: async () => [],
     changes: {},
+    account: {},
     warn() {},
   }
   await kind.create(client as never, item)
