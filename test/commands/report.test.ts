@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-
+import {useFakeClock} from '../helpers/clock.js'
 import {management, mockOverview, notFound, origin} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.js'
 
 const banner = 'Reporting server status of node rabbit@one ...\n'
 const empty: Record<string, object> = {
@@ -13,7 +13,7 @@ const empty: Record<string, object> = {
     product_version: '4.3.6',
     listeners: [],
   },
-  '/nodes/rabbit%40one': {name: 'rabbit@one', running: true},
+  '/nodes/rabbit%40one': {name: 'rabbit@one', running: true, uptime: 1000, proc_used: 1},
   '/whoami': {name: 'guest', tags: ['administrator']},
   '/vhosts': [{name: 'b'}, {name: '/'}],
 }
@@ -91,6 +91,13 @@ describe('report', () => {
     expect(stderr).toMatch(/\nError: The report is incomplete\. Failed sections: 1\.\n$/)
     expect(stdout).toContain('Listing channels ...\n')
     expect(stdout).toContain('Listing policies for vhost "b" ...\n')
+  })
+
+  it('applies wait_for_statistics once for all parts', async () => {
+    const sleeps = useFakeClock()
+    arrange()
+    await runAs('rmqctl', {RMQCTL_WAIT_FOR_STATISTICS: '1'}, 'report')
+    expect(sleeps.filter((ms) => ms > 1000)).toEqual([10_500])
   })
 
   it('does not count a part that the release lacks as a failure', async () => {

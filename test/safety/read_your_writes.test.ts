@@ -60,6 +60,19 @@ describe('right after a write', () => {
     await read('check_queue -p counts classic messages=7 consumers=0')
   })
 
+  it('a monitoring user sees the count in doctor, and the policy in describe_queue', async () => {
+    const channel = await declareQueues('monitored')
+    await sendRequest(broker, 'PUT', '/users/monitor', {password: 's3cret', tags: 'monitoring'})
+    await read('set_permissions -p monitored monitor ^$ ^$ ^$')
+    await read('set_policy -p monitored p .* {"max-length":900}')
+    await publish(channel, 'classic', 7)
+    const env = {RMQCTL_USERNAME: 'monitor', RMQCTL_PASSWORD: 's3cret'}
+    expect(await read('describe_queue -p monitored classic', env)).toContain('at most 900 messages')
+    expect((await runRmqctl(broker, ['doctor', '-p', 'monitored'], {...asRmqctl, env})).stdout).toContain(
+      'has 7 messages',
+    )
+  })
+
   it('every queue type has its policies', async () => {
     await declareQueues('policies', ['classic', 'quorum', 'stream'])
     const list = () => read('list_queues -p policies policy operator_policy effective_policy_definition consumers')

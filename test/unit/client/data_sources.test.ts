@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-
 import {readsStatistics} from '../../../src/client/data_sources.js'
+import {HttpClient} from '../../../src/client/http/client.js'
 import {useFakeClock} from '../../helpers/clock.js'
 import {FakeBroker} from '../../helpers/fake_broker.js'
 import {
@@ -9,10 +9,12 @@ import {
   mockDisabledStatistics,
   mockOverview,
   mockWhoami,
+  origin,
 } from '../../helpers/management.js'
 import {mockNetwork, useSettledStatistics} from '../../helpers/network.js'
 import {mockQueueSources} from '../../helpers/queue_sources.js'
 import {run, runAs} from '../../helpers/run.js'
+import {createSettings} from '../../helpers/settings.js'
 
 mockNetwork()
 useSettledStatistics()
@@ -69,6 +71,15 @@ describe('wait_for_statistics', () => {
       stdout: '',
       stderr: 'Error: waiting for the statistics to refresh takes 10.5 seconds: use a longer --timeout.\n',
     })
+  })
+
+  it('does not pause between the changes of a command', async ({onTestFinished}) => {
+    useFakeClock()
+    const client = HttpClient.connect({...createSettings(origin), waitsForStatistics: true})
+    onTestFinished(client.close)
+    management().put('/api/cluster-name').reply(204)
+    await client.put('/cluster-name', {name: 'mq'})
+    expect(await client.awaitStatistics()).toBe(false)
   })
 
   it('does not delay a command that reads no statistics', async () => {
