@@ -37,7 +37,7 @@ describe('diff --prune of a dump', () => {
     onTestFinished(() => send('DELETE', '/vhosts/later'))
     for (const vhost of ['dumped', 'later']) await addPolicy(vhost)
     const expected = [{action: 'delete', kind: 'policy', vhost: 'dumped'}]
-    const wideningArgs = args.length > 0 ? ['--prune-users', '--prune-vhosts'] : ['-p', 'later']
+    const wideningArgs = args.length > 0 ? ['--prune-users', '--prune-vhosts'] : []
     expect(await listChanges(file, ...wideningArgs)).toMatchObject(expected)
     expect(await rmqctl('diff', '--prune', '--exit-code', file)).toMatchObject({exitCode: 2})
   })
