@@ -5,6 +5,7 @@ import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const vhost = 'shop'
 let broker: StartedBroker
@@ -92,11 +93,15 @@ describe('with few queues', () => {
 
 describe('with more than 1,000 queues', () => {
   beforeAll(() => addQueues('first', 1000))
+  /** Whether only a filtered listing has the current counts of a classic queue. */
+  const needsListing = !isVersionAtLeast('3.13')
 
-  it.each(['dead', 'invoices', 'events'])('counts the messages of %s without a listing', async (name) => {
+  it.each(['dead', 'invoices', 'events'])('counts the messages of %s without a needless listing', async (name) => {
     const {report, paths} = await describeQueue(name)
     expect(report).toMatchObject({messages: 3, state: 'running', durable: true, node: broker.node})
-    expect(paths.filter((path) => /^\/api\/(queues|bindings|exchanges|consumers)(\/shop)?$/.test(path))).toEqual([])
+    expect(paths.filter((path) => /^\/api\/(queues|bindings|exchanges|consumers)(\/shop)?$/.test(path))).toEqual(
+      report.type === 'classic' && needsListing ? [`/api/queues/${vhost}`] : [],
+    )
   })
 
   it('says that it has not looked for the source of dead letters', async () => {
@@ -110,7 +115,7 @@ describe('with more than 1,000 queues', () => {
     const after = await describeQueue('orders')
     expect(after.report.dead_letters).toMatchObject(route)
     expect(after.paths).toEqual(before.paths)
-    expect(after.paths).not.toContain(`/api/queues/${vhost}`)
+    expect(after.paths.includes(`/api/queues/${vhost}`)).toBe(needsListing)
     // Samples vary in size. The names of the new queues alone would be 3,000 bytes.
     expect(after.byteCount - before.byteCount).toBeLessThan(1000)
   })

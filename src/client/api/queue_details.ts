@@ -1,11 +1,13 @@
-import {translateStatus} from '../../lib/errors.js'
+import {ignoreStatus, translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {Binding} from './bindings.js'
 import {ignoreNotFound} from './broker_errors.js'
 import type {Consumer} from './consumers.js'
 import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
+import {areAllInService} from './nodes.js'
+import {hasManyQueues} from './overview.js'
 import {withEffectivePolicies} from './policy_rules.js'
-import {isAvailable, totalFields} from './queue_counts.js'
+import {countOf, hasStaleCounts, isAvailable, totalFields} from './queue_counts.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
 
@@ -43,8 +45,10 @@ const statisticsFields = [
  *   is down
  */
 export async function findDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails | undefined> {
+  await client.awaitStatistics()
   const queue =
     (await queues.findIfCounted(client, vhost, name, propertyFields)) ??
+    (await findInStatistics(client, vhost, name)) ??
     (await ignoreNotFound(queues.find(client, vhost, name, listedFields)))
   if (!queue) return undefined
   // Only administrators are certain to see all policies.
@@ -63,4 +67,19 @@ export async function findDetails(client: HttpClient, vhost: string, name: strin
   // The statistics keep the last values from before the outage.
   const isKept = ([field]: [string, unknown]) => !/^(messages?_|messages$|consumer|memory)/.test(field)
   return Object.fromEntries(Object.entries(details).filter(isKept)) as QueueDetails
+}
+
+/**
+ * Fetches a queue whose counts lag in any case, without the filtered listing for which the broker queries every queue. A
+ * node that is down leaves outdated statistics, so all nodes must be running. Only an administrator does not need the
+ * `policy` of that listing.
+ *
+ * @returns `undefined` if the listing is cheap or needed
+ */
+async function findInStatistics(client: HttpClient, vhost: string, name: string): Promise<queues.Queue | undefined> {
+  if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined
+  if (!session.isAdministrator(await session.whoami(client))) return undefined
+  const query = {columns: listedFields.filter((field) => field !== 'policy').join()}
+  const queue = await client.get<queues.Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
+  return queue && hasStaleCounts(queue) && countOf(queue) !== 'unknown' ? queue : undefined
 }
