@@ -372,7 +372,10 @@ const replicas: Record<string, Case | Case[]> = {
     since: '3.12.1',
     setUp: [['PUT', '/queues/{vhost}/copy', quorum]],
   },
-  'diagnostics:check_if_new_quorum_queue_replicas_have_finished_initial_sync': {since: '4.0.3'},
+  'diagnostics:check_if_new_quorum_queue_replicas_have_finished_initial_sync': [
+    {since: '4.0.3', when: ({incident}) => incident !== 'killed'},
+    {since: '4.0.3', when: ({incident}) => incident === 'killed', needs: ['all nodes']},
+  ],
   'queues:grow_to_count': {args: '1 all'},
   'queues:grow': {args: '{node} all'},
   // Like rabbitmq-queues 4.3, which accepts only a running node.

@@ -66,10 +66,13 @@ export async function listPromotable(client: HttpClient, node: string): Promise<
     // The queue or the replica has just been deleted.
     if (!replica && !status?.isPartial) return
     if (replica?.Membership === 'promotable') promotable.add(queue)
-    else if (replica?.Membership !== 'voter' && replica?.Membership !== 'non_voter')
+    else if (replica?.Membership !== 'voter' && replica?.Membership !== 'non_voter') {
+      const offline = status?.replicas.find((each) => each['Raft State'] === null)?.['Node Name']
+      const cause = offline === undefined ? '' : ` while node ${offline} is down`
       throw new MissingFromApi(
-        `the management API does not report whether queue '${queue.name}' in vhost '${queue.vhost}' has caught up on ${node}`,
+        `the management API does not report whether queue '${queue.name}' in vhost '${queue.vhost}' has caught up on ${node}${cause}`,
       )
+    }
   })
   return queues.filter((queue) => promotable.has(queue))
 }
