@@ -39,7 +39,9 @@ describe('list_stream_publishers', () => {
   it('prints all columns with -V', async () => {
     mockOverview()
     get().reply(200, [publisher])
-    expect(await run('-s', ...words, '-V')).toMatchObject({stdout: '<rabbit@one>\trabbit@one\t1\ts ä\tr "ä"\t3\t2\t1\n'})
+    expect(await run('-s', ...words, '-V')).toMatchObject({
+      stdout: '<rabbit@one>\trabbit@one\t1\ts ä\tr "ä"\t3\t2\t1\n',
+    })
   })
 
   for (const [formatter, stdout] of [
