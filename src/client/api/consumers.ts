@@ -95,10 +95,10 @@ export async function listQueuesWithCounts(client: HttpClient, vhost: string, fi
   // Other users can list only their own consumers, whereas queue statistics count all of them.
   const canCountConsumers = fields.includes('consumers') && session.canMonitor(await session.whoami(client))
   const queueFields = canCountConsumers ? [...fields.filter((field) => field !== 'consumers'), 'state'] : fields
-  const [listed, consumerCounts] = await Promise.all([
-    queues.list(client, vhost, ['name', 'type', ...queueFields]),
-    canCountConsumers ? countByQueue(client, vhost) : undefined,
-  ])
+  if (canCountConsumers) await client.awaitStatistics()
+  // The listing may wait for the statistics of a new queue, so the consumers are counted after it.
+  const listed = await queues.list(client, vhost, ['name', 'type', ...queueFields])
+  const consumerCounts = canCountConsumers ? await countByQueue(client, vhost) : undefined
   const merged = listed.map((queue) => ({
     ...queue,
     // The consumer count of a queue that is down is unknown: its consumers return when it recovers.

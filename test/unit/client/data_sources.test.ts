@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {listQueuesWithCounts} from '../../../src/client/api/consumers.js'
 import {readsStatistics} from '../../../src/client/data_sources.js'
 import {HttpClient} from '../../../src/client/http/client.js'
 import {useFakeClock} from '../../helpers/clock.js'
@@ -11,7 +12,7 @@ import {
   mockWhoami,
   origin,
 } from '../../helpers/management.js'
-import {mockNetwork, useSettledStatistics} from '../../helpers/network.js'
+import {mockNetwork, useSettledStatistics, withHealthyBroker} from '../../helpers/network.js'
 import {mockQueueSources} from '../../helpers/queue_sources.js'
 import {run, runAs} from '../../helpers/run.js'
 import {createSettings} from '../../helpers/settings.js'
@@ -159,4 +160,18 @@ describe('a connection that is not in the statistics', () => {
     expect(await run('-s', 'close_all_connections', 'bye')).toMatchObject({stdout: 'Closed 1 connections\n'})
     expect(sleeps).toEqual([5500])
   })
+})
+
+it('counts the consumers for a deletion after the wait for a new queue', async ({onTestFinished}) => {
+  const sleeps = useFakeClock()
+  const client = HttpClient.connect(createSettings(origin))
+  onTestFinished(client.close)
+  const queue = {name: 'q', type: 'stream'}
+  mockQueueSources([queue], [queue], [{...queue, messages: 0, consumers: 0}])
+  management()
+    .get('/api/consumers/orders')
+    .query(true)
+    .reply(200, () => (sleeps.length > 0 ? [{queue: {name: 'q'}}] : []))
+  const listed = await withHealthyBroker(() => listQueuesWithCounts(client, 'orders', ['messages', 'consumers']))
+  expect(listed).toMatchObject([{consumers: 1}])
 })
