@@ -21,8 +21,9 @@ import {noStatistics, queueTotalsOnly} from './statistics.js'
 import {assertSupported, countNodes, nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
+export {listWithAndWithoutTotals} from './queue_listing.js'
 export type {Queue}
-export {hasStaleCounts}
+export {createRequest, hasStaleCounts, listQueues, listWithTotals}
 
 /**
  * Lists the queues of a virtual host: `GET /api/queues/{vhost}`. Like rabbitmqctl, returns an empty array for an

@@ -3,7 +3,7 @@ import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
 import {availabilityFields, describeOutage, isAvailable, QueueUnavailable} from './queue_counts.js'
-import {createRequest, listWithAndWithoutTotals} from './queue_listing.js'
+import {createRequest, listWithAndWithoutTotals} from './queues.js'
 import {clusterSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 

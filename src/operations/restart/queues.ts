@@ -1,6 +1,6 @@
 import type {Queue} from '../../client/api/queue.js'
 import {availabilityFields, isAvailable} from '../../client/api/queue_counts.js'
-import {createRequest, listWithAndWithoutTotals} from '../../client/api/queue_listing.js'
+import {createRequest, listWithAndWithoutTotals} from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 

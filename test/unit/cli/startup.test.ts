@@ -40,8 +40,8 @@ describe('a start of list_queues', () => {
     rmSync(folder, {recursive: true})
   })
 
-  it('reads at most 62 files with 610 KB', () => {
-    expect(loaded.sizes.length).toBeLessThanOrEqual(62)
+  it('reads at most 60 files with 610 KB', () => {
+    expect(loaded.sizes.length).toBeLessThanOrEqual(60)
     expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(610_000)
   })
 
