@@ -92,8 +92,6 @@ async function runCommand(context: Context, unparsed: Invocation, command: Comma
   const config = {invocation, context}
   if (!tool.isCompatibilityMode && selectsSeveralProfiles(getRequestedProfiles(invocation, env)))
     return (await import('./cli/runners/fleet/run.js')).runFleet(Class, config)
-  if (options.get('print-curl') === true)
-    return (await import('./cli/runners/explain/curl.js')).printCurl(Class, config)
   await createCommand(Class, config).start()
 }
 

@@ -40,9 +40,9 @@ export default class Batch extends ApiCommand<typeof Batch> {
 
   protected override async prepare() {
     await super.prepare()
-    const {invocation, context, connection, flags, recording} = this
+    const {invocation, context, connection, flags} = this
     const text = await readBatch(this.io, this.args.file)
-    this.jobs = await prepareJobs(text, {invocation, context, connection, recording, ...flags})
+    this.jobs = await prepareJobs(text, {invocation, context, connection, ...flags})
   }
 
   protected override banner() {

@@ -55,7 +55,7 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
     await bindings.remove(this.client, {...binding, ...first})
     // 3.10.8 responds with 204 but keeps the binding if the exchange was imported without `auto_delete`. A failed check
     // is no reason to report the deletion as failed.
-    const remaining = this.recording ? [] : await bindings.listBetween(this.client, binding).catch(() => [])
+    const remaining = await bindings.listBetween(this.client, binding).catch(() => [])
     if (remaining.some((each) => bindings.isSame(each, first)))
       throw new ToolError(
         `the broker reported success, but the binding still exists: delete the exchange '${binding.source}' and declare it again.`,

@@ -55,7 +55,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     warnOfUnwritable(this.client, definitions)
     const text = await serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
-    else if (!this.recording) await writeDefinitionsText(this.context, file, text)
+    else await writeDefinitionsText(this.context, file, text)
     const names = omitted.slice(0, 5).map(describeItem)
     const more = omitted.length > names.length ? [`${omitted.length - names.length} more`] : []
     if (names.length > 0)

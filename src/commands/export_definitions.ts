@@ -49,6 +49,6 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
     const exported = await definitions.exportAll(this.client, this.explicitVhost)
     const text = await definitions.serializeExport(this.client, exported)
     if (path === '-') this.io.print((await this.formatValue(text)).trimEnd())
-    else if (!this.recording) await writeDefinitionsText(this.context, path, text)
+    else await writeDefinitionsText(this.context, path, text)
   }
 }

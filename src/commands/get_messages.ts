@@ -68,7 +68,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     if (remove && reject) throw new UsageError('--remove and --reject are mutually exclusive')
     if ((remove || reject) && truncate !== undefined)
       throw new UsageError('--truncate would discard part of each removed message')
-    if ((remove || reject) && !this.recording) assertUnbuffered(this.io)
+    if (remove || reject) assertUnbuffered(this.io)
     const path = this.flags['output-file']
     if (path === '' || path === '-') throw new UsageError('--output-file requires a file name')
     const conflicts = ['raw', 'truncate', ...(this.formatterName === 'json_stream' ? [] : ['formatter'])]
@@ -84,7 +84,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
 
   protected override async work() {
     const path = this.flags['output-file']
-    if (path === undefined || this.recording) return this.getMessages()
+    if (path === undefined) return this.getMessages()
     this.file = new BackupFile(path)
     try {
       await this.getMessages()
@@ -122,7 +122,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       )
     let received: messages.ReceivedMessage[] = []
     await withPeeks(this.client, this.context, plan, async (peek) => {
-      if (ackMode !== 'keep' && !this.recording) return this.drain(queue, ackMode, peek)
+      if (ackMode !== 'keep') return this.drain(queue, ackMode, peek)
       received = await peek(() => messages.get(this.client, queue, {count, ackMode, truncate}))
       await this.printMessages(received)
     })

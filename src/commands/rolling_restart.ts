@@ -120,7 +120,6 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   }
 
   protected override async work() {
-    if (this.recording) return this.preview()
     const {client, context, io} = this
     const plan = await this.plan()
     await this.assertConfirmed(plan)

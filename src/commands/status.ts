@@ -37,7 +37,7 @@ export default class Status extends ApiCommand<typeof Status> {
 
   /** Up to 3.12 rabbitmqctl names fewer units in this error; without a broker the newest text is used. */
   override async catch(error: Error) {
-    const isUnknown = error instanceof UsageError && !this.recording && this.flags && !isUnit(this.flags.unit)
+    const isUnknown = error instanceof UsageError && this.flags && !isUnit(this.flags.unit)
     const hasBinaryUnits = !isUnknown || (await this.hasBinaryUnits().catch(() => true))
     return super.catch(hasBinaryUnits ? error : this.createUnitError('bytes, mb, gb'))
   }

@@ -130,7 +130,6 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       if (tap.name.startsWith(autoDisableTapPrefix) && (await this.client.login.getRemainingMs()) < cleanupMs)
         throw new ToolError(`the token is about to expire: ${tokenAdvice}.`, 'noPermission')
       const messages = await tap.fetchMessages(Math.min(remaining, 100))
-      if (this.recording) return
       warnOfNulls(messages)
       const events = messages.map(read).filter(isApplicationEvent)
       for (const message of events)

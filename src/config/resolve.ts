@@ -123,7 +123,6 @@ async function resolveTargets(
       url,
       login,
       tls: targetTls,
-      ...(isTls(urlSource) && {files}),
       ...(replacesApiPath && {replacesApiPath}),
       ...(proxy && {proxy}),
       ...(findSetting(layers, 'keep_creator_permissions')?.value && {keepsCreatorPermissions: true}),

@@ -58,7 +58,7 @@ export class Io {
   readonly stderr: Output
   /** The secrets of this command. Each line of a batch and each profile has a separate redactor. */
   readonly redactor: Redactor
-  /** The secrets that can appear only in requests, and in the broker's reasons for rejecting them. */
+  /** The secrets that can appear only in the broker's reasons for rejecting a request. */
   readonly requestRedactor: Redactor
   /** Whether messages may quote a definitions file or a tenant's shovel. Each is then escaped as one line, also in a log. */
   hasUntrustedInput = false

@@ -9,8 +9,6 @@ export const minSecretLength = 4
  */
 const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 'result', 'category', 'status'])
 
-type Replacer = (placeholder: string, secret: string) => string
-
 /** Redacts from a command's output the secrets that it has read from definitions files. */
 export class Redactor {
   /** Indexed by the first `minSecretLength` characters of each secret. */
@@ -38,12 +36,8 @@ export class Redactor {
     }
   }
 
-  /**
-   * Redacts a value or a message. For serialized output use `term` or `rows`, which preserve its syntax and keys.
-   *
-   * @param replace returns the text to substitute, by default the placeholder
-   */
-  text(output: string, replace: Replacer = (placeholder) => placeholder): string {
+  /** Redacts a value or a message. For serialized output use `term` or `rows`, which preserve its syntax and keys. */
+  text(output: string): string {
     if (this.#secrets.size === 0) return output
     const parts: string[] = []
     let end = 0
@@ -52,7 +46,7 @@ export class Redactor {
         .get(output.slice(index, index + minSecretLength))
         ?.find(({text}) => output.startsWith(text, index))
       if (!match) continue
-      parts.push(output.slice(end, index), replace(match.placeholder, match.text))
+      parts.push(output.slice(end, index), match.placeholder)
       end = index + match.text.length
       index = end - 1
     }

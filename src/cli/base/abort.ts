@@ -44,10 +44,10 @@ interface AbortOptions {
  *   active, (77) without the tag
  */
 export async function abortAndReport(command: ApiCommand<typeof Command>, options: AbortOptions): Promise<void> {
-  const {client, io, context, recording} = command
+  const {client, io, context} = command
   await preflight(client, {purpose: 'abort a replacement', tag: 'policymaker'})
   const {runs, refusals} = await selectRuns(command, options)
-  if ((options.isDryRun || recording) && runs.length > 0) {
+  if (options.isDryRun && runs.length > 0) {
     for (const run of runs) printSteps(io, 'Dry run: nothing was changed. It would abort', run)
     if (refusals[0]) throw refusals[0]
     return

@@ -91,11 +91,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   protected override async route(): Promise<Route> {
     this.connection ??= new Connection(await this.resolveSettings())
-    const {connection, recording} = this
-    if (recording) connection.settings = {...connection.settings, recorder: recording.recorder}
     if (this.isExtension) return 'http'
     if (this.settings.isViaAlways) return 'via'
-    if (this.settings.hasVia && !this.flags['print-curl'] && !connection.isShared && !this.avoidsVia) {
+    if (this.settings.hasVia && !this.connection.isShared && !this.avoidsVia) {
       const {NodeFallback} = await import('./node_fallback.js')
       this.fallback = new NodeFallback(this.io, (reason) => this.planVia(reason))
     }
@@ -188,7 +186,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   protected override async workOrWatch(): Promise<void> {
     const {watch: seconds} = this.flags as {watch?: number}
-    if (seconds === undefined || this.recording) return this.work()
+    if (seconds === undefined) return this.work()
     const {connection, client, context} = this
     if (connection.isShared) throw new UsageError('--watch is not supported here, because it never exits')
     const {watch} = await import('../../output/screen/watch.js')

@@ -1,7 +1,6 @@
 import {format} from 'node:util'
 import {Command} from '@oclif/core/command'
 import type {FlagInput, InferredArgs, InferredFlags, Input, ParserOutput} from '@oclif/core/interfaces'
-import type {Recorder} from '../../client/http/recorder.js'
 import {type Row, type Term, termMap} from '../../lib/erlang/term.js'
 import {AlreadyReported, type ExitName, exitCodes, ToolError, toExitName} from '../../lib/errors.js'
 import {type Context, createContext} from '../../output/context.js'
@@ -26,17 +25,8 @@ export type CommandFlags<T extends typeof Command> = InferredFlags<typeof baseFl
 /** What serves a command: the management API, the node's CLI tool (--via), or rmqctl alone. */
 export type Route = 'http' | 'via' | 'local'
 
-/** What a command would do, for `explain` and `--print-curl`. Nothing is changed while it is recorded. */
-export interface Recording {
-  recorder: Recorder
-  route?: Route
-  /** The command line for the node's CLI tool. */
-  call?: ViaCall
-}
-
 /** What a command inherits from the command or runner that starts it. */
 export interface NestedConfig extends CommandConfig {
-  recording?: Recording | undefined
   /** Its settings and sockets are shared. */
   parent?: Connection | undefined
   /** The command's own connection, if its settings are already resolved. */
@@ -104,7 +94,6 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   declare config: Only<Command['config'], 'bin' | 'runCommand' | 'version'>
   readonly invocation: Invocation
   context: Context
-  recording: Recording | undefined
   /** The connection of the command that runs this one, such as `batch`. It determines the cluster. */
   protected readonly parent: Connection | undefined
   protected flags!: CommandFlags<T>
@@ -114,10 +103,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   constructor(argv: string[], config: Command['config']) {
     super(argv, config)
-    const {invocation, context, recording, parent} = config as unknown as NestedConfig
+    const {invocation, context, parent} = config as unknown as NestedConfig
     this.invocation = invocation
     this.context = context
-    this.recording = recording
     this.parent = parent
     this.config = {
       bin: invocation.tool.name,
@@ -191,13 +179,11 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
       this.validate()
       throw error
     })
-    if (this.recording) this.recording.route = route
     if (route === 'via') return this.runVia()
     for (const name of Object.keys(ignoredFlags))
       if (this.invocation.options.has(name) && !this.ctor.flags?.[name])
         this.warn(`--${name} does not apply to the HTTP API and is ignored.`)
     this.validate()
-    if (this.recording && route === 'local') return
     await this.prepare()
     const banner = this.fullBanner()
     if (banner !== undefined && this.showsBanner) this.printBanner(banner)
@@ -267,7 +253,6 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Runs the command with the node's CLI tool. @throws AlreadyReported if the tool fails */
   protected async runVia(plannedCall?: ViaCall): Promise<void> {
     const call = plannedCall ?? (await this.planVia())
-    if (this.recording) return
     const {runProgram} = await import('../via/run.js')
     await runProgram(this.context.env, call)
     if (this.isDryRun) this.reportDryRun()
@@ -282,11 +267,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   protected async planVia(reason = this.statics.viaReason): Promise<ViaCall> {
     const {planViaCall} = await import('../via/call.js')
     const secretIndex = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
-    const {context, invocation, commandLineFlags: flags, recording, toolReadsStdin: readsStdin} = this
+    const {context, invocation, commandLineFlags: flags, toolReadsStdin: readsStdin} = this
     const argValues = Object.values(this.args)
-    const call = await planViaCall(context, {invocation, argValues, flags, secretIndex, readsStdin, reason})
-    if (recording) recording.call = call
-    return call
+    return planViaCall(context, {invocation, argValues, flags, secretIndex, readsStdin, reason})
   }
 
   get formatterName(): FormatterName {
@@ -355,8 +338,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   /** What a command that this one runs inherits. */
-  protected get inheritedConfig(): Pick<NestedConfig, 'recording' | 'parent'> {
-    return {recording: this.recording, parent: this.parent}
+  protected get inheritedConfig(): Pick<NestedConfig, 'parent'> {
+    return {parent: this.parent}
   }
 
   /** Runs another command on the same broker: `this.config.runCommand`. */

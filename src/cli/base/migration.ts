@@ -76,7 +76,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected override async prepare() {
     await super.prepare()
     const flags = {...this.flags, vhost: undefined, node: undefined}
-    this.old = await OldCluster.connect(this.context, String(this.migrationFlags.from), flags, this.recording?.recorder)
+    this.old = await OldCluster.connect(this.context, String(this.migrationFlags.from), flags)
   }
 
   /** What the command's shovels need. By default it starts none. */

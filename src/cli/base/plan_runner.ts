@@ -116,17 +116,17 @@ export class PlanRunner {
 
   /** @throws ToolError (2) if nothing was changed, (3) if only some changes were made */
   async apply(): Promise<void> {
-    const {client, io, context, recording} = this.command
+    const {client, io, context} = this.command
     const initial = await this.#planAfterOtherRuns()
     if (!hasWrites(initial.plan)) return this.print(initial)
     await this.#assertAllowed(initial)
     const {expect} = this.steps.getFlags()
     if (expect !== undefined) await assertExpectedPlan(await readDefinitionsText(io, expect), initial)
     await preflightPlan(client, initial.plan)
-    const needsRecovery = initial.plan.recoveries.length > 0 && !recording
+    const needsRecovery = initial.plan.recoveries.length > 0
     const comparison = needsRecovery ? await this.#recover(initial) : initial
     const {changes} = comparison.plan
-    if (!recording && changes.length > 0) await this.#writeUndoFile(changes)
+    if (changes.length > 0) await this.#writeUndoFile(changes)
     const user = await session.whoami(client)
     const stopDeferring = context.shutdown.defer(() =>
       io.warn('Finishing the changes in flight. Interrupt again to exit immediately.'),
@@ -142,7 +142,7 @@ export class PlanRunner {
       return expiry.aborted
     })
     if (needsRecovery) addRecoveredChanges(comparison.plan, initial.plan)
-    if (!recording) await verifyChanges(client, comparison, user.name)
+    await verifyChanges(client, comparison, user.name)
     redactErrors(io.requestRedactor, changes, comparison.secrets)
     await this.print(comparison)
     stopDeferring()

@@ -24,8 +24,7 @@ export async function readJsonFile(io: Io, path: string): Promise<string> {
   textCache.set(io.root, texts.set(path, pendingText))
   const text = await pendingText
   redactSecrets(text, '', (name, secret) => {
-    for (const redactor of [io.redactor, io.requestRedactor])
-      redactor.add(name === userinfoSecretName ? secret.replace(/^[^:]*:?/, '') : secret)
+    io.redactor.add(name === userinfoSecretName ? secret.replace(/^[^:]*:?/, '') : secret)
     return ''
   })
   return text

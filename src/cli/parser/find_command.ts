@@ -35,7 +35,7 @@ export async function findCommand(
   return (await expandAlias(context.io, commandLine, invocation, aliasesFile)) ?? invocation
 }
 
-/** Finds the command that `explain` or `await` wraps. Flags may precede the wrapper's name. */
+/** Finds the command that `await` wraps. Flags may precede the wrapper's name. */
 export async function findWrappedCommand(context: Context, wrapper: Invocation): Promise<Invocation> {
   const [nameIndex = 0] = (await parseTokens(wrapper.tokens, globalFlags)).argIndexes
   return findCommand(context, await parseCommandLine(wrapper.argv.toSpliced(nameIndex, 1)), wrapper)

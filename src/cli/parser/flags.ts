@@ -85,9 +85,6 @@ export const connectionFlags = {
     helpValue: '<name>',
     summary: "Profile to use; a pattern such as 'prod-*' selects several clusters, and '!prod-test' excludes one",
   }),
-  'print-curl': Flags.boolean({
-    summary: 'Print the requests as curl commands and change nothing',
-  }),
   'trace-http': Flags.boolean({summary: 'Print the method, URL, status and time of each request to stderr'}),
 }
 

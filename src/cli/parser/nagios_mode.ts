@@ -19,8 +19,7 @@ export function isNagiosMode(tokens: readonly Token[]): boolean {
 /** @throws UsageError unless the command line runs a health check, since exit code 0 would mean OK */
 export function assertRunsCheck({name, options, tokens}: Invocation, Class: CommandClass): void {
   if (!Class.supportsNagios) throw new UsageError(`--formatter nagios is for health checks and doctor, not for ${name}`)
-  const conflict =
-    ['dry-run', 'print-curl'].find((flag) => options.get(flag) === true) ??
-    (tokens.some((token) => token.type === 'flag' && token.name === '--json') ? 'json' : undefined)
-  if (conflict) throw new UsageError(`--formatter nagios cannot be combined with --${conflict}`)
+  if (options.get('dry-run') === true) throw new UsageError('--formatter nagios cannot be combined with --dry-run')
+  if (tokens.some((token) => token.type === 'flag' && token.name === '--json'))
+    throw new UsageError('--formatter nagios cannot be combined with --json')
 }

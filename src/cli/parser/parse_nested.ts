@@ -28,9 +28,8 @@ export async function parseNested(
   if (!unparsed.command) throw new ToolError(`unknown command '${id}'`, 'usage')
   const Class = Replacement ?? (await loadCommand(unparsed.manifest, unparsed.command.id))
   const invocation = await parseCommandFlags(unparsed, Class, context.env)
-  // `main` handles these before it runs a command.
-  const unsupported = ['help', 'print-curl'].find((name) => invocation.options.has(name))
-  if (unsupported) throw new UsageError(`--${unsupported} has no effect here`)
+  // `main` handles --help before it runs a command.
+  if (invocation.options.has('help')) throw new UsageError('--help has no effect here')
   return {Class, invocation}
 }
 

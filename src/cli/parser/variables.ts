@@ -1,5 +1,4 @@
 import {parseBoolean} from '../../config/layers.js'
-import {ConfigError} from '../../lib/errors.js'
 import type {CommandClass} from './load.js'
 
 /** The global flags that have no `RMQCTL_…` variable. docs/reference/configuration.md lists them. */
@@ -8,7 +7,6 @@ export const flagsWithoutVariable = [
   'silent',
   'formatter',
   'print-stacktrace',
-  'print-curl',
   'help',
   'script-name',
   'yes',
@@ -16,13 +14,8 @@ export const flagsWithoutVariable = [
 
 const toVariableName = (flag: string) => `RMQCTL_${flag.toUpperCase().replaceAll('-', '_')}`
 
-/**
- * Whether RMQCTL_DRY_RUN is on.
- * @throws ConfigError (78) for an invalid value, and for RMQCTL_PRINT_CURL, whose user also expects that nothing changes
- */
+/** Whether RMQCTL_DRY_RUN is on. @throws ConfigError (78) for an invalid value */
 export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
-  if (parseBoolean('RMQCTL_PRINT_CURL', env.RMQCTL_PRINT_CURL ?? ''))
-    throw new ConfigError('RMQCTL_PRINT_CURL is not supported: unset it, and use --print-curl.')
   return parseBoolean('RMQCTL_DRY_RUN', env.RMQCTL_DRY_RUN ?? '')
 }
 

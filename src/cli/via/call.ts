@@ -14,8 +14,6 @@ import {buildToolCommandLine, type ToolCommandLine} from './args.js'
 export interface ViaCall extends ToolCommandLine {
   /** The setting that specifies how to reach the tool, such as `--via`. */
   source: string
-  /** A clause that explains why the tool runs the command. */
-  rationale: string
   /** Whether the tool reads rmqctl's stdin. */
   readsStdin: boolean
 }
@@ -54,7 +52,6 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
     redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),
     source: via.source,
     readsStdin,
-    rationale: reason === undefined ? 'because --via-always is set' : `because ${reason}`,
   }
   return stdin === undefined ? call : {...call, stdin}
 }

@@ -43,7 +43,7 @@ export const isVhostPossiblyStarting = (error: unknown): boolean =>
  */
 export async function assertCreated(client: HttpClient, category: string, items: readonly JsonObject[]): Promise<void> {
   const [item] = items
-  if (!item || client.isRecording || (category !== 'queues' && category !== 'bindings')) return
+  if (!item || (category !== 'queues' && category !== 'bindings')) return
   const isCreated =
     category === 'queues'
       ? await queueExists(client, item)

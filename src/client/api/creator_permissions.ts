@@ -74,7 +74,7 @@ async function resetPermissions(
     try {
       const permissionsPath = path`/permissions/${vhost}/${caller}`
       // Anything but the automatic grant was set by another client in the meantime.
-      if (!client.isRecording && !isFullAccess(await client.get<UserPermissions>(permissionsPath))) continue
+      if (!isFullAccess(await client.get<UserPermissions>(permissionsPath))) continue
       const permissions = defaults?.(vhost)
       await (permissions ? client.put(permissionsPath, permissions) : client.delete(permissionsPath))
     } catch (error) {

@@ -135,7 +135,7 @@ export async function declareWith(
 ): Promise<void> {
   const isReportedCreated = (await send()) === 201
   // A failed verification does not mean that the declaration failed.
-  if (!isReportedCreated || client.isRecording || (await find(client, vhost, name).catch(() => true))) return
+  if (!isReportedCreated || (await find(client, vhost, name).catch(() => true))) return
   try {
     await deletionMarks.clear(client, (mark) => mark.vhost === vhost && mark.name === name)
   } catch (error) {

@@ -42,8 +42,6 @@ export async function checkLockout(client: HttpClient, changes: UserChanges): Pr
 
 /** Like `checkLockout`, for `PUT` or `DELETE /api/users/{name}`, or `POST /api/definitions`. */
 export async function checkRequest(client: HttpClient, {method, path, body}: ChangeRequest) {
-  // A recording does not see the administrators that its earlier requests would have created.
-  if (client.isRecording) return undefined
   const fields = isObject(body) ? body : {}
   if (path === '/definitions') {
     const items = [fields.users].flat().filter(isObject)

@@ -133,7 +133,7 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
       },
     )
     // A failed verification does not mean that the creation failed.
-    const isCreated = client.isRecording || (await exists(client, name).catch(() => !importError))
+    const isCreated = await exists(client, name).catch(() => !importError)
     if (isCreated && importError) throw importError
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
     return isCreated || client.put(vhostPath, body, {outcomeIfLost}).catch(explainVhostLimit)
@@ -167,7 +167,7 @@ export async function update(client: HttpClient, name: string, change: VhostChan
     const current = await getMetadata(client, name)
     const body = {...current, ...change}
     // After any PUT without a type, 3.13.7 reports `undefined`. Sending `classic` would change the arguments of new queues.
-    if (!body.default_queue_type && !client.isRecording && isDeepStrictEqual(body, current)) return undefined
+    if (!body.default_queue_type && isDeepStrictEqual(body, current)) return undefined
     await assertStorableTags(client, 'vhost', body.tags)
     return body
   })

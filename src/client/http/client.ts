@@ -132,13 +132,6 @@ export class HttpClient {
     return this.#failover.changes
   }
 
-  /**
-   * Whether changes are recorded instead of sent, as in `explain`. If so, there is no point in verifying their effect.
-   */
-  get isRecording(): boolean {
-    return this.#failover.recorder !== undefined
-  }
-
   /** The last three successful requests, such as `GET /api/overview`, for error messages. */
   get recentRequests(): readonly string[] {
     return this.#failover.recentRequests
@@ -339,8 +332,8 @@ export class HttpClient {
   /**
    * Sends a mutating POST request and parses the response body. The request is not retried if the response is lost.
    *
-   * @returns the body as `value`, which is `undefined` if it is empty or the client is recording, and a `source` that
-   *   identifies the request in error messages
+   * @returns the body as `value`, which is `undefined` if it is empty, and a `source` that identifies the request in
+   *   error messages
    */
   async postAndRead(path: string, body: unknown): Promise<{value: unknown; source: string}> {
     const request = {method: 'POST', path: `/api${path}`, body: await stringify(body)} as const
@@ -397,8 +390,8 @@ export class HttpClient {
    * @param timeout seconds for all requests together, counted from the first one
    */
   withTimeout(timeout: number): HttpClient {
-    const {retries, recorder, hooks} = this.#failover
-    return new HttpClient(this.#failover.withOptions({timeout, retries, recorder, hooks}), {
+    const {retries, hooks} = this.#failover
+    return new HttpClient(this.#failover.withOptions({timeout, retries, hooks}), {
       ...this.#overrides,
       statisticsWait: undefined,
     })

@@ -56,11 +56,6 @@ export class Endpoint {
     this.#label = proxy ? `${this.url} (through the proxy ${proxy.url.origin})` : this.url
   }
 
-  /** Returns the absolute URL of a request. */
-  buildUrl({path}: HttpRequest): string {
-    return `${this.target.url.origin}${this.#buildPath(path)}`
-  }
-
   #buildPath(path: string): string {
     return `${this.#prefix}${this.target.replacesApiPath ? path.replace(/^\/api/, '') : path}`
   }

@@ -6,7 +6,6 @@ import type {TimeBudget} from './deadline.js'
 import {defaultLimits, Endpoint, type HttpRequest} from './endpoint.js'
 import type {Send} from './login.js'
 import type {ClientHooks, ConnectionLimits, Target} from './options.js'
-import type {Recorder} from './recorder.js'
 import {
   type HttpResponse,
   isFromStoppingNode,
@@ -23,8 +22,6 @@ export interface ClientOptions {
   timeout?: number
   /** The maximum number of retries of an idempotent request. */
   retries: number
-  /** If set, changes are recorded instead of sent. */
-  recorder?: Recorder | undefined
   hooks?: ClientHooks
   /** If set, the client waits for the statistics to refresh before it first reads them. */
   waitsForStatistics?: boolean
@@ -56,7 +53,6 @@ export class Failover {
   readonly #timeout: number | undefined
   /** The longest `Retry-After` to wait for if there is no deadline. */
   readonly #maxRetryWaitMs: number
-  readonly recorder: Recorder | undefined
   #deadlineMs: number | undefined
   readonly retries: number
   readonly hooks: ClientHooks
@@ -67,7 +63,7 @@ export class Failover {
   /** @param isOwner whether `close` closes the connections */
   private constructor(
     cluster: ClusterState,
-    {timeout, retries, recorder, hooks = {}}: SharedClientOptions,
+    {timeout, retries, hooks = {}}: SharedClientOptions,
     idleMs: number,
     isOwner: boolean,
   ) {
@@ -76,7 +72,6 @@ export class Failover {
     this.#timeout = timeout
     // If the idle timeout is disabled, the wait is unlimited too.
     this.#maxRetryWaitMs = idleMs || Number.POSITIVE_INFINITY
-    this.recorder = recorder
     this.retries = retries
     this.hooks = hooks
   }
@@ -104,7 +99,7 @@ export class Failover {
    */
   async pin(isMatch: (candidate: Failover) => Promise<boolean>): Promise<Failover | undefined> {
     const {allEndpoints} = this.#cluster
-    const {retries, recorder, hooks} = this
+    const {retries, hooks} = this
     if (this.#timeout !== undefined) this.#deadlineMs ??= clock.now() + this.#timeout * 1000
     for (const endpoint of allEndpoints) {
       const cluster = {...this.#cluster, endpoints: [endpoint], current: endpoint}
@@ -112,7 +107,7 @@ export class Failover {
       const isFound = await isMatch(new Failover(cluster, {timeout, retries: 0, hooks}, 0, false))
       this.#cluster.hasWarned ||= cluster.hasWarned
       if (!isFound) continue
-      const options = {retries, recorder, hooks, ...(this.#timeout !== undefined && {timeout: this.#timeout})}
+      const options = {retries, hooks, ...(this.#timeout !== undefined && {timeout: this.#timeout})}
       const pinned = new Failover(cluster, options, this.#maxRetryWaitMs, this.#isOwner)
       pinned.#deadlineMs = this.#deadlineMs
       pinned.#changes = this.#changes
@@ -144,12 +139,7 @@ export class Failover {
    * @throws UnknownOutcome if a change was sent but its response was lost
    * @throws ToolError if no complete response arrives for another reason
    */
-  send(request: HttpRequest, credentials?: Credentials): Promise<HttpResponse> {
-    const send = () => this.#sendWithRetries(request, credentials)
-    return this.recorder ? this.recorder.record(request, this.current, credentials, send) : send()
-  }
-
-  async #sendWithRetries(request: HttpRequest, credentials?: Credentials): Promise<HttpResponse> {
+  async send(request: HttpRequest, credentials?: Credentials): Promise<HttpResponse> {
     const failures: Failures = new Map()
     const tryEndpoints = () => this.#tryEndpoints(request, failures, credentials)
     let attempt = await tryEndpoints()

@@ -59,8 +59,6 @@ export interface Target extends AccountSettings {
   /** Whether the path of `url` replaces `/api` instead of preceding it. */
   replacesApiPath?: boolean
   tls: TlsOptions
-  /** The files from which `tls` was loaded. */
-  files?: TlsFiles
   proxy?: HttpProxy
 }
 

@@ -9,7 +9,6 @@ import * as vhosts from '../../client/api/vhosts.js'
 import {supports} from '../../client/capabilities.js'
 import type {Credentials} from '../../client/http/auth.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {Recorder} from '../../client/http/recorder.js'
 import {resolveCluster} from '../../config/clusters.js'
 import {connect} from '../../config/connect.js'
 import type {ConnectionFlags} from '../../config/layers.js'
@@ -30,17 +29,9 @@ export class OldCluster {
     private readonly settings: Settings,
   ) {}
 
-  /**
-   * @param name a profile name or a URL
-   * @param recorder the recorder of the new cluster, so that a recorded run changes neither cluster
-   */
-  static async connect(
-    context: Context,
-    name: string,
-    flags: ConnectionFlags,
-    recorder?: Recorder,
-  ): Promise<OldCluster> {
-    const settings = {...(await resolveCluster(name, flags, context)), ...(recorder && {recorder})}
+  /** @param name a profile name or a URL */
+  static async connect(context: Context, name: string, flags: ConnectionFlags): Promise<OldCluster> {
+    const settings = await resolveCluster(name, flags, context)
     const client = connect(context.io, settings, {idleMs: 0})
     return new OldCluster(client, settings.profile ?? client.url, settings)
   }

@@ -3,7 +3,6 @@ import {Capture} from '../../../output/capture.js'
 import type {Context} from '../../../output/context.js'
 import {ActionCommand} from '../../base/action.js'
 import {ApiCommand} from '../../base/api.js'
-import type {Recording} from '../../base/base.js'
 import type {Connection} from '../../base/connection.js'
 import {RemovalCommand} from '../../base/removal.js'
 import {printHelp} from '../../help/index.js'
@@ -26,8 +25,6 @@ export interface BatchContext {
   connection: Connection
   quiet: boolean
   silent: boolean
-  /** Set under `explain` and `--print-curl`. */
-  recording: Recording | undefined
 }
 
 /** One command of a batch. */
@@ -91,8 +88,7 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
   const usesBroker = Class.prototype instanceof ApiCommand || Class.wrapsCommand
   if (Class.viaReason !== undefined || (batch.connection.settings.isViaAlways && usesBroker))
     throw new ToolError("a batch cannot run commands that need the node's CLI tool", 'usage')
-  const recording = batch.recording && {recorder: batch.recording.recorder}
-  const create = (config: CommandConfig) => createCommand(Class, {...config, recording, parent: batch.connection})
+  const create = (config: CommandConfig) => createCommand(Class, {...config, parent: batch.connection})
   // The check sees the same kind of streams as the run.
   await create({invocation, context: new Capture(context).context}).checkCommandLine()
   // The command is created again when it starts, so that thousands of waiting jobs use little memory.

@@ -27,7 +27,6 @@ const singleClusterFlags = [
   'node',
   'via',
   'watch',
-  'print-curl',
   'undo-file',
   'output-file',
 ] as const

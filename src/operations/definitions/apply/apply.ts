@@ -118,7 +118,7 @@ async function raiseLimits(client: HttpClient, changes: readonly Change[]): Prom
 
 /** Runs a check that records a result for the changes that no longer match the plan. If it throws, all of them fail. */
 async function revalidate(client: HttpClient, changes: readonly Change[], check = revalidateChanges): Promise<void> {
-  if (client.isRecording || changes.length === 0) return
+  if (changes.length === 0) return
   await check(client, changes).catch((error) => {
     for (const change of changes) recordFailure(change, error)
   })

@@ -5,7 +5,6 @@ import {Command} from '@oclif/core/command'
 import nock from 'nock'
 import {afterAll, afterEach, beforeEach, describe, expect, it, vi} from 'vitest'
 import {BaseCommand} from '../../../../src/cli/base/base.js'
-import {Recorder} from '../../../../src/client/http/recorder.js'
 import type ListVhosts from '../../../../src/commands/list_vhosts.js'
 import {management} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
@@ -99,15 +98,6 @@ describe("oclif's Command", () => {
     await work((command) => command.config.runCommand('list_users', ['--silent']), words)
     expect(textOf(out)).toBe('alice\t[]\n')
     await expect(work((command) => command.config.runCommand('no_such'))).rejects.toMatchObject({exitCode: 64})
-  })
-
-  it('lets another command change nothing while it is only explained', async () => {
-    const recorder = new Recorder()
-    await work((command) => {
-      command.recording = {recorder}
-      return command.config.runCommand('delete_user', ['alice'])
-    })
-    expect(recorder.requests).toMatchObject([{method: 'DELETE', path: '/api/users/alice'}])
   })
 
   it('is extended without settings that rmqctl ignores', () => {
