@@ -1,16 +1,24 @@
-import {join, relative} from 'node:path'
+import {readdirSync} from 'node:fs'
+import {join} from 'node:path'
 
 import {defineConfig} from 'rolldown'
-import {viteImportGlobPlugin} from 'rolldown/experimental'
 
-import {trimming} from './scripts/trimming.js'
+/** oclif derives the name of a command from the path of its file. */
+const commands = readdirSync(join(import.meta.dirname, 'src/commands'), {recursive: true, encoding: 'utf8'})
+  .filter((file) => file.endsWith('.ts'))
+  .map((file) => `commands/${file.replaceAll('\\', '/').slice(0, -'.ts'.length)}`)
+  .sort()
 
-const commands = join(import.meta.dirname, 'src/commands/')
-
-/** Bundles the program into `dist`, with the packages that it needs. Each `import()`, and so each command, has a file of its own. */
+/** Bundles the program into `dist`, with the packages that it needs. Each command and each `import()` has a file of its own. */
 export default defineConfig({
   cwd: import.meta.dirname,
-  input: 'src/main.ts',
+  input: {
+    main: 'src/main.ts',
+    help_class: 'src/cli/help/help_class.ts',
+    ...Object.fromEntries(commands.map((name) => [name, `src/${name}.ts`])),
+  },
+  // oclif needs it only to run a plugin from its sources.
+  external: ['typescript'],
   platform: 'node',
   resolve: {
     alias: {
@@ -20,18 +28,13 @@ export default defineConfig({
   },
   // This turns the /v patterns of string-width into calls. V8 would spend over 10 ms on checking them while it reads the file.
   transform: {target: 'es2023'},
-  plugins: [viteImportGlobPlugin(), trimming],
   output: {
     dir: 'dist',
     // Node's loader for ES modules takes time to start.
     format: 'cjs',
-    dynamicImportInCjs: false,
+    exports: 'named',
     entryFileNames: '[name].cjs',
-    // oclif expects the file of a command at the path that its name says.
-    chunkFileNames: ({facadeModuleId: file}) =>
-      file?.startsWith(commands)
-        ? `commands/${relative(commands, file).replaceAll('\\', '/').replace(/\.ts$/, '.cjs')}`
-        : '[name].cjs',
+    chunkFileNames: '[name].cjs',
     // V8 reads ASCII faster.
     charset: 'ascii',
     comments: false,

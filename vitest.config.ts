@@ -42,7 +42,6 @@ export default defineConfig({
     // Many tests wait for a process or a timer, so one more worker than processors keeps them busy.
     maxWorkers: availableParallelism() + 1,
     reporters,
-    globalSetup: ['test/helpers/provide_manifest.ts'],
     // `--coverage` measures what runs in the workers, not the processes that tests start.
     coverage: {provider: 'v8', include: ['src/**/*.ts'], reporter: ['text-summary', 'html', 'json-summary']},
     projects: [

@@ -1,10 +1,19 @@
 #!/usr/bin/env node
-// Runs rmqctl from its sources, without a build.
+// Runs rmqctl from its sources, without a build or a manifest.
+import {readFileSync} from 'node:fs'
+import {dirname, join} from 'node:path'
+
+import {Plugin, settings} from '@oclif/core'
 import {register} from 'tsx/esm/api'
 
-import {createSourceManifest, createSourceRegistry} from '../scripts/sources.js'
-
+const root = dirname(import.meta.dirname)
 // Without the path, tsx would use the tsconfig.json of the working directory.
-register({tsconfig: `${import.meta.dirname}/../tsconfig.json`})
-const {run} = await import('../src/main.ts')
-await run('rmqctl', createSourceRegistry(await createSourceManifest()))
+register({tsconfig: join(root, 'tsconfig.json')})
+settings.enableAutoTranspile = false
+
+const pjson = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+Object.assign(pjson.oclif, {commands: './src/commands', helpClass: './src/cli/help/help_class.ts'})
+const {run} = await import('../src/main.js')
+const plugin = new Plugin({root, pjson, isRoot: true, ignoreManifest: true, errorOnManifestCreate: true})
+await plugin.load()
+await run({root, plugins: new Map([[plugin.name, plugin]])})

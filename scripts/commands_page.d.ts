@@ -1,3 +1,3 @@
-import type {Manifest} from '../src/cli/parser/manifest.js'
+import type {ManifestEntry} from '../src/cli/parser/manifest_entry.js'
 
-export function commandsPage(commands: Manifest['commands']): string
+export function commandsPage(commands: Record<string, ManifestEntry>): string

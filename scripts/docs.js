@@ -10,10 +10,9 @@ import {commandsPage} from './commands_page.js'
 import {faultsPage} from './faults.js'
 import {parityPage} from './parity.js'
 import {inRoot} from './setup.js'
-import {createSourceManifest} from './sources.js'
 
 register()
-const {commands} = await createSourceManifest()
+const commands = (await import('./manifest.ts')).readCommands()
 writeFileSync(inRoot('docs/reference/commands.md'), commandsPage(commands))
 
 const {schema} = await import('../src/operations/definitions/load/schema.ts')

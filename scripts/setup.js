@@ -54,16 +54,15 @@ const newest = (folder) =>
 export function build() {
   const built = statSync(inRoot('dist/main.cjs'), {throwIfNoEntry: false})?.mtimeMs ?? 0
   const files = [
-    'scripts/build.js',
+    'scripts/build.ts',
     'scripts/licenses.js',
     'scripts/man_pages.js',
-    'scripts/manifest.js',
-    'scripts/trimming.js',
+    'scripts/manifest.ts',
     'rolldown.config.js',
     'package-lock.json',
   ]
   const sources = Math.max(newest(inRoot('src')), ...files.map((file) => statSync(inRoot(file)).mtimeMs))
   if (built > sources) return
   console.error('Building …')
-  run(process.execPath, 'scripts/build.js')
+  run(process.execPath, '--import', 'tsx', 'scripts/build.ts')
 }

@@ -1,27 +1,52 @@
-import {builtRegistry} from './cli/parser/built_registry.js'
+// For its listener on stdout, which `run` removes.
+import '@oclif/core/command'
+import {dirname} from 'node:path'
+import type {Options} from '@oclif/core/interfaces'
+import {loadConfig} from './cli/oclif/config.js'
+import {findPluginCommand, runPluginCommand} from './cli/oclif/plugins.js'
+import {runCommand} from './cli/oclif/scope.js'
 import {checkCmdQuotes} from './cli/parser/cmd_quotes.js'
 import {parseCommandFlags} from './cli/parser/command_flags.js'
 import {findCommand} from './cli/parser/find_command.js'
-import {type Invocation, lastValue, parseCommandLine} from './cli/parser/invocation.js'
-import {createCommand, loadCommand} from './cli/parser/load.js'
-import {type Command, listCommands, type Registry, readManifest} from './cli/parser/manifest.js'
+import {
+  type CommandInvocation,
+  getCommandArgv,
+  hasCommand,
+  type Invocation,
+  lastValue,
+  parseCommandLine,
+} from './cli/parser/invocation.js'
+import {listCommands, readManifest} from './cli/parser/manifest.js'
 import {isNagiosMode} from './cli/parser/nagios_mode.js'
 import {redactCommandName} from './cli/parser/redact_argv.js'
 import {reportError} from './cli/parser/report_error.js'
-import {identifyTool} from './cli/parser/tools.js'
+import {identifyTool, type Tool} from './cli/parser/tools.js'
 import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
 import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
-import {exitCodes, ToolError} from './lib/errors.js'
+import {AlreadyReported, exitCodes, ToolError} from './lib/errors.js'
 import {type Context, createContext} from './output/context.js'
 import {Shutdown} from './output/signals.js'
 
+interface MainOptions {
+  /** How the program was called. A link named after one of RabbitMQ's CLI tools makes it that tool. */
+  program: string
+  /** For oclif's `Config.load`. By default, the commands are those of the build. */
+  loadOptions?: Options | undefined
+  shutdown?: Shutdown
+}
+
 /** Runs the command line of this process, then exits. */
-export async function run(program = process.argv[1] ?? '', registry?: Registry): Promise<void> {
+export async function run(loadOptions?: Options): Promise<void> {
   // Node.js warnings are meant for developers, and a script may treat any output on stderr as a failure.
   process.removeAllListeners('warning')
+  // oclif's listener would throw, and so end the process before the shutdown hooks have finished.
+  process.stdout.removeAllListeners('error')
   const shutdown = new Shutdown()
   shutdown.watchOutput()
-  process.exitCode = await main(process.argv.slice(2), program, registry, shutdown)
+  const [, program = '', ...argv] = process.argv
+  const exitCode = await main(argv, {program, loadOptions, shutdown})
+  // The command of a plugin may have set `process.exitCode` instead of throwing.
+  process.exitCode = exitCode || process.exitCode
   await Promise.all(
     [process.stdout, process.stderr].map((stream) => new Promise((resolve) => stream.write('', resolve))),
   )
@@ -32,25 +57,20 @@ export async function run(program = process.argv[1] ?? '', registry?: Registry):
 }
 
 /**
- * Runs one command line in a new `Context`.
+ * Runs one command line in a new `Context`. It takes the place of oclif's `run`, which expects the name of the command
+ * before any flag.
  *
  * @param argv the arguments after the program's name
- * @param program how the program was called; a link named after one of RabbitMQ's CLI tools makes it that tool
- * @param registry the command loader and the manifest
  * @returns the exit code
  */
-export async function main(
-  argv: readonly string[],
-  program: string,
-  registry: Registry = builtRegistry,
-  shutdown = new Shutdown(),
-): Promise<number> {
+export async function main(argv: readonly string[], mainOptions: MainOptions): Promise<number> {
+  const {program, loadOptions = {root: dirname(import.meta.dirname)}, shutdown = new Shutdown()} = mainOptions
+  const loadProgram = async (tool: Tool) => ({tool, manifest: readManifest(await loadConfig(loadOptions), tool)})
   if (argv.length === 1 && argv[0] === '--auto-complete') return exitCodes.success
   if (argv[0] === '__complete') {
     const {printCompletions} = await import('./cli/completion/complete.js')
-    const tool = identifyTool(program)
     const context = createContext({isQuiet: true, shutdown})
-    return printCompletions(context, {tool, manifest: readManifest(registry, tool)}, argv.slice(1))
+    return printCompletions(context, await loadProgram(identifyTool(program)), argv.slice(1))
   }
   const rawArgv = expandLeadingFlag(argv)
   const commandLine = await parseCommandLine(rawArgv)
@@ -60,43 +80,59 @@ export async function main(
   const context = createContext({isCompatibilityMode: tool.isCompatibilityMode, isQuiet, shutdown})
   // The process list would otherwise show the arguments, passwords included.
   process.title = tool.name
-  try {
-    if (process.platform === 'win32') checkCmdQuotes(context.io, argv)
-  } catch (error) {
-    return reportError(context, error, {tool, rawArgv, tokens})
-  }
-  if (tool.name === 'rabbitmqadmin')
-    return (await import('./cli/rabbitmqadmin/index.js')).runRabbitmqadmin(context, argv)
   let invocation: Invocation | undefined
   try {
-    invocation = await findCommand(context, commandLine, {tool, manifest: readManifest(registry, tool)})
+    if (process.platform === 'win32') checkCmdQuotes(context.io, argv)
+    if (tool.name === 'rabbitmqadmin')
+      return await (await import('./cli/rabbitmqadmin/index.js')).runRabbitmqadmin(context, argv)
+    invocation = await findCommand(context, commandLine, await loadProgram(tool))
     // RabbitMQ's CLI tools have no such command, but a link named after one of them can have its own completion script.
     if (!invocation.command && tool.isCompatibilityMode && rawArgv[0] === 'completion' && rawArgv.length === 2)
-      return await main([...rawArgv, '--for', tool.name], 'rmqctl', registry, shutdown)
-    if (!invocation.command) return await printUsage(context, invocation)
-    await runCommand(context, invocation, invocation.command)
+      return await main([...rawArgv, '--for', tool.name], {...mainOptions, program: 'rmqctl'})
+    await dispatch(context, invocation)
     return exitCodes.success
   } catch (error) {
     return await reportError(context, error, invocation ?? {tool, rawArgv, tokens})
   }
 }
 
-async function runCommand(context: Context, unparsed: Invocation, command: Command): Promise<void> {
+/** Runs a built-in command or that of a plugin, between the `init` and `finally` hooks. */
+async function dispatch(context: Context, invocation: Invocation): Promise<void> {
+  const {manifest, tool, topic, name, command, rawArgv} = invocation
+  const {config} = manifest
+  const pluginCommand = command || tool.isCompatibilityMode ? undefined : findPluginCommand(config, rawArgv)
+  const loadable = command?.loadable ?? pluginCommand
+  const id = loadable?.id ?? [topic, name].filter(Boolean).join(':')
+  const argv = pluginCommand ? rawArgv.slice(id.split(':').length) : getCommandArgv(invocation)
+  await config.runHook('init', {id, argv})
+  let error: Error | undefined
+  try {
+    if (hasCommand(invocation)) return await runBuiltInCommand(context, invocation)
+    if (pluginCommand) return await runPluginCommand(config, pluginCommand, argv, context.env)
+    const isHandled = name !== '' && (await config.runHook('command_not_found', {id, argv})).successes.length > 0
+    if (!isHandled) await printUsage(context, invocation)
+  } catch (thrown) {
+    error = thrown as Error
+    throw thrown
+  } finally {
+    await config.runHook('finally', {id, argv, Command: loadable, error})
+  }
+}
+
+async function runBuiltInCommand(context: Context, unparsed: CommandInvocation): Promise<void> {
   const {io, env} = context
-  const Class = await loadCommand(unparsed.manifest, command.id)
-  const invocation = await parseCommandFlags(unparsed, Class, env)
-  const {options, tool} = invocation
+  const invocation = await parseCommandFlags(unparsed, env)
+  const {options, tool, command} = invocation
   if (options.get('help') === true) return (await import('./cli/help/index.js')).printHelp(io, invocation)
   for (const name of findIgnoredVariables(env)) io.warn(`Warning: ${name} is ignored: use the option instead.`)
-  if (isDryRunByVariable(Class, env)) io.warn(dryRunNote)
-  const config = {invocation, context}
+  if (isDryRunByVariable(command.Class, env)) io.warn(dryRunNote)
   if (!tool.isCompatibilityMode && selectsSeveralProfiles(getRequestedProfiles(invocation, env)))
-    return (await import('./cli/runners/fleet/run.js')).runFleet(Class, config)
-  await createCommand(Class, config).start()
+    return (await import('./cli/runners/fleet/run.js')).runFleet({invocation, context})
+  await runCommand({invocation, context})
 }
 
 /** Prints the usage of the tool: to stdout if `--help` is the only argument, otherwise as an error. */
-async function printUsage(context: Context, invocation: Invocation): Promise<number> {
+async function printUsage(context: Context, invocation: Invocation): Promise<void> {
   const {io} = context
   const {manifest, tool, topic, name, rawArgv} = invocation
   const redactedName = redactCommandName(name, rawArgv)
@@ -111,13 +147,13 @@ async function printUsage(context: Context, invocation: Invocation): Promise<num
     const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())
     if (suggestion) io.error(`\nCommand '${redactedName}' not found. \nDid you mean '${suggestion}'? \n`)
     else io.error(`\nCommand '${redactedName}' not found. \n`, await pages.formatOverview(context, invocation))
-    return exitCodes.usage
+    throw new AlreadyReported(exitCodes.usage)
   }
   const isHelp = rawArgv.at(-1) === '--help' || (rawArgv.at(-1) === '-h' && !tool.isCompatibilityMode)
   const isHelpRequest = isHelp && rawArgv.length === (topic === tool.topic ? 1 : 2)
-  if (isHelpRequest) io.print(`${pages.formatIndex(invocation, io.stdout)}\n`)
-  else io.error('', await pages.formatOverview(context, invocation))
-  return isHelpRequest ? exitCodes.success : exitCodes.usage
+  if (isHelpRequest) return io.print(`${pages.formatIndex(invocation, io.stdout)}\n`)
+  io.error('', await pages.formatOverview(context, invocation))
+  throw new AlreadyReported(exitCodes.usage)
 }
 
 /** Replaces a leading `--version` or `--auto-complete` with the command that it stands for. */

@@ -10,7 +10,7 @@ export default class ActivateStreamConsumer extends ViaCommand<typeof ActivateSt
   static override section = 'Stream plugin'
   static override guides = ['streams']
   static override viaReason = runsCodeReason
-  static override ignoresExtraArgs = true
+  static override strict = false
   static override flags = {...streamReferenceFlags, ...vhost}
 
   protected override validate() {

@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {missingPasswordError, newUserErrorTexts} from '../cli/base/error_texts.js'
+import {extensionFlags} from '../cli/parser/flags.js'
 import {secret} from '../cli/parser/redact_argv.js'
 import {UserExists} from '../client/api/broker_errors.js'
 import * as users from '../client/api/users.js'
@@ -31,11 +32,11 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
   }
   static override flags = {
     'pre-hashed-password': Flags.boolean({summary: 'The password is a Base64 hash, as hash_password prints it'}),
+    ...extensionFlags({
+      'if-not-exists': Flags.boolean({summary: 'Succeed if the user exists, and keep its password and tags'}),
+    }),
   }
   static override errorTexts = newUserErrorTexts
-  static override extensionFlags = {
-    'if-not-exists': Flags.boolean({summary: 'Succeed if the user exists, and keep its password and tags'}),
-  }
 
   protected override validate() {
     const {username, password} = this.args
@@ -50,7 +51,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
 
   protected override async work() {
     await super.work().catch((error) => {
-      if (!(error instanceof UserExists && this.hasFlag('if-not-exists'))) throw error
+      if (!(error instanceof UserExists && this.flags['if-not-exists'])) throw error
       return this.printSkipped('the user exists, and its password was not changed')
     })
   }
@@ -58,7 +59,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
   protected override async perform() {
     const {username} = this.args
     // There is no point in prompting for a password that is not used.
-    const mayAvoidPrompt = this.hasFlag('if-not-exists') && this.args.password === undefined && this.io.canPrompt
+    const mayAvoidPrompt = this.flags['if-not-exists'] && this.args.password === undefined && this.io.canPrompt
     if (mayAvoidPrompt && (await users.exists(this.client, username))) throw new UserExists(username)
     await users.create(this.client, username, await this.password())
     const hint = formatHint(this.io.stdout.isInteractive ? 'rmqctl' : 'rabbitmqctl')

@@ -1,15 +1,14 @@
 import * as Args from '@oclif/core/args'
-
 import {BaseCommand} from '../cli/base/base.js'
 import {Connection} from '../cli/base/connection.js'
 import {isRepeatable, repeatUntilPassed} from '../cli/base/repeat.js'
 import {printHelp} from '../cli/help/index.js'
 import {parseCommandFlags} from '../cli/parser/command_flags.js'
 import {findWrappedCommand} from '../cli/parser/find_command.js'
-import {loadCommand} from '../cli/parser/load.js'
+import {hasCommand} from '../cli/parser/invocation.js'
 import {redactCommandName} from '../cli/parser/redact_argv.js'
 import {reportError} from '../cli/parser/report_error.js'
-import {parseValues} from '../cli/parser/values.js'
+import {parseGlobalFlags} from '../cli/parser/values.js'
 import {resolveSettings} from '../config/resolve.js'
 import {AlreadyReported, UsageError} from '../lib/errors.js'
 
@@ -37,22 +36,21 @@ export default class Await extends BaseCommand<typeof Await> {
   protected override async work() {
     const {context} = this
     const wrapped = await findWrappedCommand(context, this.invocation)
-    const {command, name} = wrapped
-    if (!command) throw new UsageError(`unknown command '${redactCommandName(name, wrapped.rawArgv)}'`)
-    const Class = await loadCommand(wrapped.manifest, command.id)
+    const {name} = wrapped
+    if (!hasCommand(wrapped)) throw new UsageError(`unknown command '${redactCommandName(name, wrapped.rawArgv)}'`)
     try {
-      const invocation = await parseCommandFlags(wrapped, Class, context.env)
+      const invocation = await parseCommandFlags(wrapped, context.env)
       if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
-      if (!isRepeatable(command.id, Class)) throw new UsageError(`await supports only checks and lists, not ${name}`)
+      if (!isRepeatable(invocation.command)) throw new UsageError(`await supports only checks and lists, not ${name}`)
       if (invocation.options.has('watch')) throw new UsageError('--watch cannot be used with await')
-      const {flags} = await parseValues(invocation, Class)
-      const parent = this.parent ?? new Connection(await resolveSettings(flags, context))
+      const flags = await parseGlobalFlags(invocation.options)
+      const parent = this.scope.parent ?? new Connection(await resolveSettings(flags, context))
       const {timeout = defaultTimeout} = parent.share(invocation.options).settings
       let blocker = ''
       const {stdout, stderr} = await this.io.withProgress(
         {kind: 'wait', describe: () => blocker && `Waiting: ${blocker}`},
         () =>
-          repeatUntilPassed(Class, {invocation, context, parent}, timeout, (reason) => {
+          repeatUntilPassed({invocation, context, parent}, timeout, (reason) => {
             blocker = reason
           }),
       )

@@ -5,5 +5,5 @@ export default class ClearAuthBackendCache extends ViaCommand<typeof ClearAuthBa
   static override section = 'Auth Backend Cache plugin'
   static override guides = ['auth-cache-backend']
   static override viaReason = runsCodeReason
-  static override ignoresExtraArgs = true
+  static override strict = false
 }

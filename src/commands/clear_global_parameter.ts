@@ -11,7 +11,7 @@ export default class ClearGlobalParameter extends ActionCommand<typeof ClearGlob
   static override access = 'the policymaker tag'
   static override verifyWith = 'list_global_parameters'
   static override args = {name: Args.string({required: true, description: 'Name of the parameter to delete'})}
-  static override extensionFlags = ifExistsFlag
+  static override flags = ifExistsFlag
 
   protected override banner() {
     return `Clearing global runtime parameter "${this.args.name}" ...`

@@ -11,8 +11,7 @@ export default class ClearOperatorPolicy extends ActionCommand<typeof ClearOpera
   static override access = 'the administrator tag'
   static override verifyWith = 'list_operator_policies'
   static override args = {name: Args.string({required: true, description: 'Name of the policy to delete'})}
-  static override flags = vhost
-  static override extensionFlags = ifExistsFlag
+  static override flags = {...vhost, ...ifExistsFlag}
 
   protected override banner() {
     return `Clearing operator policy "${this.args.name}" on vhost "${this.flags.vhost}" ...`

@@ -14,8 +14,7 @@ export default class ClearParameter extends ActionCommand<typeof ClearParameter>
     component_name: Args.string({required: true, description: 'Component, for example federation-upstream or shovel'}),
     name: Args.string({required: true, description: 'Name of the parameter to delete'}),
   }
-  static override flags = vhost
-  static override extensionFlags = ifExistsFlag
+  static override flags = {...vhost, ...ifExistsFlag}
 
   protected override banner() {
     const {component_name: component, name} = this.args

@@ -13,7 +13,7 @@ export default class ClearPassword extends ActionCommand<typeof ClearPassword> {
   static override access = 'the administrator tag'
   static override verifyWith = 'authenticate_user'
   static override args = {username: Args.string({required: true, description: 'User whose password to remove'})}
-  static override extensionFlags = ifExistsFlag
+  static override flags = ifExistsFlag
 
   protected override banner() {
     return `Clearing password for user "${this.args.username}" ...`

@@ -12,9 +12,8 @@ export default class ClearPermissions extends ActionCommand<typeof ClearPermissi
   static override access = 'the administrator tag'
   static override verifyWith = 'list_permissions'
   static override args = {username: Args.string({required: true, description: 'User whose permissions to remove'})}
-  static override flags = vhost
+  static override flags = {...vhost, ...ifExistsFlag}
   static override errorTexts = permissionErrorTexts
-  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Clearing permissions for user "${this.args.username}" in vhost "${this.flags.vhost}" ...`

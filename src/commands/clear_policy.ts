@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.js'
-import {vhost} from '../cli/parser/flags.js'
+import {bulkFlags, ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import * as policies from '../client/api/policies.js'
 
 export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, ListedPolicy> {
@@ -12,7 +12,7 @@ export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, List
   static override access = 'the policymaker tag and access to the virtual host'
   static override verifyWith = 'list_policies'
   static override args = {name: Args.string({required: true, description: 'Name of the policy to delete'})}
-  static override flags = vhost
+  static override flags = {...vhost, ...ifExistsFlag, ...bulkFlags}
   static override columns = policyColumns
   static override defaultColumns = ['name', 'pattern', 'definition']
   static override wording = {one: 'policy', many: 'policies', verb: 'delete', done: 'deleted'}

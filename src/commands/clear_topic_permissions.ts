@@ -15,9 +15,8 @@ export default class ClearTopicPermissions extends ActionCommand<typeof ClearTop
     username: Args.string({required: true, description: 'User whose permissions to remove'}),
     exchange: Args.string({description: 'Topic exchange (default: all)'}),
   }
-  static override flags = vhost
+  static override flags = {...vhost, ...ifExistsFlag}
   static override errorTexts = permissionErrorTexts
-  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     const {username, exchange} = this.args

@@ -18,7 +18,7 @@ export default class ClearUserLimits extends ActionCommand<typeof ClearUserLimit
     username: Args.string({required: true, description: 'User whose limits to remove'}),
     limit_type: Args.string({required: true, description: 'Limit to remove: max-connections, max-channels or all'}),
   }
-  static override extensionFlags = ifExistsFlag
+  static override flags = ifExistsFlag
 
   protected override banner() {
     const {username, limit_type: limit} = this.args

@@ -9,8 +9,7 @@ export default class ClearVhostLimits extends ActionCommand<typeof ClearVhostLim
   static override guides = ['vhosts']
   static override access = 'the policymaker tag and access to the virtual host'
   static override verifyWith = 'list_vhost_limits'
-  static override flags = vhost
-  static override extensionFlags = ifExistsFlag
+  static override flags = {...vhost, ...ifExistsFlag}
 
   protected override banner() {
     return `Clearing vhost "${this.flags.vhost}" limits ...`

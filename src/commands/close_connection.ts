@@ -1,7 +1,8 @@
 import * as Args from '@oclif/core/args'
 import type {ErrorTexts} from '../cli/base/error_texts.js'
-import {bulkFlags, RemovalCommand} from '../cli/base/removal.js'
+import {RemovalCommand} from '../cli/base/removal.js'
 import {prepareCloseReason} from '../cli/flags/close_reason.js'
+import {bulkFlags} from '../cli/parser/flags.js'
 import {decodeConnectionName} from '../cli/views/connection_names.js'
 import {amqpConnectionColumns} from '../cli/views/connections.js'
 import {ConnectionNotFound} from '../client/api/broker_errors.js'
@@ -40,7 +41,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     explanation: Args.string({required: true, description: 'Reason to send to the client'}),
   }
   /** Without --if-exists: a connection that is not found may be too new for the statistics. */
-  static override extensionFlags = bulkFlags
+  static override flags = bulkFlags
   static override errorTexts: ErrorTexts = {
     ConnectionNotFound: (name) => ({
       text: pidPattern.test(name)

@@ -19,8 +19,7 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   static override access = 'the management tag, and permission to read the source and to write to the destination'
   static override verifyWith = 'list_bindings'
   static override args = bindingArgs
-  static override flags = bindingFlags
-  static override extensionFlags = ifExistsFlag
+  static override flags = {...bindingFlags, ...ifExistsFlag}
 
   protected override banner() {
     return `Deleting the binding of ${describeBinding(this.args, this.flags)} ...`

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
+import {bulkFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
 import {ExchangeNotFound} from '../client/api/broker_errors.js'
 import * as exchanges from '../client/api/exchanges.js'
@@ -21,6 +21,8 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     ...vhost,
     'if-unused': Flags.boolean({summary: 'Delete the exchange only if it has no bindings'}),
     ...timeout,
+    ...ifExistsFlag,
+    ...bulkFlags,
   }
   static override columns = exchangeColumns
   static override defaultColumns = ['name', 'type']

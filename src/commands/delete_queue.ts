@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {toDeletionError} from '../cli/base/error_texts.js'
-import {createQueueTargets, queueRemovalFlags} from '../cli/base/queue_targets.js'
+import {createQueueTargets} from '../cli/base/queue_targets.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {RemovalSkipped} from '../cli/base/revalidate_removal.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
+import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {requiresZero} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {AmqpError, QueueNotFound} from '../client/api/broker_errors.js'
@@ -29,11 +29,12 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     'if-unused': Flags.boolean({char: 'u', summary: 'Delete the queue only if it has no consumers'}),
     force: Flags.boolean({summary: 'Delete it even if it is protected; needs --via'}),
     ...timeout,
-  }
-  static override extensionFlags = {
-    ...queueRemovalFlags,
-    'allow-data-loss': Flags.boolean({
-      summary: 'Delete even if a condition cannot be verified because a count is unknown or stale',
+    ...ifExistsFlag,
+    ...bulkFlags,
+    ...extensionFlags({
+      'allow-data-loss': Flags.boolean({
+        summary: 'Delete even if a condition cannot be verified because a count is unknown or stale',
+      }),
     }),
   }
   static override columns = queueColumns
@@ -73,12 +74,12 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
       queues.remove(this.client, this.flags.vhost, this.args.queue_name, conditions)
     await remove(this.conditions).catch(async (error) => {
       // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
-      if (error instanceof QueueNotFound && this.hasFlag('if-exists'))
+      if (error instanceof QueueNotFound && this.flags['if-exists'])
         throw await queues.explainNotFound(this.client, this.flags.vhost, this.args.queue_name)
       // Only the refusals of rmqctl are overridden, not that of the broker for a quorum queue.
       const isUnchecked =
         error instanceof QueueUnavailable || (error instanceof AmqpError && error.subject.endsWith('by streams'))
-      if (!isUnchecked || !this.hasFlag('allow-data-loss')) throw error
+      if (!isUnchecked || !this.flags['allow-data-loss']) throw error
       return remove([])
     })
   }

@@ -21,9 +21,9 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
   static override flags = {
     ...vhost,
     force: Flags.boolean({summary: 'Delete it even if it is protected; needs --via'}),
+    ...ifExistsFlag,
   }
   static override effect = 'write' as const
-  static override extensionFlags = ifExistsFlag
 
   protected override banner() {
     return `Deleting shovel ${this.args.name} in vhost ${this.flags.vhost}`

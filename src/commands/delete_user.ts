@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {userErrorTexts} from '../cli/base/error_texts.js'
 import {RemovalCommand} from '../cli/base/removal.js'
+import {bulkFlags, ifExistsFlag} from '../cli/parser/flags.js'
 import {userColumns} from '../cli/views/users.js'
 import {UserNotFound} from '../client/api/broker_errors.js'
 import * as session from '../client/api/session.js'
@@ -15,6 +16,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
   static override access = 'the administrator tag'
   static override verifyWith = 'list_users'
   static override args = {username: Args.string({required: true, description: 'User to delete'})}
+  static override flags = {...ifExistsFlag, ...bulkFlags}
   static override errorTexts = userErrorTexts
 
   static override columns = userColumns
@@ -42,7 +44,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
     try {
       await users.remove(this.client, this.args.username)
     } catch (error) {
-      if (this.hasFlag('if-exists')) throw error
+      if (this.flags['if-exists']) throw error
       const isIgnored = error instanceof UserNotFound && (await nodeSupports(this.client, 'cliIgnoresMissingUsers'))
       if (!isIgnored) throw error
     }

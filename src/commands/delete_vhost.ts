@@ -1,5 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {RemovalCommand} from '../cli/base/removal.js'
+import {bulkFlags, ifExistsFlag} from '../cli/parser/flags.js'
 import {vhostColumns} from '../cli/views/vhosts.js'
 import {countOf, sumOf} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
@@ -14,6 +15,7 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
   static override access = 'the administrator tag'
   static override verifyWith = 'list_vhosts'
   static override args = {vhost: Args.string({required: true, description: 'Virtual host to delete'})}
+  static override flags = {...ifExistsFlag, ...bulkFlags}
 
   static override columns = vhostColumns
   static override defaultColumns = ['name', 'description']

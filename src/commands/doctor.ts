@@ -67,7 +67,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   protected override async work() {
     const settings =
-      this.parent?.share(this.invocation.options).settings ?? (await resolveSettings(this.flags, this.context))
+      this.scope.parent?.share(this.invocation.options).settings ?? (await resolveSettings(this.flags, this.context))
     const checks = await this.checkConnectivity(settings)
     const failures = checks.filter(({status}) => status === 'failed')
     // An unreachable URL may belong to a node that is down, which the other nodes can tell.

@@ -16,7 +16,7 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
   static override guides = ['federation']
   static override limitation = 'an error of more than one word is shown as text, not as an Erlang term'
   static override access = 'the monitoring tag and access to the virtual hosts of the links'
-  static override ignoresExtraArgs = true
+  static override strict = false
   static override flags = {
     ...vhost,
     'only-down': Flags.boolean({summary: 'List only links that are down'}),

@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
 import {loadHelpPages, printHelp} from '../cli/help/index.js'
+import {findPluginCommand, printPluginHelp} from '../cli/oclif/plugins.js'
 import {listCommands, lookUpCommand} from '../cli/parser/manifest.js'
 import {describeUnknownCommand} from '../cli/parser/usage_errors.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -29,8 +30,13 @@ export default class Help extends BaseCommand<typeof Help> {
     return !tool.isCompatibilityMode && topic === tool.topic && this.args.command?.join(' ') === 'options'
   }
 
+  private get pluginCommand() {
+    const {isCompatibilityMode} = this.invocation.tool
+    return isCompatibilityMode ? undefined : findPluginCommand(this.config, this.args.command ?? [])
+  }
+
   protected override validate() {
-    if (this.lookup.rest.length > 0) throw UsageError.tooManyArguments()
+    if (this.lookup.rest.length > 0 && !this.pluginCommand) throw UsageError.tooManyArguments()
   }
 
   protected override async work() {
@@ -39,6 +45,7 @@ export default class Help extends BaseCommand<typeof Help> {
     if (this.isOptionsPage)
       return this.io.print(`${(await import('../cli/help/rmqctl_pages.js')).formatGlobalFlagsPage(this.io.stdout)}\n`)
     if (command) return printHelp(this.io, {tool, command})
+    if (this.pluginCommand) return printPluginHelp(this.config, this.pluginCommand)
     const pages = await loadHelpPages(tool)
     if (name === '' && this.args.command?.[0] !== '') {
       const page = this.flags['list-commands'] ? pages.formatCommandList : pages.formatIndex

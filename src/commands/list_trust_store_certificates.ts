@@ -6,5 +6,5 @@ export default class ListTrustStoreCertificates extends ViaCommand<typeof ListTr
   static override section = 'Trust Store plugin'
   static override guides = ['ssl']
   static override viaReason = runtimeStateReason
-  static override ignoresExtraArgs = true
+  static override strict = false
 }

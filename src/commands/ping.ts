@@ -2,7 +2,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {timeout} from '../cli/parser/flags.js'
 import {NodeNotRunning} from '../client/api/broker_errors.js'
 import * as nodes from '../client/api/nodes.js'
-import {isTransient, ToolError} from '../lib/errors.js'
+import {AlreadyReported, isTransient, ToolError} from '../lib/errors.js'
 import {finishCheck} from '../output/nagios.js'
 
 export default class Ping extends ApiCommand<typeof Ping> {
@@ -39,7 +39,7 @@ export default class Ping extends ApiCommand<typeof Ping> {
   override async catch(error: Error) {
     if (this.isNagios && error instanceof NodeNotRunning)
       return finishCheck(this.io, {status: 'CRITICAL', message: `Node ${error.subject} is not running`})
-    if (!isTransient(error)) throw error
+    if (error instanceof AlreadyReported || !isTransient(error)) throw error
     const detail = error instanceof NodeNotRunning ? '' : `\n${error.message}`
     const target = this.flags.node ?? this.client.url
     const text = `Failed to connect and authenticate to ${target} in ${this.timeoutMs} ms${detail}`

@@ -1,7 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {createQueueTargets, queueRemovalFlags} from '../cli/base/queue_targets.js'
+import * as Flags from '@oclif/core/flags'
+import {createQueueTargets} from '../cli/base/queue_targets.js'
 import {RemovalCommand} from '../cli/base/removal.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
+import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {objectNotFoundError, QueueNotFound} from '../client/api/broker_errors.js'
 import {isAvailable, QueueUnavailable} from '../client/api/queue_counts.js'
@@ -18,8 +19,17 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   static override access = 'the management tag and permission to read the queue'
   static override verifyWith = 'list_queues'
   static override args = {queue: Args.string({required: true, description: 'Name of the queue to purge'})}
-  static override flags = {...vhost, ...timeout}
-  static override extensionFlags = queueRemovalFlags
+  static override flags = {
+    ...vhost,
+    ...timeout,
+    ...ifExistsFlag,
+    ...bulkFlags,
+    ...extensionFlags({
+      'allow-data-loss': Flags.boolean({
+        summary: 'With --where: also accept the counts of quorum queues and streams, which can be stale',
+      }),
+    }),
+  }
   static override columns = queueColumns
   static override defaultColumns = ['name', 'messages']
   static override wording = {one: 'queue', many: 'queues', verb: 'purge', done: 'purged'}

@@ -5,5 +5,5 @@ export default class RefreshTrustStore extends ViaCommand<typeof RefreshTrustSto
   static override section = 'Trust Store plugin'
   static override guides = ['ssl']
   static override viaReason = runsCodeReason
-  static override ignoresExtraArgs = true
+  static override strict = false
 }

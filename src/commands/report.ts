@@ -6,6 +6,8 @@ import {
   listVhostParts,
   type ReportPart,
 } from '../cli/base/report_parts.js'
+import {createCommand} from '../cli/oclif/scope.js'
+import {parseNested} from '../cli/parser/parse_nested.js'
 import * as overview from '../client/api/overview.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
@@ -59,7 +61,9 @@ export default class Report extends ApiCommand<typeof Report> {
     const argv = [...(vhost === undefined ? [] : ['-p', vhost]), ...(quiet ? ['-q'] : []), ...(silent ? ['-s'] : [])]
     this.io.print('\n')
     try {
-      await this.config.runCommand(part.id, [...argv, ...(part.columns ?? [])])
+      const {context, config, connection} = this
+      const invocation = await parseNested(context, config, part.id, [...argv, ...(part.columns ?? [])])
+      await createCommand({invocation, context, parent: connection}).start()
     } catch (error) {
       const text = formatOmissionWarning(part, (error as Error).message, vhost)
       if (error instanceof MissingFromApi && !(error instanceof StatisticsDisabled)) return this.io.warn(text)

@@ -9,7 +9,7 @@ export default class ResetStatsDb extends ApiCommand<typeof ResetStatsDb> {
   static override guides = ['management']
   static override access = 'the administrator tag'
   static override verifyWith = 'list_queues'
-  static override ignoresExtraArgs = true
+  static override strict = false
   static override flags = {all: Flags.boolean({summary: 'Reset the statistics of all nodes'})}
   static override effect = 'write' as const
 

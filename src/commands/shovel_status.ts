@@ -14,7 +14,7 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
   static override access = 'the monitoring tag and permissions on the virtual hosts of the shovels'
-  static override ignoresExtraArgs = true
+  static override strict = false
   static override flags = vhost
   static override defaultFormatter = 'table' as const
   static override effect = 'read' as const

@@ -9,7 +9,7 @@ export default class TraceOn extends ApiCommand<typeof TraceOn> {
   static override guides = ['firehose', 'vhosts']
   static override access = 'the administrator tag'
   static override verifyWith = 'list_vhosts name tracing'
-  static override ignoresExtraArgs = true
+  static override strict = false
   static override flags = vhost
   static override effect = 'write' as const
   static override actsOnNode = true

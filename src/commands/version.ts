@@ -34,7 +34,7 @@ export default class Version extends ApiCommand<typeof Version> {
   }
 
   private get clientVersion(): {rmqctl?: string} {
-    return this.avoidsVia ? {rmqctl: this.invocation.manifest.version} : {}
+    return this.avoidsVia ? {rmqctl: this.config.version} : {}
   }
 
   private async printVersions(versions: {rmqctl?: string; version?: string}, node?: string) {

@@ -1,8 +1,8 @@
-import {readFileSync, writeFileSync} from 'node:fs'
+import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
+import {readCommands} from '../../scripts/manifest.js'
 import {ApiCommand} from '../../src/cli/base/api.js'
-import type {Manifest} from '../../src/cli/parser/manifest.js'
 import {shellSplit} from '../../src/lib/shell_split.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {CommandOutcome} from '../helpers/broker/index.js'
@@ -15,7 +15,7 @@ import {createScratchVhost, drainVhost, type Fixture, messageIds, sharedVhost, s
 import {targetVersion} from './states.js'
 
 const state = inject('state')
-const manifest: Pick<Manifest, 'commands'> = JSON.parse(readFileSync(join(root, 'oclif.manifest.json'), 'utf8'))
+const manifest = {commands: readCommands()}
 
 let fixture: Fixture
 beforeAll(async () => {

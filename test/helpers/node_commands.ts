@@ -1,8 +1,5 @@
-import {readFileSync} from 'node:fs'
-
 import {parse} from 'shell-quote'
-
-import type {Manifest} from '../../src/cli/parser/manifest.js'
+import {readCommands} from '../../scripts/manifest.js'
 
 /** A rejected command line: its arguments, the exit code, and the error message. */
 type InvalidCase = [words: string, exitCode: number, problem: string]
@@ -237,9 +234,7 @@ export const nodeCommands: Record<string, NodeCommand> = {
   'upgrade:revive': {},
 }
 
-export const {commands}: Manifest = JSON.parse(
-  readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8'),
-)
+export const commands = readCommands()
 
 /** Splits a line into arguments as a shell would. */
 export const splitArgs = (line: string): string[] => parse(line).filter((token) => typeof token === 'string')

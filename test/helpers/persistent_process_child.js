@@ -24,7 +24,7 @@ process.on('message', async ({program, args, env, stdin}) => {
     configurable: true,
   })
   process.env = env
-  const exitCode = await main(args, program)
+  const exitCode = await main(args, {program})
   process.send({exitCode, stdout: stdout(), stderr: stderr()})
 })
 process.on('disconnect', () => process.exit())

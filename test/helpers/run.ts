@@ -1,7 +1,7 @@
 import {main} from '../../src/main.js'
 import {assertNetworkBlocked, withHealthyBroker} from './network.js'
 import {assertQuietSuccess, scanOutcome, traceEnv} from './secret_scan.js'
-import {sourceRegistry} from './sources.js'
+import {sourceLoadOptions} from './sources.js'
 
 export interface RunOutcome {
   exitCode: number
@@ -32,7 +32,7 @@ export async function runAs(program: string, env: NodeJS.ProcessEnv, ...argv: st
   process.stdout.write = createCapturingWrite((text) => (outcome.stdout += text))
   process.stderr.write = createCapturingWrite((text) => (outcome.stderr += text))
   try {
-    outcome.exitCode = await withHealthyBroker(() => main(argv, program, sourceRegistry))
+    outcome.exitCode = await withHealthyBroker(() => main(argv, {program, loadOptions: sourceLoadOptions}))
   } finally {
     process.env = previous.env
     process.title = previous.title

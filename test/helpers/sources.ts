@@ -1,8 +1,21 @@
-import {inject} from 'vitest'
+import {Plugin} from '@oclif/core/config'
+import type {Options} from '@oclif/core/interfaces'
 
-import {createSourceRegistry} from '../../scripts/sources.js'
+import {readCommands} from '../../scripts/manifest.js'
+import {root} from './paths.js'
 
-/** The registry of the commands in `src`, for `main`. */
-export const sourceRegistry = createSourceRegistry(JSON.parse(inject('manifest')))
+/** Loads the commands from `src` through vitest, so that they share modules such as the clock with the tests. */
+class SourcePlugin extends Plugin {
+  override async findCommand(id: string) {
+    const file = new URL(`../../src/commands/${id.replaceAll(':', '/')}.ts`, import.meta.url)
+    return Object.assign((await import(file.href)).default, {id})
+  }
+}
 
-export const manifest = sourceRegistry.readManifest()
+const plugin = new SourcePlugin({root, isRoot: true})
+await plugin.load()
+
+/** Makes `main` run the sources. Names and help come from the committed manifest. */
+export const sourceLoadOptions: Options = {root, plugins: new Map([[plugin.name, plugin]])}
+
+export const manifest = {commands: readCommands()}

@@ -3,11 +3,10 @@ import {once} from 'node:events'
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
+import {readCommands} from '../../scripts/manifest.js'
 
-import type {Manifest} from '../../src/cli/parser/manifest.js'
 import {callApi} from '../helpers/broker/api.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {openAmqp10} from '../helpers/live/amqp10_client.js'
@@ -19,7 +18,7 @@ import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const readJson = (path: string) => JSON.parse(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8'))
-const {commands}: Manifest = readJson('oclif.manifest.json')
+const commands = readCommands()
 
 /** Every object outside the virtual host has a name that starts with this, since other files use the broker too. */
 const prefix = 'commands'

@@ -1,12 +1,10 @@
-import {readFileSync} from 'node:fs'
-
 import {describe, expect, it} from 'vitest'
+import {readCommands} from '../../scripts/manifest.js'
 
-import type {Manifest} from '../../src/cli/parser/manifest.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, createToolLink, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
 
-const {commands}: Manifest = JSON.parse(readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8'))
+const commands = readCommands()
 
 /** These commands wait, or change something without an argument. */
 const others =

@@ -1,7 +1,5 @@
-import {readFileSync} from 'node:fs'
-
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import type {Manifest} from '../../src/cli/parser/manifest.js'
+import {readCommands} from '../../scripts/manifest.js'
 import {callApi} from '../helpers/broker/api.js'
 import {createVhost} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -11,7 +9,7 @@ import {isVersionAtLeast} from '../helpers/live/version.js'
 // The tests check that the permissions in each command's help are sufficient, and that less is not.
 
 const release = inject('release')
-const {commands}: Manifest = JSON.parse(readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8'))
+const commands = readCommands()
 
 const vhost = 'need ä/"1"'
 const v = encodeURIComponent(vhost)

@@ -1,8 +1,8 @@
 import {readFileSync} from 'node:fs'
-
 import {describe, inject} from 'vitest'
+import {readCommands} from '../../scripts/manifest.js'
 
-import type {Manifest, ManifestEntry} from '../../src/cli/parser/manifest.js'
+import type {ManifestEntry} from '../../src/cli/parser/manifest_entry.js'
 import {type BrokerVersion, matchesVersion} from '../helpers/broker/versions.js'
 import {compareOutcomes, type ParityCase, stripUsage} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -18,7 +18,7 @@ interface Original {
 
 const read = (file: string) => JSON.parse(readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8'))
 const catalogue: Original[] = read('test/data/catalogue.json')
-const {commands}: Manifest = read('oclif.manifest.json')
+const commands = readCommands()
 
 /** Finds the manifest entry of a command, which may belong to another tool. */
 function entryOf({name, tools}: Original): ManifestEntry {

@@ -1,7 +1,7 @@
 import type {Command} from '@oclif/core/command'
 
 import type {Term} from '../../lib/erlang/term.js'
-import type {Effect} from '../parser/load.js'
+import type {Effect} from '../parser/command_class.js'
 import {ApiCommand} from './api.js'
 
 /** A command that makes a change. After its banner it prints no output, unless `perform` returns a result. */

@@ -7,8 +7,8 @@ import {resolveSettings, type Settings, type TargetNode} from '../../config/reso
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
 import type {Requirements} from '../../operations/preflight.js'
-import {connectionFlags} from '../parser/flags.js'
-import {BaseCommand, type CommandFlags, type NestedConfig, type Route} from './base.js'
+import {connectionFlags, isExtensionFlag} from '../parser/flags.js'
+import {BaseCommand, type CommandFlags, type Route} from './base.js'
 import {Connection} from './connection.js'
 import type {ErrorTexts} from './error_texts.js'
 import type {NodeFallback} from './node_fallback.js'
@@ -37,14 +37,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   /** Set while the node's CLI tool can take over. */
   private fallback: NodeFallback | undefined
 
-  constructor(argv: string[], config: Command['config']) {
-    super(argv, config)
-    const {parent, connection, invocation} = config as unknown as NestedConfig
-    const namesBroker = Object.keys(connectionFlags).some((name) => invocation.options.has(name))
-    if (connection) this.connection = connection
-    else if (parent && !namesBroker) this.connection = parent.share(invocation.options)
-  }
-
   protected override get statics() {
     return this.ctor as typeof ApiCommand
   }
@@ -57,16 +49,14 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return this.connection.settings
   }
 
-  protected override get inheritedConfig() {
-    return {...super.inheritedConfig, parent: this.connection}
-  }
-
   /** Whether none of RabbitMQ's CLI tools can run this command line. */
   protected get isExtension(): boolean {
-    const {isExtension, extensionFlags} = this.statics
+    const {isExtension, flags = {}} = this.statics
     // --yes also confirms a command on several clusters, and is not passed on.
     return (
-      isExtension || this.isNagios || Object.keys(extensionFlags).some((name) => name !== 'yes' && this.hasFlag(name))
+      isExtension ||
+      this.isNagios ||
+      [...this.invocation.options.keys()].some((name) => name !== 'yes' && isExtensionFlag(flags[name]))
     )
   }
 
@@ -77,6 +67,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   override async init(): Promise<void> {
     await super.init()
+    const {parent, connection, invocation} = this.scope
+    const namesBroker = Object.keys(connectionFlags).some((name) => invocation.options.has(name))
+    if (connection) this.connection = connection
+    else if (parent && !namesBroker) this.connection = parent.share(invocation.options)
     this.explicitVhost ??= this.flags.vhost
     if (this.explicitVhost !== undefined && this.statics.isForAllVhosts)
       throw new UsageError(`${this.invocation.name} applies to all virtual hosts: omit --vhost.`)

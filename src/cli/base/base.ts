@@ -1,37 +1,33 @@
-import {format} from 'node:util'
 import {Command} from '@oclif/core/command'
-import type {FlagInput, InferredArgs, InferredFlags, Input, ParserOutput} from '@oclif/core/interfaces'
+import type {InferredArgs, InferredFlags} from '@oclif/core/interfaces'
 import {type Row, type Term, termMap} from '../../lib/erlang/term.js'
-import {AlreadyReported, type ExitName, exitCodes, ToolError, toExitName} from '../../lib/errors.js'
-import {type Context, createContext} from '../../output/context.js'
+import type {ExitName} from '../../lib/errors.js'
+import type {Context} from '../../output/context.js'
 import type {AlignedListOptions, FormatOptions} from '../../output/formatters/formatter.js'
 import {type FormatterName, loadFormatter, machineReadableFormatters} from '../../output/formatters/index.js'
 import type {Io} from '../../output/io.js'
 import {Redactor} from '../../output/redactor.js'
 import {foldText} from '../../output/terminal.js'
-import {builtRegistry} from '../parser/built_registry.js'
-import {globalFlags, ignoredFlags, tableFlags} from '../parser/flags.js'
-import type {Invocation} from '../parser/invocation.js'
+import {enterScope, type Scope} from '../oclif/scope.js'
+import type {Effect} from '../parser/command_class.js'
+import {
+  getArgDefinitions,
+  getFlagDefinitions,
+  type globalFlags,
+  ignoredFlags,
+  type tableFlags,
+} from '../parser/flags.js'
+import type {CommandInvocation} from '../parser/invocation.js'
 import {isJsonFile} from '../parser/json_source.js'
-import {type CommandClass, type CommandConfig, createCommand, type Effect} from '../parser/load.js'
-import {parseValues} from '../parser/values.js'
+import {fromOclifError} from '../parser/oclif_errors.js'
+import {findSecretArg} from '../parser/redact_argv.js'
+import {toParserInput, withAbsentBooleans} from '../parser/values.js'
 import type {ViaCall} from '../via/call.js'
-import type {Connection} from './connection.js'
 
-const baseFlags = {...globalFlags, ...tableFlags}
-
-export type CommandFlags<T extends typeof Command> = InferredFlags<typeof baseFlags & T['flags']>
+export type CommandFlags<T extends typeof Command> = InferredFlags<typeof globalFlags & typeof tableFlags & T['flags']>
 
 /** What serves a command: the management API, the node's CLI tool (--via), or rmqctl alone. */
 export type Route = 'http' | 'via' | 'local'
-
-/** What a command inherits from the command or runner that starts it. */
-export interface NestedConfig extends CommandConfig {
-  /** Its settings and sockets are shared. */
-  parent?: Connection | undefined
-  /** The command's own connection, if its settings are already resolved. */
-  connection?: Connection
-}
 
 /** A result in every form that a formatter may need. */
 interface Result {
@@ -44,20 +40,11 @@ interface Result {
   isRedacted?: boolean
 }
 
-/** Makes the compiler reject the members of an oclif type that rmqctl does not implement. */
-type Only<T, Known extends keyof T> = T & {readonly [Other in Exclude<keyof T, Known>]: never}
-
-type Values = Record<string, unknown>
-
 /**
  * The base of every command: its arguments and flags, the order of its steps, and its output. Extend it directly for a
  * command that needs no broker.
- *
- * The build leaves out oclif's parser, help and error handling. The methods of oclif that would use them are overridden at the
- * end of this class: they parse as rabbitmqctl does, write to `io`, and throw errors with the exit codes of `lib/errors.ts`.
  */
 export abstract class BaseCommand<T extends typeof Command> extends Command {
-  static override baseFlags = baseFlags
   static override examples: Command.Example[] = ['<%= config.bin %> <%= command.id %>']
   /** Required. RMQCTL_DRY_RUN skips a command that writes, and it needs --yes on several clusters. */
   static effect: Effect
@@ -81,40 +68,19 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static singleClusterReason: string | undefined = 'it does not contact a broker'
   /** Whether all arguments and flags after its name belong to another command. */
   static wrapsCommand = false
-  /** Whether it ignores arguments, as some commands of rabbitmqctl do. */
-  static ignoresExtraArgs = false
   /** Whether it runs despite --dry-run, because its exit code is its result, and skipping it would look like success. */
   static ignoresDryRun = false
   /** Whether it is a health check that implements `--formatter nagios`, with `finishCheck`. */
   static supportsNagios = false
-  /** Flags that RabbitMQ's CLI tools lack. They are not available in compatibility mode. */
-  static extensionFlags: FlagInput = {}
   static defaultFormatter: FormatterName = 'string'
 
-  declare config: Only<Command['config'], 'bin' | 'runCommand' | 'version'>
-  readonly invocation: Invocation
-  context: Context
-  /** The connection of the command that runs this one, such as `batch`. It determines the cluster. */
-  protected readonly parent: Connection | undefined
+  protected scope!: Scope
+  invocation!: CommandInvocation
+  context!: Context
   protected flags!: CommandFlags<T>
   protected args!: InferredArgs<T['args']>
   /** The flags of the command line alone; `flags` may later hold values of the settings or of the broker. */
   private commandLineFlags!: CommandFlags<T>
-
-  constructor(argv: string[], config: Command['config']) {
-    super(argv, config)
-    const {invocation, context, parent} = config as unknown as NestedConfig
-    this.invocation = invocation
-    this.context = context
-    this.parent = parent
-    this.config = {
-      bin: invocation.tool.name,
-      get version() {
-        return invocation.manifest.version
-      },
-      runCommand: (id: string, args: string[] = []) => this.runCommand(id, args),
-    } as unknown as typeof this.config
-  }
 
   get io(): Io {
     return this.context.io
@@ -138,7 +104,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return !this.isQuiet && !machineReadableFormatters.has(this.flags.formatter?.toLowerCase() ?? '')
   }
 
-  /** Whether a flag is on the command line. `flags` has no types for `extensionFlags`. */
+  /** Whether a flag is on the command line. */
   protected hasFlag(name: string): boolean {
     return this.invocation.options.has(name)
   }
@@ -149,25 +115,29 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     this.validate()
   }
 
-  /** Runs the command. Errors are thrown, and the caller reports them. */
+  /** Runs a command from `createCommand` as oclif's `runCommand` would. Errors are thrown, and the caller reports them. */
   async start(): Promise<void> {
-    try {
-      await this.init()
-      await this.run()
-    } catch (error) {
-      if (error instanceof AlreadyReported) throw error
-      await this.catch(error as Error)
-    } finally {
-      await this.finally(undefined)
-    }
+    const options = {Command: this.ctor, argv: this.argv}
+    await this.config.runHook('prerun', options)
+    await this.config.runHook('postrun', {...options, result: await this._run()})
   }
 
   override async init(): Promise<void> {
-    this.warnIfCommandDeprecated()
-    this.warnIfFlagDeprecated(Object.fromEntries(this.invocation.options))
-    const {args, flags} = await parseValues(this.invocation, this.ctor)
+    this.scope = await enterScope(this)
+    const {invocation, context, parent} = this.scope
+    this.invocation = invocation
+    this.context = context
+    // It warns if the command line of the process is deprecated, which is too slow to repeat for each line of a batch.
+    if (!parent) await super.init()
+    const definitions = {args: getArgDefinitions(this.ctor, invocation.options), flags: getFlagDefinitions(this.ctor)}
+    const {argv, ...input} = toParserInput(invocation, definitions)
+    const {args, flags} = await this.parse({...input, constraints: this.ctor.constraints ?? []}, argv).catch(
+      (error) => {
+        throw fromOclifError(error)
+      },
+    )
     this.args = args as typeof this.args
-    this.flags = flags as typeof this.flags
+    this.flags = withAbsentBooleans(flags, definitions.flags) as typeof this.flags
     this.commandLineFlags = this.flags
     for (const source of Object.values(args).filter(isJsonFile))
       source.text = await (await import('../flags/json_file.js')).readJsonFile(this.io, source.path)
@@ -266,7 +236,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
    */
   protected async planVia(reason = this.statics.viaReason): Promise<ViaCall> {
     const {planViaCall} = await import('../via/call.js')
-    const secretIndex = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
+    const secretIndex = findSecretArg(this.ctor.args).index
     const {context, invocation, commandLineFlags: flags, toolReadsStdin: readsStdin} = this
     const argValues = Object.values(this.args)
     return planViaCall(context, {invocation, argValues, flags, secretIndex, readsStdin, reason})
@@ -337,92 +307,14 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     else if (this.showsBanner) this.io.log(`Skipped: ${reason}.`)
   }
 
-  /** What a command that this one runs inherits. */
-  protected get inheritedConfig(): Pick<NestedConfig, 'parent'> {
-    return {parent: this.parent}
-  }
-
-  /** Runs another command on the same broker: `this.config.runCommand`. */
-  private async runCommand(id: string, argv: string[]): Promise<void> {
-    const {parseNested} = await import('../parser/parse_nested.js')
-    const {context} = this
-    const {Class, invocation} = await parseNested(context, this.invocation.manifest.registry, {id, argv})
-    await createCommand(Class, {invocation, context, ...this.inheritedConfig}).start()
-  }
-
-  static override run = runClass
-
-  protected override async _run(): Promise<never> {
-    return (await this.start()) as never
-  }
-
+  /** `main` reports the error. oclif's method would set `process.exitCode`, also for a command that is retried. */
   protected override async catch(error: Error): Promise<void> {
     throw error
   }
 
-  protected override async parse<F extends Values, B extends Values, A extends Values>(
-    options: Input<F, B, A> = this.ctor as never,
-    argv?: string[],
-  ): Promise<Only<ParserOutput<F, B, A>, 'args' | 'argv' | 'flags'>> {
-    const {parseNested} = await import('../parser/parse_nested.js')
-    const Class = options as unknown as CommandClass
-    const {manifest, command} = this.invocation
-    const nested = argv && (await parseNested(this.context, manifest.registry, {id: command?.id ?? '', argv, Class}))
-    const invocation = nested?.invocation ?? this.invocation
-    return {...(await parseValues(invocation, Class)), argv: [...invocation.args]} as never
-  }
-
-  override log(message = '', ...values: unknown[]): void {
-    this.io.log(format(message, ...values))
-  }
-
-  override logToStderr(message = '', ...values: unknown[]): void {
-    this.io.error(format(message, ...values))
-  }
-
-  protected override logJson(json: unknown): void {
-    this.io.log(JSON.stringify(json, null, 2))
-  }
-
-  /** Prints nothing to a script in compatibility mode. */
+  /** Redacts secrets, and prints nothing to a script in compatibility mode. */
   override warn(input: Error | string): Error | string {
-    this.io.warn(`Warning: ${messageOf(input)}`)
+    this.io.warn(`Warning: ${input instanceof Error ? input.message : input}`)
     return input
   }
-
-  /** Without `exit`, the exit code is 69. With `exit: false`, the command continues. */
-  override error(input: Error | string, options: {exit: false}): void
-  override error(input: Error | string, options?: {exit?: number}): never
-  override error(input: Error | string, {exit = exitCodes.unavailable}: {exit?: number | false} = {}): void {
-    const exitCode = exit || exitCodes.unavailable
-    const error = new ToolError(messageOf(input), toExitName(exitCode), {exitCode, cause: input})
-    if (exit !== false) throw error
-    this.io.error(error.report)
-  }
-
-  override exit(exitCode = 0): never {
-    throw new AlreadyReported(exitCode)
-  }
-
-  protected override warnIfCommandDeprecated(): void {
-    const {state, deprecationOptions} = this.ctor
-    if (state === 'deprecated') this.warn(deprecationOptions?.message ?? `${this.invocation.name} is deprecated.`)
-  }
-
-  protected override warnIfFlagDeprecated(flags: Record<string, unknown>): void {
-    for (const name of Object.keys(flags))
-      if (this.ctor.flags?.[name]?.deprecated) this.warn(`--${name} is deprecated.`)
-  }
 }
-
-/** Runs the command that it is called on, as in `ListQueues.run()`. @throws ToolError */
-async function runClass(this: unknown, argv: string[] = process.argv.slice(2)): Promise<never> {
-  const {findId, parseNested} = await import('../parser/parse_nested.js')
-  const Class = this as CommandClass
-  const context = createContext()
-  const id = Class.id ?? (await findId(builtRegistry, Class))
-  const {invocation} = await parseNested(context, builtRegistry, {id, argv, Class})
-  return (await createCommand(Class, {invocation, context}).start()) as never
-}
-
-const messageOf = (input: Error | string) => (input instanceof Error ? input.message : input)

@@ -2,7 +2,7 @@ import type {Command} from '@oclif/core/command'
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {finishCheck, type Metric} from '../../output/nagios.js'
-import type {Effect} from '../parser/load.js'
+import type {Effect} from '../parser/command_class.js'
 import {ApiCommand} from './api.js'
 
 export interface CheckResult {

@@ -9,8 +9,8 @@ import {UsageError} from '../../lib/errors.js'
 import {type Columns, column, getNestedField, parseColumnNames, toRow} from '../../output/columns.js'
 import type {Context} from '../../output/context.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
+import type {Effect} from '../parser/command_class.js'
 import {listFlags} from '../parser/flags.js'
-import type {Effect} from '../parser/load.js'
 import type {Selection} from '../views/conditions.js'
 import {ApiCommand} from './api.js'
 
@@ -21,7 +21,7 @@ export const columnArgs = {column: Args.string({multiple: true, description: 'Co
 export abstract class ListCommand<T extends typeof Command, R> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override defaultFormatter: FormatterName = 'table'
-  static sharedFlags = listFlags
+  static override baseFlags = listFlags
   static columns: Columns<never> = {}
   /** By default, all columns. */
   static defaultColumns?: string[]

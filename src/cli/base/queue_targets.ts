@@ -1,4 +1,3 @@
-import * as Flags from '@oclif/core/flags'
 import * as consumers from '../../client/api/consumers.js'
 import {countOf, describeMessages, describeUnknownCounts} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
@@ -7,18 +6,9 @@ import {countsFromStatistics} from '../../client/old_responses.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {selectPlural} from '../../lib/text.js'
 import type {Condition, Selection} from '../views/conditions.js'
-import {RemovalCommand} from './removal.js'
 import type {RemovalTargets} from './revalidate_removal.js'
 
 type Queue = queues.Queue
-
-/** For the commands that select queues and discard their messages. */
-export const queueRemovalFlags = {
-  ...RemovalCommand.extensionFlags,
-  'allow-data-loss': Flags.boolean({
-    summary: 'With --where: also accept the counts of quorum queues and streams, which can be stale',
-  }),
-}
 
 const countColumns = /^(?:message(?:s|_bytes)|consumers)/
 

@@ -1,24 +1,21 @@
 import type {Command} from '@oclif/core/command'
-import type {FlagInput, InferredFlags} from '@oclif/core/interfaces'
+import type {InferredFlags} from '@oclif/core/interfaces'
 import type {Row, Term} from '../../lib/erlang/term.js'
 import type {Columns} from '../../output/columns.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
-import {ifExistsFlag, selectionFlags, yesFlag} from '../parser/flags.js'
-import type {Effect} from '../parser/load.js'
+import type {Effect} from '../parser/command_class.js'
+import type {bulkFlags} from '../parser/flags.js'
 import type {Selection} from '../views/conditions.js'
 import {ApiCommand} from './api.js'
 import type {RemovalWording} from './bulk_removal.js'
 import type {RemovalTargets} from './revalidate_removal.js'
 
-export const bulkFlags = {...selectionFlags, ...yesFlag}
-
 /**
  * A command that removes one object by name. Outside compatibility mode, it also removes all objects that --match and
- * --where select. Without --yes it only lists them.
+ * --where select. Without --yes it only lists them. Its `flags` include `bulkFlags`.
  */
 export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCommand<T> {
   static override effect: Effect = 'write'
-  static override extensionFlags: FlagInput = {...ifExistsFlag, ...bulkFlags}
   static override exits = {
     differs: 'With --match or --where: nothing was changed, because --yes is missing',
     partial: 'With --match or --where: some objects were skipped or failed',

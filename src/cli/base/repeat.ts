@@ -2,8 +2,8 @@ import {clock} from '../../lib/clock.js'
 import {isDataError, isTransient, ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {Capture} from '../../output/capture.js'
-import type {CommandConfig} from '../parser/load.js'
-import {type CommandClass, createCommand} from '../parser/load.js'
+import {createCommand, type Scope} from '../oclif/scope.js'
+import type {LoadedCommand} from '../parser/manifest.js'
 import {CheckCommand} from './check.js'
 import type {Connection} from './connection.js'
 import {ListCommand} from './list.js'
@@ -14,7 +14,7 @@ const retryIntervalMs = 500
 const otherRepeatableIds = ['authenticate_user', 'node_health_check', 'ping', 'plugins:is_enabled']
 
 /** Whether a command only queries the broker, so that `await` can repeat it. */
-export function isRepeatable(id: string, Class: CommandClass): boolean {
+export function isRepeatable({id, Class}: LoadedCommand): boolean {
   const {prototype, effect} = Class
   if (effect === 'write') return false
   return otherRepeatableIds.includes(id) || prototype instanceof CheckCommand || prototype instanceof ListCommand
@@ -29,8 +29,7 @@ export function isRepeatable(id: string, Class: CommandClass): boolean {
  * @throws ToolError (75) on timeout, and any error that is not transient
  */
 export async function repeatUntilPassed(
-  Class: CommandClass,
-  {invocation, context, parent}: CommandConfig & {parent: Connection},
+  {invocation, context, parent}: Scope & {parent: Connection},
   seconds: number,
   onRetry: (reason: string) => void,
 ): Promise<Capture> {
@@ -42,8 +41,8 @@ export async function repeatUntilPassed(
     const remainingSeconds = Math.max(1, Math.ceil((deadline - clock.now()) / 1000))
     const options = new Map([...invocation.options, ['timeout', [`${remainingSeconds}`]]])
     const capture = new Capture(context)
-    const config = {invocation: {...invocation, options}, context: capture.context, connection: parent.share(options)}
-    const command = createCommand(Class, config)
+    const scope = {invocation: {...invocation, options}, context: capture.context, connection: parent.share(options)}
+    const command = createCommand(scope)
     const start = clock.now()
     const error = await command.start().catch((thrown: unknown) => thrown)
     if (error === undefined) {
@@ -54,7 +53,7 @@ export async function repeatUntilPassed(
       onRetry(`it passes now, and must still pass after ${stableSeconds} seconds`)
     } else {
       // A missing object may yet appear, but repeating a wrong password could lock the account.
-      const isMissing = isDataError(error) && invocation.command?.id !== 'authenticate_user'
+      const isMissing = isDataError(error) && invocation.command.id !== 'authenticate_user'
       if (!(error instanceof ToolError) || !(isTransient(error) || isMissing)) throw error
       passedAt = undefined
       reason = error.message.replace(/^Error: /, '')

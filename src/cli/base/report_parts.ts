@@ -19,12 +19,12 @@ export const formatOmissionWarning = ({id}: ReportPart, reason: string, vhost?: 
   `Warning: the report omits ${toCommandName(id)}${vhost === undefined ? '' : ` of vhost ${vhost}`}: ${reason}`
 
 /** Returns the parts that can run, and warns about each of the others. */
-export function filterAvailableParts(io: Io, parts: ReportPart[], {names}: Manifest): ReportPart[] {
+export function filterAvailableParts(io: Io, parts: ReportPart[], {commands}: Manifest): ReportPart[] {
   return parts.filter((part) => {
     const {id, requiresNodeTool} = part
     if (requiresNodeTool) io.warn(formatOmissionWarning(part, "it requires the node's CLI tools."))
-    else if (!names[id]) io.warn(formatOmissionWarning(part, 'there is no such command.'))
-    return !requiresNodeTool && names[id]
+    else if (!commands.has(id)) io.warn(formatOmissionWarning(part, 'there is no such command.'))
+    return !requiresNodeTool && commands.has(id)
   })
 }
 

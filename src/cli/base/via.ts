@@ -2,7 +2,7 @@ import type {Command} from '@oclif/core/command'
 
 import {UsageError} from '../../lib/errors.js'
 import {parseColumnNames, splitNames} from '../../output/columns.js'
-import type {Effect} from '../parser/load.js'
+import type {Effect} from '../parser/command_class.js'
 import {BaseCommand, type Route} from './base.js'
 
 /** The columns of a list that only the node's CLI tool can print. @param lines names separated by spaces */

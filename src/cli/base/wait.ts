@@ -3,7 +3,7 @@ import {termMap} from '../../lib/erlang/term.js'
 import {TimedOut, ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import type {Io} from '../../output/io.js'
-import type {Effect} from '../parser/load.js'
+import type {Effect} from '../parser/command_class.js'
 import {ApiCommand} from './api.js'
 
 const pollMs = 500

@@ -1,16 +1,16 @@
 import {isFlag} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
+import type {CommandClass} from '../parser/command_class.js'
 import {findCommand} from '../parser/find_command.js'
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from '../parser/flags.js'
 import type {Invocation, Program} from '../parser/invocation.js'
 import {parseCommandLine} from '../parser/invocation.js'
-import {type CommandClass, loadCommand} from '../parser/load.js'
 import {listCommands} from '../parser/manifest.js'
 import type {Options} from '../parser/tokenize.js'
 import {type FlagDefinitions, parseTokens, resolveFlagName} from '../parser/tokenize.js'
 import {describeTopic} from '../parser/tools.js'
-import {parseValues} from '../parser/values.js'
+import {parseGlobalFlags} from '../parser/values.js'
 import type {Completions} from './values.js'
 import {type CompletionScope, completeValue} from './values.js'
 
@@ -20,12 +20,12 @@ import {type CompletionScope, completeValue} from './values.js'
  * @throws ToolError for invalid settings
  */
 export async function findCandidates(context: Context, program: Program, tokens: string[]): Promise<Completions> {
-  const {tool, manifest} = program
+  const {tool} = program
   const precedingTokens = tokens.slice(0, -1)
   const prefix = tokens.at(-1) ?? ''
   const commandLine = await parseCommandLine(precedingTokens)
   const invocation = await findCommand(context, commandLine, program)
-  const Class = invocation.command && (await loadCommand(manifest, invocation.command.id))
+  const Class = invocation.command?.Class
   if (Class?.wrapsCommand || invocation.command?.id === 'help')
     return findCandidates(context, program, tokens.toSpliced(commandLine.argIndexes[0] ?? 0, 1))
   const flagDefinitions = !Class
@@ -34,7 +34,7 @@ export async function findCandidates(context: Context, program: Program, tokens:
       ? getCompatibleFlagDefinitions(Class)
       : getFlagDefinitions(Class)
   const scanned = await parseTokens(invocation.tokens, flagDefinitions)
-  const {flags} = await parseValues({args: [], options: scanned.options}, {args: {}, flags: flagDefinitions})
+  const flags = await parseGlobalFlags(scanned.options)
   const scope = {id: invocation.command?.id ?? '', Class, flags, context, flagDefinitions, scanned}
   const completions = await completeAtCursor(invocation, scope, precedingTokens, prefix)
   const candidates = completions.candidates.filter(

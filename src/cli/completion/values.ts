@@ -8,7 +8,7 @@ import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
 import {linkChoices} from '../../operations/links/choices.js'
 import type {Context} from '../../output/context.js'
 import {formatterNames} from '../../output/formatters/index.js'
-import type {CommandClass} from '../parser/load.js'
+import type {CommandClass} from '../parser/command_class.js'
 import {fetchNames} from './live_names.js'
 
 /** A token that can be inserted at the cursor. */

@@ -1,5 +1,5 @@
 import type {Io} from '../../output/io.js'
-import type {Invocation} from '../parser/invocation.js'
+import type {Command} from '../parser/manifest.js'
 import type {Tool} from '../parser/tools.js'
 import type {HelpPages} from './shared.js'
 
@@ -10,6 +10,6 @@ export const loadHelpPages = async ({isCompatibilityMode}: Tool): Promise<HelpPa
     : (await import('./rmqctl_pages.js')).rmqctlPages
 
 /** Prints the help of the invoked command. */
-export async function printHelp(io: Io, {tool, command}: Pick<Invocation, 'tool' | 'command'>): Promise<void> {
-  if (command) io.print(`${(await loadHelpPages(tool)).formatCommand(tool, command, io.stdout)}\n`)
+export async function printHelp(io: Io, {tool, command}: {tool: Tool; command: Command}): Promise<void> {
+  io.print(`${(await loadHelpPages(tool)).formatCommand(tool, command, io.stdout)}\n`)
 }

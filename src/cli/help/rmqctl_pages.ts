@@ -13,15 +13,16 @@ import {
 } from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
 import {bold} from '../../output/io.js'
-import {connectionFlags, generalFlags, globalFlags, yesFlag} from '../parser/flags.js'
+import {listPluginCommands} from '../oclif/plugins.js'
+import {connectionFlags, generalFlags, yesFlag} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
 import type {Command} from '../parser/manifest.js'
 import {listCommands} from '../parser/manifest.js'
 import type {FlagDefinitions} from '../parser/tokenize.js'
 import {describeTopic, getToolName} from '../parser/tools.js'
 import {formatUsageLine} from '../parser/usage.js'
-import {parseValues} from '../parser/values.js'
-import type {HelpPages} from './shared.js'
+import {parseGlobalFlags} from '../parser/values.js'
+import type {HelpPages, HelpTopic} from './shared.js'
 import {
   describeArgument,
   describeFlag,
@@ -53,7 +54,7 @@ export const rmqctlPages: HelpPages = {
     const stream = context.io.stderr
     const {manifest, tool, topic} = invocation
     if (topic !== tool.topic) return rmqctlPages.formatIndex(invocation, stream)
-    const commands = featuredCommands.map((id) => [id, shortenSummary(manifest.commands[id]?.summary)] as const)
+    const commands = featuredCommands.map((id) => [id, shortenSummary(manifest.commands.get(id)?.summary)] as const)
     const width = getWrapWidth(stream)
     return [
       formatParagraph('rmqctl is a drop-in replacement for rabbitmqctl over the management HTTP API.', width),
@@ -153,7 +154,7 @@ const shortenSummary = (summary = '') => summary.split(':')[0] ?? ''
 /** Describes where commands would connect, without connecting. */
 async function describeConnection(context: Context, {options}: Invocation): Promise<string> {
   try {
-    const {flags} = await parseValues({args: [], options}, {args: {}, flags: globalFlags})
+    const flags = await parseGlobalFlags(options)
     const settings = await listEffectiveSettings(flags, context)
     const getSetting = (setting: string) => settings.find((candidate) => candidate.setting === setting)?.value
     const [url, ...otherUrls] = settings.filter(({setting}) => setting === 'url').map(({value}) => value)
@@ -180,12 +181,16 @@ const firstGroups = [
 const lastGroups = ['Other', 'Topics', viaOnlyGroup, 'Deprecated']
 
 /** Groups the commands of a topic by heading, with rarely needed groups last. */
-function groupCommands({manifest, tool, topic}: Invocation): [heading: string, list: DescriptionListItem[]][] {
+function groupCommands({manifest, tool, topic}: HelpTopic): [heading: string, list: DescriptionListItem[]][] {
   const groups = new Map<string, DescriptionListItem[]>()
   for (const [heading, commands] of groupBy(listSortedCommands(manifest, topic), groupOf))
     groups.set(heading, commands.map(toCommandItem))
   const topics = tool.subtopics.map((subtopic) => [subtopic, describeTopic(subtopic)] as const)
   if (topic === tool.topic) groups.set('Topics', topics)
+  const pluginItems = listPluginCommands(manifest.config)
+    .filter(({hidden}) => !hidden)
+    .map(({id, summary, description = ''}) => [id.replaceAll(':', ' '), summary ?? description] as const)
+  if (topic === tool.topic && pluginItems.length > 0) groups.set('From oclif plugins', pluginItems)
   return [...groups].sort(([a], [b]) => rank(a) - rank(b) || (a < b ? -1 : 1))
 }
 

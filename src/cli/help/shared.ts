@@ -4,22 +4,24 @@ import {adaptQuotes} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
 import type {Output} from '../../output/io.js'
 import type {Invocation} from '../parser/invocation.js'
-import {type Command, listCommands, type Manifest, type ManifestEntry} from '../parser/manifest.js'
+import {type Command, listCommands, type Manifest} from '../parser/manifest.js'
+import type {ManifestEntry, ManifestFlag} from '../parser/manifest_entry.js'
 import type {Tool} from '../parser/tools.js'
 import {flagsWithoutVariable} from '../parser/variables.js'
+
+/** The commands that an index lists. */
+export type HelpTopic = Pick<Invocation, 'manifest' | 'tool' | 'topic'>
 
 /** Formats help pages for the stream that will display them, without a trailing newline. */
 export interface HelpPages {
   /** The page for an invocation without a command, formatted for stderr. */
   formatOverview(context: Context, invocation: Invocation): Promise<string> | string
   /** The usage line, all commands of the invoked tool or topic, and where to find more help. */
-  formatIndex(invocation: Invocation, stream: Output): string
+  formatIndex(invocation: HelpTopic, stream: Output): string
   /** Only the list of commands. */
-  formatCommandList(invocation: Invocation, stream: Output): string
+  formatCommandList(invocation: HelpTopic, stream: Output): string
   formatCommand(tool: Tool, command: Command, stream: Output): string
 }
-
-type ManifestFlag = ManifestEntry['flags'][string]
 
 export const listVisibleFlags = (flags: ManifestEntry['flags']): ManifestFlag[] =>
   Object.values(flags).filter(({hidden}) => !hidden)

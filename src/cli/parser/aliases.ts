@@ -5,8 +5,8 @@ import type {Io} from '../../output/io.js'
 import {getFlagDefinitions} from './flags.js'
 import type {CommandLine, Invocation} from './invocation.js'
 import {parseCommandLine} from './invocation.js'
-import {lookUpCommand} from './manifest.js'
-import {type FlagDefinitions, parseTokens, tokenize} from './tokenize.js'
+import {loadCommand, lookUpCommand} from './manifest.js'
+import {parseTokens, tokenize} from './tokenize.js'
 
 /**
  * Expands a user's alias as rabbitmqctl does: only if no command has the name, and not recursively. Flags before the
@@ -44,9 +44,21 @@ export async function expandAlias(
   const end = after.includes('--') ? after.indexOf('--') : after.length
   const argv = [...topic, ...after.slice(0, end), ...before, ...after.slice(end)]
   const {tokens, args, options} = await parseCommandLine(argv)
-  const definitions = getFlagDefinitions({flags: match.command.entry.flags as FlagDefinitions})
+  const command = await loadCommand(match.command)
+  const definitions = getFlagDefinitions(command.Class)
   const aliasArgCount = (await parseTokens(tokenize(expansion), definitions)).args.length - 1
-  return {...invocation, ...match, argv, tokens, aliasArgCount, args: args.slice(nameLength), options}
+  const nameIndexes = topic.length > 0 ? [0, 1] : [0]
+  return {
+    ...invocation,
+    ...match,
+    command,
+    nameIndexes,
+    argv,
+    tokens,
+    aliasArgCount,
+    args: args.slice(nameLength),
+    options,
+  }
 }
 
 /** The text of each alias by its name; none if the file cannot be read. */

@@ -1,25 +1,27 @@
 import {UsageError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {type FormatterName, formatterNames} from '../../output/formatters/index.js'
+import type {CommandClass} from './command_class.js'
 import {assertNodeIsNotCount, assertSingleMatch, expandFlagAliases} from './flag_aliases.js'
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from './flags.js'
-import {type Invocation, lastValue} from './invocation.js'
-import type {CommandClass} from './load.js'
+import {type CommandInvocation, lastValue} from './invocation.js'
 import {assertRunsCheck, isNagiosMode} from './nagios_mode.js'
 import {type FlagDefinitions, type Options, parseTokens} from './tokenize.js'
 import {isDryRunByVariable} from './variables.js'
 
 /**
- * Parses the tokens with the flags of the command, and checks the number of arguments. With `--help`, nothing else is
- * checked. Every command line passes through here, nested ones too, so RMQCTL_DRY_RUN is applied here.
+ * Matches the tokens with the flags of the command, and rejects what rabbitmqctl rejects, in its words. With `--help`,
+ * only the flags are checked. oclif parses the result (`values.ts`).
+ *
+ * Every command line passes through here, nested ones too, so RMQCTL_DRY_RUN is applied here.
  *
  * @throws UsageError; ConfigError (78) for an invalid RMQCTL_DRY_RUN
  */
 export async function parseCommandFlags(
-  invocation: Invocation,
-  Class: CommandClass,
+  invocation: CommandInvocation,
   env: NodeJS.ProcessEnv,
-): Promise<Invocation> {
+): Promise<CommandInvocation> {
+  const {Class} = invocation.command
   const isNagios = isNagiosMode(invocation.tokens)
   if (isNagios) assertRunsCheck(invocation, Class)
   if (Class.wrapsCommand && invocation.args.length > 0) return {...invocation, options: new Map()}
@@ -48,7 +50,12 @@ export async function parseCommandFlags(
     assertArgCount(Class, commandArgs, options)
     if (isDryRunByVariable(Class, env)) options.set('dry-run', true)
   }
-  return {...invocation, args: Class.ignoresExtraArgs ? [] : commandArgs, options}
+  // Some commands of rabbitmqctl ignore surplus arguments.
+  return {
+    ...invocation,
+    args: Class.strict ? commandArgs : commandArgs.slice(0, Object.keys(Class.args).length),
+    options,
+  }
 }
 
 const mayBeNegated = (definition?: FlagDefinitions[string]) => definition?.type === 'boolean' && definition.allowNo
@@ -60,6 +67,6 @@ function assertArgCount(Class: CommandClass, commandArgs: readonly string[], opt
       `--match and --where cannot be combined with a name: omit '${redactSecrets(commandArgs[0] ?? '')}'`,
     )
   if (commandArgs.length < args.filter(({required}) => required).length) throw UsageError.notEnoughArguments()
-  if (commandArgs.length > args.length && !Class.ignoresExtraArgs && !args.some(({multiple}) => multiple))
+  if (commandArgs.length > args.length && Class.strict && !args.some(({multiple}) => multiple))
     throw UsageError.tooManyArguments()
 }

@@ -1,11 +1,9 @@
 import type {Context} from '../../output/context.js'
-import {globalFlags} from './flags.js'
 import {type CommandLine, type Invocation, lastValue, type Program, parseCommandLine} from './invocation.js'
-import {lookUpCommand} from './manifest.js'
-import {parseTokens} from './tokenize.js'
+import {loadCommand, lookUpCommand} from './manifest.js'
 
 /**
- * Finds the command that a command line names, directly or through a user's alias. Only the global flags are known at
+ * Loads the command that a command line names, directly or through a user's alias. Only the global flags are known at
  * this point: `parseCommandFlags` parses the others.
  *
  * @throws ConfigError (78) for an alias with an unclosed quote
@@ -15,8 +13,8 @@ export async function findCommand(
   commandLine: CommandLine,
   {manifest, tool}: Program,
 ): Promise<Invocation> {
-  const {argv, tokens, args, options} = commandLine
-  const {rest, ...match} = lookUpCommand(manifest, tool, args)
+  const {argv, tokens, args, argIndexes, options} = commandLine
+  const {rest, command, ...match} = lookUpCommand(manifest, tool, args)
   const invocation: Invocation = {
     tool,
     manifest,
@@ -24,19 +22,21 @@ export async function findCommand(
     argv,
     tokens,
     ...match,
+    ...(command && {command: await loadCommand(command)}),
     nameLength: args.length - rest.length,
+    nameIndexes: argIndexes.slice(0, args.length - rest.length),
     aliasArgCount: 0,
     args: rest,
     options,
   }
   const aliasesFile = lastValue(options, 'aliases-file') ?? context.env.RABBITMQ_CLI_ALIASES_FILE
-  if (match.command || match.name === '' || aliasesFile === undefined) return invocation
+  if (command || match.name === '' || aliasesFile === undefined) return invocation
   const {expandAlias} = await import('./aliases.js')
   return (await expandAlias(context.io, commandLine, invocation, aliasesFile)) ?? invocation
 }
 
 /** Finds the command that `await` wraps. Flags may precede the wrapper's name. */
 export async function findWrappedCommand(context: Context, wrapper: Invocation): Promise<Invocation> {
-  const [nameIndex = 0] = (await parseTokens(wrapper.tokens, globalFlags)).argIndexes
+  const [nameIndex = 0] = wrapper.nameIndexes
   return findCommand(context, await parseCommandLine(wrapper.argv.toSpliced(nameIndex, 1)), wrapper)
 }

@@ -1,9 +1,20 @@
 import * as Flags from '@oclif/core/flags'
 import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
+import {mapValues} from '../../lib/collections.js'
 
 /** Defines a flag that may be repeated, with one value each time. */
 export const repeatable = (help: {helpValue: string; summary: string}) =>
   Flags.string({multiple: true, multipleNonGreedy: true, ...help})
+
+const extensionGroup = 'EXTENSION'
+
+/** Marks flags that the same command of RabbitMQ's CLI tools lacks. They are not available in compatibility mode. */
+export const extensionFlags = <F extends FlagInput>(flags: F): F => inHelpGroup(extensionGroup, flags)
+
+export const isExtensionFlag = (flag?: {helpGroup?: string | undefined}): boolean => flag?.helpGroup === extensionGroup
+
+const inHelpGroup = <F extends FlagInput>(helpGroup: string, flags: F) =>
+  mapValues(flags, (flag): FlagInput[string] => ({...flag, helpGroup})) as F
 
 /** Flags that every command takes, with the names and short forms of rabbitmqctl. */
 export const generalFlags = {
@@ -88,22 +99,20 @@ export const connectionFlags = {
   'trace-http': Flags.boolean({summary: 'Print the method, URL, status and time of each request to stderr'}),
 }
 
-/**
- * Confirms a change to many objects or on several clusters, which is otherwise only previewed. Not available in
- * compatibility mode.
- */
-export const yesFlag = {
+/** Confirms a change to many objects or on several clusters, which is otherwise only previewed. */
+export const yesFlag = extensionFlags({
   yes: Flags.boolean({summary: 'Confirm a change to all clusters or objects that a pattern selects'}),
-}
+})
 
-/** For the `extensionFlags` of every command that deletes or clears an object. `ApiCommand` implements it. */
-export const ifExistsFlag = {
+/** For every command that deletes or clears an object. `ApiCommand` implements it. */
+export const ifExistsFlag = extensionFlags({
   'if-exists': Flags.boolean({summary: 'Succeed if it does not exist'}),
-}
+})
 
 /** The global flags that the help shows, by heading. */
 export const globalFlagGroups = {'General Options': generalFlags, 'Connection Options': connectionFlags}
 
+/** These are not `baseFlags`, which oclif would repeat in its manifest for each command. */
 export const globalFlags = {...generalFlags, ...ignoredFlags, ...connectionFlags, ...yesFlag}
 
 /** Flags of the table formatter. */
@@ -146,7 +155,7 @@ export const watchFlag = {
 }
 
 /** Selects objects: in a list, or instead of a name. */
-export const selectionFlags = {
+const selectionFlags = {
   match: Flags.string({helpValue: '<regexp>', summary: 'Filter by name with a regular expression'}),
   where: repeatable({
     helpValue: '<condition>',
@@ -154,22 +163,23 @@ export const selectionFlags = {
   }),
 }
 
+/** For a `RemovalCommand`. */
+export const bulkFlags = extensionFlags({...selectionFlags, ...yesFlag})
+
 /** For every list. */
-export const listFlags = {
+export const listFlags = inHelpGroup('LIST', {
   ...selectionFlags,
   sort: Flags.string({helpValue: '<column>', summary: 'Column to sort by'}),
   reverse: Flags.boolean({summary: 'Reverse the order'}),
   limit: Flags.integer({min: 0, helpValue: '<number>', summary: 'Print at most this many rows'}),
   'all-vhosts': Flags.boolean({summary: 'List across all virtual hosts; adds vhost to the default columns'}),
   ...watchFlag,
-}
+})
 
 interface CommandDefinition {
   args: ArgInput
   flags: FlagInput
-  sharedFlags?: FlagInput
-  /** Flags that are not available in compatibility mode. */
-  extensionFlags?: FlagInput
+  baseFlags?: FlagInput
 }
 
 const flagsWithTable = new WeakMap<object, FlagInput>()
@@ -182,13 +192,11 @@ const flagsWithoutTable = new WeakMap<object, FlagInput>()
  */
 export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
   const cache = isTable ? flagsWithTable : flagsWithoutTable
-  const {sharedFlags, extensionFlags, flags} = Class
   const definitions = cache.get(Class) ?? {
     ...globalFlags,
     ...(isTable && tableFlags),
-    ...sharedFlags,
-    ...extensionFlags,
-    ...flags,
+    ...Class.baseFlags,
+    ...Class.flags,
   }
   cache.set(Class, definitions)
   return definitions
@@ -196,9 +204,8 @@ export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTab
 
 /** Like `getFlagDefinitions`, for compatibility mode. */
 export function getCompatibleFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
-  const extensions = {...yesFlag, ...Class.extensionFlags}
   return Object.fromEntries(
-    Object.entries(getFlagDefinitions(Class, isTable)).filter(([name]) => !(name in extensions)),
+    Object.entries(getFlagDefinitions(Class, isTable)).filter(([, flag]) => !isExtensionFlag(flag)),
   )
 }
 
@@ -210,7 +217,7 @@ export const getArgDefinitions = (Class: CommandDefinition, options: GivenFlags)
   selectsObjects(Class, options) ? Object.fromEntries(Object.entries(Class.args).slice(1)) : Class.args
 
 /** Whether a command line names its objects by --match or --where. */
-export const selectsObjects = ({extensionFlags = {}}: CommandDefinition, options: GivenFlags): boolean =>
-  Object.keys(selectionFlags).some((name) => name in extensionFlags && options.has(name))
+export const selectsObjects = ({flags = {}}: CommandDefinition, options: GivenFlags): boolean =>
+  Object.keys(selectionFlags).some((name) => isExtensionFlag(flags[name]) && options.has(name))
 
 type GivenFlags = Pick<ReadonlySet<string>, 'has'>

@@ -2,7 +2,7 @@ import {UsageError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {findMisspelled} from '../../lib/spelling.js'
 import type {Invocation} from './invocation.js'
-import {isFlagVisible, redactCommandLine} from './redact_argv.js'
+import {findSecretArg, isFlagVisible, redactCommandLine} from './redact_argv.js'
 import {type FlagDefinitions, type ParsedTokens, resolveFlagName} from './tokenize.js'
 
 /** Our flags, with their names in rabbitmqadmin v1 and v2. */
@@ -53,7 +53,7 @@ export function createInvalidFlagsError(
     )
     return new UsageError(['Invalid options for this command:', ...lines].join('\n'))
   }
-  const secretIndex = Object.values(command?.entry.args ?? {}).findIndex(({secret}) => secret)
+  const secretIndex = findSecretArg(command?.Class.args).index
   const isSecretGiven = args.length > nameLength + secretIndex
   const problems = invalid.map(([flag, value]) => {
     const suggestion = suggestFlag(flag, definitions)
@@ -69,4 +69,4 @@ export function createInvalidFlagsError(
 
 /** Whether any command has the flag. */
 const isKnown = (flag: string, {manifest}: Invocation) =>
-  Object.values(manifest.commands).some(({flags}) => Object.hasOwn(flags, flag.slice(2)))
+  manifest.config.commands.some(({flags}) => Object.hasOwn(flags, flag.slice(2)))

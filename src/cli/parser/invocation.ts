@@ -1,5 +1,5 @@
 import {globalFlags} from './flags.js'
-import type {Command, Manifest} from './manifest.js'
+import type {LoadedCommand, Manifest} from './manifest.js'
 import {type Options, type ParsedTokens, parseTokens, type Token, tokenize} from './tokenize.js'
 import type {Tool} from './tools.js'
 
@@ -30,9 +30,11 @@ export interface Invocation {
   /** The name of the command within its topic; empty if the command line has none. */
   readonly name: string
   /** `undefined` if no command has the name. */
-  readonly command?: Command
+  readonly command?: LoadedCommand
   /** How many arguments name the command: 2 for `diagnostics ping`. */
   readonly nameLength: number
+  /** The positions of those arguments in `argv`. */
+  readonly nameIndexes: readonly number[]
   /** How many arguments come from an alias and were not typed. */
   readonly aliasArgCount: number
   /** The arguments of the command, as text. */
@@ -40,6 +42,15 @@ export interface Invocation {
   /** The flags that were given, as text. */
   readonly options: Options
 }
+
+/** An invocation that names a command. */
+export type CommandInvocation = Invocation & {readonly command: LoadedCommand}
+
+export const hasCommand = (invocation: Invocation): invocation is CommandInvocation => invocation.command !== undefined
+
+/** The command line without the name of the command, as oclif passes it to hooks and commands. */
+export const getCommandArgv = ({argv, nameIndexes}: Invocation): string[] =>
+  argv.filter((_, index) => !nameIndexes.includes(index))
 
 /** Which tool was called, and the commands that it has. */
 export type Program = Pick<Invocation, 'manifest' | 'tool'>

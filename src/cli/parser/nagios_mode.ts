@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/errors.js'
+import type {CommandClass} from './command_class.js'
 import type {Invocation} from './invocation.js'
-import type {CommandClass} from './load.js'
 import type {Token} from './tokenize.js'
 
 /**

@@ -1,6 +1,7 @@
+import type {ArgInput} from '@oclif/core/interfaces'
 import {isFlag, isSecretName, redactArgv, redactSecrets} from '../../lib/redact.js'
 import {globalFlags} from './flags.js'
-import type {Command} from './manifest.js'
+import type {LoadedCommand} from './manifest.js'
 
 /** Redacts the name of an unknown command: it may be the password that follows a misspelt flag. */
 export const redactCommandName = (name: string, argv: readonly string[]): string =>
@@ -9,19 +10,32 @@ export const redactCommandName = (name: string, argv: readonly string[]): string
 /** Marks an argument as a secret, or, with `value`, only the text after its equals sign. */
 export const secret = <A extends object>(arg: A, part: 'all' | 'value' = 'all') => ({...arg, secret: part})
 
+/** Finds the first secret among the arguments of a class; oclif's manifest lacks the mark. Without one, the index is -1. */
+export function findSecretArg(args: ArgInput = {}): {index: number; part: unknown} {
+  const parts = Object.values(args).map((arg) => 'secret' in arg && arg.secret)
+  return {index: parts.findIndex(Boolean), part: parts.find(Boolean)}
+}
+
 /**
  * Redacts a command line of rmqctl, which may be invalid. If the command takes a secret, unknown flags are redacted
  * too, since `-hunter2` may be the password.
  *
  * @param nameLength how many arguments name the command, including its topic
  */
-export function redactCommandLine(argv: readonly string[], command: Command | undefined, nameLength: number): string[] {
+export function redactCommandLine(
+  argv: readonly string[],
+  command: LoadedCommand | undefined,
+  nameLength: number,
+): string[] {
   const flags = new Map<string, {name: string; type: string}>([['--', {name: '', type: 'boolean'}]])
-  for (const [name, {char, type}] of Object.entries({...globalFlags, ...command?.entry.flags})) {
+  for (const [name, {char, type}] of Object.entries({
+    ...globalFlags,
+    ...command?.Class.baseFlags,
+    ...command?.Class.flags,
+  })) {
     for (const flag of [`--${name}`, `-${char}`]) flags.set(flag, {name, type})
   }
-  const args = Object.values(command?.entry.args ?? {})
-  const secretIndex = args.findIndex((arg) => arg.secret)
+  const {index: secretIndex, part} = findSecretArg(command?.Class.args)
   // Arguments after a secret may belong to it.
   const firstSecretPosition = secretIndex === -1 ? Number.POSITIVE_INFINITY : nameLength + secretIndex
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
@@ -39,7 +53,7 @@ export function redactCommandLine(argv: readonly string[], command: Command | un
     const followsSecretFlag =
       !previousFlag && isFlag(previous) && index <= end && !previous.includes('=') && isSecretName(previous)
     if (position++ < firstSecretPosition && !followsSecretFlag) return redactSecrets(arg)
-    return args[secretIndex]?.secret === 'value' ? arg.replace(/(?<==).*|^[^=]*$/s, '****') : '****'
+    return part === 'value' ? arg.replace(/(?<==).*|^[^=]*$/s, '****') : '****'
   })
 }
 

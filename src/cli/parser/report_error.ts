@@ -4,8 +4,8 @@ import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
 import type {Invocation} from './invocation.js'
-import type {CommandConfig} from './load.js'
 import {isNagiosMode} from './nagios_mode.js'
+import {fromOclifError} from './oclif_errors.js'
 import {redactCommandLine} from './redact_argv.js'
 import {formatUsage} from './usage.js'
 
@@ -18,11 +18,12 @@ import {formatUsage} from './usage.js'
  */
 export async function reportError(
   {io, env}: Context,
-  error: unknown,
+  thrown: unknown,
   invocation: Pick<Invocation, 'tool' | 'rawArgv' | 'tokens'> | Invocation,
   isStandalone = true,
 ): Promise<number> {
   const {tool, rawArgv} = invocation
+  const error = fromOclifError(thrown)
   if (isNagiosMode(invocation.tokens) && !(error instanceof AlreadyReported)) {
     const {printPluginResult} = await import('../../output/nagios.js')
     return printPluginResult(io, {status: 'UNKNOWN', message: error instanceof Error ? error.message : `${error}`})
@@ -64,7 +65,10 @@ function splitReport(io: Io, error: ToolError): string[] {
 }
 
 /** Runs a nested command, and reports its error in its own context. @returns the exit code */
-export const runNested = ({context, invocation}: CommandConfig, start: () => Promise<void>): Promise<number> =>
+export const runNested = (
+  {context, invocation}: {context: Context; invocation: Invocation},
+  start: () => Promise<void>,
+): Promise<number> =>
   start().then(
     () => exitCodes.success,
     (error) => reportError(context, error, invocation, false),

@@ -115,7 +115,7 @@ function getNamesBySpelling(definitions: FlagDefinitions): Map<string, string> {
   namesCache.set(definitions, names)
   for (const [name, flag] of Object.entries(definitions)) {
     for (const long of [name, ...(flag.aliases ?? [])]) names.set(`--${long}`, name)
-    if (flag.char) names.set(`-${flag.char}`, name)
+    for (const char of [flag.char ?? [], flag.charAliases ?? []].flat()) names.set(`-${char}`, name)
   }
   return names
 }
@@ -140,9 +140,10 @@ function splitGroup(group: string, inline: string | undefined): string[] {
   return value === undefined ? letters : [...letters.slice(0, -1), `${letters.at(-1)}=${value}`]
 }
 
+/** rabbitmqctl lists a value of the wrong type among the invalid flags, so it is tried before there is a command object. */
 async function accepts(flag: OptionFlag<unknown>, value: string): Promise<boolean> {
   try {
-    await flag.parse(value, {} as never, flag as never)
+    await flag.parse(value, {} as Parameters<typeof flag.parse>[1], flag)
     return true
   } catch {
     return false

@@ -1,60 +1,53 @@
 import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
+import {parse} from '@oclif/core/parser'
 
-import {connectionFlags, getArgDefinitions, getFlagDefinitions} from './flags.js'
+import {mapValues} from '../../lib/collections.js'
+import {connectionFlags, globalFlags} from './flags.js'
 import type {Invocation} from './invocation.js'
+import type {Options} from './tokenize.js'
 
-/** The values of arguments and flags, by name. */
-export interface ParsedValues {
-  args: Record<string, unknown>
-  flags: Record<string, unknown>
+interface Definitions {
+  args: ArgInput
+  flags: FlagInput
 }
 
-interface Definition {
-  parse: (text: string, context: never, definition: never) => Promise<unknown>
-  multiple?: boolean
-  default?: unknown
-}
+/** Precedes the values of a flag if oclif would take one of them, such as `-secret`, for another flag. */
+const escapePrefix = '\0'
 
-/** Converts the text of arguments and flags to the types that the class defines, and adds defaults. */
-export async function parseValues(
+/** Rewrites a command line for oclif's parser, as `--name value … -- args`, and adapts the definitions to it. */
+export function toParserInput(
   {args, options}: Pick<Invocation, 'args' | 'options'>,
-  Class: {args: ArgInput; flags: FlagInput},
-): Promise<ParsedValues> {
-  const definitions = getFlagDefinitions(Class)
-  const values: ParsedValues = {args: {}, flags: {...getDefaults(Class)}}
-  for (const [name, texts] of options) {
-    const definition = definitions[name] as Definition
-    values.flags[name] = typeof texts === 'boolean' ? texts : await parseValue(definition, texts)
+  definitions: Definitions,
+): Definitions & {argv: string[]} {
+  const flags = {...definitions.flags}
+  const argv: string[] = []
+  for (const [name, values] of options) {
+    const flag = flags[name]
+    if (flag?.type === 'boolean' && (values || flag.allowNo)) argv.push(values ? `--${name}` : `--no-${name}`)
+    if (flag?.type !== 'option' || typeof values === 'boolean') continue
+    const prefix = values.some((value) => /^-[^\d]/.test(value)) ? escapePrefix : ''
+    const parseEscaped: typeof flag.parse = (text, ...rest) => flag.parse(text.slice(prefix.length), ...rest)
+    if (prefix) flags[name] = {...flag, parse: parseEscaped}
+    argv.push(...values.flatMap((value) => [`--${name}`, prefix + value]))
   }
-  let next = 0
-  for (const [name, arg] of Object.entries(getArgDefinitions(Class, options))) {
-    const definition = arg as Definition
-    const end = definition.multiple ? args.length : next + 1
-    const texts = args.slice(next, end)
-    const value = texts.length > 0 ? await parseValue(definition, texts) : definition.default
-    if (value !== undefined) values.args[name] = value
-    next = end
-  }
-  return values
+  // oclif would read an omitted argument from standard input, which may belong to the calling script.
+  const withoutStdin = mapValues(definitions.args, (arg) => ({...arg, ignoreStdin: true}))
+  return {argv: [...argv, '--', ...args], args: withoutStdin, flags}
 }
 
-async function parseValue(definition: Definition, texts: readonly string[]): Promise<unknown> {
-  const values: unknown[] = []
-  for (const text of texts) values.push(await definition.parse(text, {} as never, definition as never))
-  return definition.multiple ? values : values.at(-1)
+/**
+ * oclif omits a boolean flag that is absent, although its type is `boolean`. It stays omitted where that differs from
+ * `--no-name`, and where a variable or a profile may set it.
+ */
+export function withAbsentBooleans(values: object, definitions: FlagInput): Record<string, unknown> {
+  const absent: Record<string, unknown> = {}
+  for (const [name, flag] of Object.entries(definitions))
+    if (flag.type === 'boolean' && !flag.allowNo && !(name in connectionFlags)) absent[name] = false
+  return Object.assign(absent, values)
 }
 
-const defaultsCache = new WeakMap<object, Record<string, unknown>>()
-
-function getDefaults(Class: {flags: FlagInput}): Record<string, unknown> {
-  const cached = defaultsCache.get(Class)
-  if (cached) return cached
-  const values: Record<string, unknown> = {}
-  for (const [name, flag] of Object.entries(getFlagDefinitions(Class))) {
-    if (flag.default !== undefined) values[name] = flag.default
-    // A variable or a profile may set a boolean connection flag, and `--no-name` differs from an absent flag.
-    else if (flag.type === 'boolean' && !flag.allowNo && !(name in connectionFlags)) values[name] = false
-  }
-  defaultsCache.set(Class, values)
-  return values
+/** Parses only the global flags, for the settings of a command line that is not run. */
+export async function parseGlobalFlags(options: Options): Promise<Record<string, unknown>> {
+  const {argv, flags} = toParserInput({args: [], options}, {args: {}, flags: globalFlags})
+  return (await parse(argv, {flags})).flags
 }

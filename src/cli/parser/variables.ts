@@ -1,5 +1,5 @@
 import {parseBoolean} from '../../config/layers.js'
-import type {CommandClass} from './load.js'
+import type {CommandClass} from './command_class.js'
 
 /** The global flags that have no `RMQCTL_…` variable. docs/reference/configuration.md lists them. */
 export const flagsWithoutVariable = [

@@ -10,11 +10,11 @@ export default class Remove extends ConfigCommand<typeof Remove> {
   static override examples = ['<%= config.bin %> <%= command.id %> lab']
   static override args = {profile: Args.string({required: true, description: 'Name of the profile'})}
   static override effect = 'write' as const
-  static override extensionFlags = ifExistsFlag
+  static override flags = ifExistsFlag
 
   override async run() {
     await super.run().catch((error) => {
-      if (!(error instanceof NoProfile && this.hasFlag('if-exists'))) throw error
+      if (!(error instanceof NoProfile && this.flags['if-exists'])) throw error
       return this.printSkipped(`there is no profile ${JSON.stringify(this.args.profile)}`)
     })
   }

@@ -14,8 +14,7 @@ export default class DeleteMember extends ActionCommand<typeof DeleteMember> {
     queue: Args.string({required: true, description: 'Name of the quorum queue'}),
     node: Args.string({required: true, description: 'Node to remove the replica from'}),
   }
-  static override flags = vhost
-  static override extensionFlags = ifExistsFlag
+  static override flags = {...vhost, ...ifExistsFlag}
 
   protected override banner() {
     return `Removing a replica of queue ${this.args.queue} on node ${this.args.node}...`

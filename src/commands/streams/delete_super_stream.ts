@@ -15,8 +15,7 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
   static override access = 'the management tag and permission to configure what it deletes'
   static override verifyWith = 'list_queues'
   static override args = {name: Args.string({required: true, description: 'Name of the super stream'})}
-  static override flags = vhost
-  static override extensionFlags = ifExistsFlag
+  static override flags = {...vhost, ...ifExistsFlag}
 
   private isExperimental = false
 

@@ -30,10 +30,6 @@ const idsIn = (directory: string, ending: string) =>
     .sort()
 
 describe('the manifest', () => {
-  it('is the same in the build as in the sources', () => {
-    expect(JSON.parse(readFileSync(join(root, 'oclif.manifest.json'), 'utf8'))).toEqual(manifest)
-  })
-
   it('has an entry for each file, and a test for each command that the API serves', () => {
     expect(Object.keys(commands)).toEqual(idsIn('src/commands', '.ts'))
     const served = Object.keys(commands).filter((id) => !commands[id]?.viaReason)

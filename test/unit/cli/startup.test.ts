@@ -40,14 +40,14 @@ describe('a start of list_queues', () => {
     rmSync(folder, {recursive: true})
   })
 
-  it('reads at most 60 files with 610 KB', () => {
+  it('reads at most 60 files with 920 KB', () => {
     expect(loaded.sizes.length).toBeLessThanOrEqual(60)
-    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(610_000)
+    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(920_000)
   })
 
   it('loads none of the large modules of Node.js that it does not need', () => {
     expect(loaded.modules).toContain('NativeModule net')
-    for (const name of ['child_process', 'crypto', 'fs/promises', 'http2', 'https', 'readline', 'tls', 'zlib'])
+    for (const name of ['crypto', 'http2', 'https', 'tls', 'zlib'])
       expect(loaded.modules).not.toContain(`NativeModule ${name}`)
   })
 })

@@ -57,7 +57,6 @@ describe('text input', () => {
       .map((file) => file.replaceAll('\\', '/'))
       .filter((file) => file.endsWith('.ts'))
     expect(files.filter((file) => reads.test(readFileSync(join(root, 'src', file), 'utf8'))).sort()).toEqual([
-      'cli/parser/built_registry.ts', // files of the build
       'cli/runners/fleet/run.ts', // copies the bytes of stdin for each profile
       'config/system_ca.ts', // the PEM files of the system
       'lib/file_owners.ts', // /etc/passwd and /etc/group

@@ -94,8 +94,9 @@ describe('src', () => {
   })
 
   it('reads the environment only through the context', () => {
-    // The DNS resolver reads RES_OPTIONS from the real environment.
+    // The DNS resolver reads RES_OPTIONS from the real environment, and oclif reads SHELL.
     expect(findSources(/\bprocess\.env\b|\benv\} = process\b/).sort()).toEqual([
+      'cli/oclif/config.ts',
       'config/connect.ts',
       'output/context.ts',
     ])

@@ -6,12 +6,17 @@ import {ApiCommand} from '../../base/api.js'
 import type {Connection} from '../../base/connection.js'
 import {RemovalCommand} from '../../base/removal.js'
 import {printHelp} from '../../help/index.js'
+import {createCommand, type Scope} from '../../oclif/scope.js'
 import {parseCommandFlags} from '../../parser/command_flags.js'
 import {findCommand} from '../../parser/find_command.js'
 import {connectionFlags, selectsObjects} from '../../parser/flags.js'
-import {type Invocation, lastValue, parseCommandLine} from '../../parser/invocation.js'
-import type {CommandConfig} from '../../parser/load.js'
-import {createCommand, loadCommand} from '../../parser/load.js'
+import {
+  type CommandInvocation,
+  hasCommand,
+  type Invocation,
+  lastValue,
+  parseCommandLine,
+} from '../../parser/invocation.js'
 import {isNagiosMode} from '../../parser/nagios_mode.js'
 import {redactCommandLine, redactCommandName} from '../../parser/redact_argv.js'
 import {runNested} from '../../parser/report_error.js'
@@ -38,20 +43,20 @@ export class BatchJob {
     public access: ResourceAccess,
     /** Whether it makes a change, so that its output is only a confirmation. */
     readonly isChange: boolean,
-    private readonly config: CommandConfig,
-    private readonly start: (config: CommandConfig) => Promise<void>,
+    private readonly scope: Scope,
+    private readonly start: (scope: Scope) => Promise<void>,
   ) {
-    this.capture = new Capture(config.context)
+    this.capture = new Capture(scope.context)
   }
 
   get redactedArgv(): readonly string[] {
-    const {argv, command, nameLength} = this.config.invocation
+    const {argv, command, nameLength} = this.scope.invocation
     return redactCommandLine(argv, command, nameLength)
   }
 
   async run(): Promise<void> {
-    const config = {...this.config, context: this.capture.context}
-    this.exitCode = await runNested(config, () => this.start(config))
+    const scope = {...this.scope, context: this.capture.context}
+    this.exitCode = await runNested(scope, () => this.start(scope))
   }
 }
 
@@ -66,15 +71,15 @@ const batchWideFlags = [...Object.keys(connectionFlags), 'script-name', 'aliases
 export async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promise<BatchJob> {
   const {context} = batch
   const unparsed = await findCommand(context, await parseCommandLine(argv), batch.invocation)
-  const {command, name, options} = unparsed
-  if (!command) throw new ToolError(`unknown command '${redactCommandName(name, argv)}'`, 'usage')
-  if (command.id === batch.invocation.name) throw new ToolError('a batch cannot contain another batch', 'usage')
+  const {name, options} = unparsed
+  if (!hasCommand(unparsed)) throw new ToolError(`unknown command '${redactCommandName(name, argv)}'`, 'usage')
+  const {id, Class} = unparsed.command
+  if (id === batch.invocation.name) throw new ToolError('a batch cannot contain another batch', 'usage')
   if (isNagiosMode(unparsed.tokens)) throw new ToolError('a batch cannot contain --formatter nagios', 'usage')
   const batchWideFlag = batchWideFlags.find((flag) => options.has(flag))
   if (batchWideFlag) throw new ToolError(`--${batchWideFlag} applies to the whole batch, not to one line`, 'usage')
 
-  const Class = await loadCommand(unparsed.manifest, command.id)
-  const invocation = withQuiet(await parseCommandFlags(unparsed, Class, context.env), batch)
+  const invocation = withQuiet(await parseCommandFlags(unparsed, context.env), batch)
   if (invocation.options.has('to'))
     throw new ToolError('--to names another cluster, but all lines of a batch use the same one', 'usage')
   if (Object.values(Class.args).some((arg, index) => 'isJson' in arg && invocation.args[index] === '@-'))
@@ -82,23 +87,23 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
   const vhost = lastValue(invocation.options, 'vhost') ?? batch.connection.settings.vhost
   // With --match or --where, the objects that it will change are not known yet.
   const isNamed = !selectsObjects(Class, invocation.options)
-  const access = isNamed ? getResourceAccess(command.id, vhost, invocation.args) : unrestrictedAccess
+  const access = isNamed ? getResourceAccess(id, vhost, invocation.args) : unrestrictedAccess
   if (invocation.options.get('help') === true)
     return new BatchJob(number, access, false, {invocation, context}, ({context}) => printHelp(context.io, invocation))
   const usesBroker = Class.prototype instanceof ApiCommand || Class.wrapsCommand
   if (Class.viaReason !== undefined || (batch.connection.settings.isViaAlways && usesBroker))
     throw new ToolError("a batch cannot run commands that need the node's CLI tool", 'usage')
-  const create = (config: CommandConfig) => createCommand(Class, {...config, parent: batch.connection})
+  const create = (scope: Scope) => createCommand({...scope, parent: batch.connection})
   // The check sees the same kind of streams as the run.
   await create({invocation, context: new Capture(context).context}).checkCommandLine()
   // The command is created again when it starts, so that thousands of waiting jobs use little memory.
   const isChange =
     Class.effect === 'write' && [ActionCommand, RemovalCommand].some((Base) => Class.prototype instanceof Base)
-  return new BatchJob(number, access, isChange, {invocation, context}, (config) => create(config).start())
+  return new BatchJob(number, access, isChange, {invocation, context}, (scope) => create(scope).start())
 }
 
 /** Passes -q and -s of the batch on to a command. */
-function withQuiet(invocation: Invocation, batch: BatchContext): Invocation {
+function withQuiet(invocation: CommandInvocation, batch: BatchContext): CommandInvocation {
   const options = new Map(invocation.options)
   for (const name of ['quiet', 'silent'] as const) if (batch[name]) options.set(name, true)
   return {...invocation, options}

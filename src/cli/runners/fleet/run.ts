@@ -9,10 +9,10 @@ import {Capture} from '../../../output/capture.js'
 import type {Context} from '../../../output/context.js'
 import type {Io} from '../../../output/io.js'
 import {ListCommand} from '../../base/list.js'
+import {createCommand, type Scope} from '../../oclif/scope.js'
+import type {Runnable} from '../../parser/command_class.js'
 import {selectsObjects} from '../../parser/flags.js'
-import {type Invocation, lastValue} from '../../parser/invocation.js'
-import type {CommandConfig, Runnable} from '../../parser/load.js'
-import {type CommandClass, createCommand} from '../../parser/load.js'
+import {type CommandInvocation, lastValue} from '../../parser/invocation.js'
 import {isNagiosMode} from '../../parser/nagios_mode.js'
 import {runNested} from '../../parser/report_error.js'
 import {matchProfiles} from './profiles.js'
@@ -56,10 +56,9 @@ class ClusterRun {
   constructor(
     readonly profile: string,
     readonly capture: Capture,
-    Class: CommandClass,
-    private readonly invocation: Invocation,
+    private readonly invocation: CommandInvocation,
   ) {
-    this.command = createCommand(Class, {invocation, context: capture.context})
+    this.command = createCommand({invocation, context: capture.context})
     if (this.command instanceof ListCommand)
       this.command.collect = (items) => {
         this.items = items.map((item) => ({...(item as object), profile}))
@@ -81,9 +80,10 @@ class ClusterRun {
  * @throws UsageError for a command or flag that needs a single cluster; ToolError (2) for a change without --yes, (3)
  *   if only some have failed
  */
-export async function runFleet(Class: CommandClass, {invocation, context}: CommandConfig): Promise<void> {
+export async function runFleet({invocation, context}: Scope): Promise<void> {
   const {io, env} = context
   const {options, name} = invocation
+  const {Class} = invocation.command
   const singleClusterFlag = isNagiosMode(invocation.tokens)
     ? 'formatter nagios'
     : singleClusterFlags.find((flag) => options.has(flag))
@@ -108,7 +108,7 @@ export async function runFleet(Class: CommandClass, {invocation, context}: Comma
   const openStdin = shareStdin(io)
   const runs = profiles.map((profile) => {
     const clusterInvocation = {...invocation, options: new Map([...options, ['profile', [profile]]])}
-    return new ClusterRun(profile, new Capture(isolated, {target: io.stdout, openStdin}), Class, clusterInvocation)
+    return new ClusterRun(profile, new Capture(isolated, {target: io.stdout, openStdin}), clusterInvocation)
   })
   await runAll(context, runs)
   await printAll(context, runs, lastValue(options, 'formatter')?.toLowerCase())

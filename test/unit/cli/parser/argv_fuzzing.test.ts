@@ -6,7 +6,7 @@ import nock from 'nock'
 import {afterEach, expect, it} from 'vitest'
 
 import {globalFlags as flags} from '../../../../src/cli/parser/flags.js'
-import type {ManifestEntry} from '../../../../src/cli/parser/manifest.js'
+import type {ManifestEntry} from '../../../../src/cli/parser/manifest_entry.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {notFound} from '../../../helpers/management.js'
 import {arbitraryName} from '../../../helpers/names.js'

@@ -1,11 +1,14 @@
 import {describe, expect, it} from 'vitest'
+import {loadConfig} from '../../../../src/cli/oclif/config.js'
 
 import {suggestCommand} from '../../../../src/cli/parser/command_suggestions.js'
 import {lookUpCommand, readManifest} from '../../../../src/cli/parser/manifest.js'
 import {identifyTool} from '../../../../src/cli/parser/tools.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
-import {sourceRegistry} from '../../../helpers/sources.js'
+import {sourceLoadOptions} from '../../../helpers/sources.js'
+
+const config = await loadConfig(sourceLoadOptions)
 
 mockNetwork()
 
@@ -47,7 +50,7 @@ describe('an unknown command', () => {
   )
 
   const tool = identifyTool('rmqctl')
-  const manifest = readManifest(sourceRegistry, tool)
+  const manifest = readManifest(config, tool)
   const objects = new Set(
     Object.values(manifest.commands).flatMap(({id, effect}) =>
       effect === 'write' ? (/_(.*)/.exec(id)?.[1] ?? []) : [],

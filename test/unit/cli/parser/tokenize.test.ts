@@ -1,8 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
+import {parse} from '@oclif/core/parser'
 import {describe, expect, it} from 'vitest'
 import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
-import {parseValues} from '../../../../src/cli/parser/values.js'
+import {toParserInput, withAbsentBooleans} from '../../../../src/cli/parser/values.js'
 import {interceptGrantRemoval, management, mockVhostCreationChecks, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
@@ -145,7 +146,9 @@ describe('the values of a command line', () => {
   ] as const) {
     it(`are read from ${JSON.stringify(typed)}`, async () => {
       const Class = {args: {word: Args.string({multiple: true})}, flags: switches}
-      const values = await parseValues(await parseTokens(tokenize(typed), switches), Class)
+      const {argv, ...input} = toParserInput(await parseTokens(tokenize(typed), switches), Class)
+      const parsed = await parse(argv, input)
+      const values = {args: parsed.args, flags: withAbsentBooleans(parsed.flags, switches)}
       const absent = {quiet: false, silent: false, help: false, headers: true}
       expect(values).toMatchObject({flags: {...absent, ...flags}, args: words.length > 0 ? {word: words} : {}})
     })

@@ -1,15 +1,16 @@
-/** Builds `dist` and `oclif.manifest.json`. It does not check types, and writes no tracked file. */
+/** Builds `dist`, without checking types. With `--manifest`, it also updates `oclif.manifest.json`, which is committed. */
 import {rmSync, writeFileSync} from 'node:fs'
-import {createRequire} from 'node:module'
 import {join, resolve} from 'node:path'
 
 import {build} from 'rolldown'
-import {tsImport} from 'tsx/esm/api'
 
 import config from '../rolldown.config.js'
+import {globalFlagGroups} from '../src/cli/parser/flags.js'
+import {describeCommand} from '../src/cli/parser/manifest_entry.js'
+import {mapValues} from '../src/lib/collections.js'
 import {collectLicenses} from './licenses.js'
 import {writeManPages} from './man_pages.js'
-import {createManifest, extractNames} from './manifest.js'
+import {createManifest, formatManifest} from './manifest.js'
 
 const root = resolve(import.meta.dirname, '..')
 rmSync(join(root, 'dist'), {recursive: true, force: true})
@@ -20,10 +21,7 @@ process.on('exit', (exitCode) => {
 const {output} = await build({...config, output: {...config.output, dir: join(root, 'dist')}})
 writeFileSync(join(root, 'dist/THIRD_PARTY_LICENSES.txt'), collectLicenses(root, output))
 
-const require = createRequire(import.meta.url)
-const manifest = await createManifest((id) => require(`../dist/commands/${id.replace(':', '/')}.cjs`))
-writeFileSync(join(root, 'oclif.manifest.json'), `${JSON.stringify(manifest, null, 2)}\n`)
-writeFileSync(join(root, 'dist/names.json'), JSON.stringify(extractNames(manifest)))
-
-const {globalFlagGroups: options} = await tsImport('../src/cli/parser/flags.ts', import.meta.url)
-writeManPages(join(root, 'dist/man'), {...manifest, options, docs: join(root, 'docs')})
+const manifest = await createManifest(root)
+const commands = mapValues(manifest.commands, describeCommand)
+writeManPages(join(root, 'dist/man'), {...manifest, commands, options: globalFlagGroups, docs: join(root, 'docs')})
+if (process.argv.includes('--manifest')) writeFileSync(join(root, 'oclif.manifest.json'), formatManifest(manifest))

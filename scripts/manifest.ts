@@ -1,0 +1,37 @@
+import {readFileSync} from 'node:fs'
+
+import {Plugin} from '@oclif/core/config'
+import type {Manifest} from '@oclif/core/interfaces'
+import {settings} from '@oclif/core/settings'
+
+import {describeCommand, type ManifestEntry} from '../src/cli/parser/manifest_entry.js'
+import {mapValues} from '../src/lib/collections.js'
+
+/**
+ * Has oclif compute the manifest of the build, with the options of `oclif manifest`. That command lists the commands in the
+ * order of the file system; here they are sorted.
+ *
+ * @throws Error if a command cannot be loaded, or does not declare its effect
+ */
+export async function createManifest(root: string): Promise<Manifest> {
+  settings.enableAutoTranspile = false
+  const plugin = new Plugin({root, errorOnManifestCreate: true, ignoreManifest: true, respectNoCacheDefault: true})
+  await plugin.load()
+  const commands = Object.entries(plugin.manifest.commands).sort(([a], [b]) => (a < b ? -1 : 1))
+  if (commands.length === 0) throw new Error('dist/commands has no commands.')
+  for (const [id, {effect}] of commands)
+    if (effect !== 'read' && effect !== 'write')
+      throw new TypeError(
+        `The command ${id} needs a base class from src/cli/base/, and \`static override effect = 'read' as const\` or 'write'.`,
+      )
+  return {...plugin.manifest, commands: Object.fromEntries(commands)}
+}
+
+/** Serialises a manifest as `oclif manifest` does. */
+export const formatManifest = (manifest: Manifest): string => JSON.stringify(manifest, null, 2)
+
+/** Reads the commands in `oclif.manifest.json`, by id. */
+export function readCommands(): Record<string, ManifestEntry> {
+  const {commands}: Manifest = JSON.parse(readFileSync(new URL('../oclif.manifest.json', import.meta.url), 'utf8'))
+  return mapValues(commands, describeCommand)
+}

@@ -1,0 +1,39 @@
+import type {Command} from '@oclif/core/command'
+import type {Config} from '@oclif/core/config'
+import {Help} from '@oclif/core/help'
+import type {Topic} from '@oclif/core/interfaces'
+import {createContext} from '../../output/context.js'
+import {lookUpCommand, readManifest} from '../parser/manifest.js'
+import {identifyTool} from '../parser/tools.js'
+import {rmqctlPages} from './rmqctl_pages.js'
+
+/**
+ * The `helpClass` of package.json: rmqctl's pages for the built-in commands, and oclif's for those of plugins.
+ *
+ * @see https://oclif.io/docs/help_classes
+ */
+export default class RmqctlHelp extends Help {
+  private readonly io = createContext().io
+  private readonly tool = identifyTool('rmqctl')
+  private readonly manifest = readManifest(this.config as Config, this.tool)
+
+  override async showCommandHelp(loadable: Command.Loadable) {
+    const {command, rest} = lookUpCommand(this.manifest, this.tool, loadable.id.split(':'))
+    if (!command || rest.length > 0) return super.showCommandHelp(loadable)
+    this.io.print(`${rmqctlPages.formatCommand(this.tool, command, this.io.stdout)}\n`)
+  }
+
+  protected override async showRootHelp() {
+    this.printIndex('')
+  }
+
+  protected override async showTopicHelp(topic: Topic) {
+    if (this.tool.subtopics.includes(topic.name)) this.printIndex(topic.name)
+    else await super.showTopicHelp(topic)
+  }
+
+  private printIndex(topic: string) {
+    const {io, manifest, tool} = this
+    io.print(`${rmqctlPages.formatIndex({manifest, tool, topic}, io.stdout)}\n`)
+  }
+}

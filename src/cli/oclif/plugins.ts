@@ -1,0 +1,39 @@
+import type {Command} from '@oclif/core/command'
+import type {Config} from '@oclif/core/config'
+import {UsageError} from '../../lib/errors.js'
+import {isDryRunSet} from '../parser/variables.js'
+import {withDefaultShell} from './config.js'
+
+/** The commands of the oclif plugins that package.json names. */
+export const listPluginCommands = (config: Config): Command.Loadable[] =>
+  config.commands.filter(({pluginName}) => pluginName !== config.name)
+
+/** Finds the command of a plugin that argv starts with. The longest name wins. */
+export const findPluginCommand = (config: Config, argv: readonly string[]): Command.Loadable | undefined =>
+  listPluginCommands(config)
+    .filter(({id}) => id.split(':').every((part, index) => argv[index] === part))
+    .sort((a, b) => b.id.length - a.id.length)[0]
+
+/** Prints the help of a plugin's command with the configured help class. */
+export async function printPluginHelp(config: Config, command: Command.Loadable): Promise<void> {
+  const Help = await (await import('@oclif/core/help')).loadHelpClass(config)
+  await new Help(config).showCommandHelp(command, config.topics)
+}
+
+/**
+ * Runs the command of a plugin, which parses its own command line.
+ *
+ * @param argv without the name of the command
+ * @throws UsageError under RMQCTL_DRY_RUN, unless the command declares `static effect = 'read'`
+ */
+export async function runPluginCommand(
+  config: Config,
+  command: Command.Loadable,
+  argv: string[],
+  env: NodeJS.ProcessEnv,
+): Promise<void> {
+  if (argv.find((arg) => arg === '--help' || arg === '--') === '--help') return printPluginHelp(config, command)
+  if (isDryRunSet(env) && command.effect !== 'read')
+    throw new UsageError(`RMQCTL_DRY_RUN is set, but the plugin ${command.pluginName} may make changes.`)
+  await withDefaultShell(() => config.runCommand(command.id, argv, command))
+}

@@ -1,0 +1,27 @@
+import type {Command} from '@oclif/core/command'
+import type {Config} from '@oclif/core/config'
+import type {FormatterName} from '../../output/formatters/index.js'
+
+/** A command that is ready to run. */
+export interface Runnable extends Command {
+  /** Checks the command line without running it. @throws UsageError */
+  checkCommandLine(): Promise<void>
+  /** Runs the command. */
+  start(): Promise<void>
+}
+
+/** Whether a command may change a broker or the configuration file. */
+export type Effect = 'read' | 'write'
+
+/** What the parser and the runners need of a subclass of `BaseCommand`, which documents these members. */
+export interface CommandClass extends Omit<Command.Class, 'prototype'> {
+  defaultFormatter: FormatterName
+  supportsNagios?: boolean
+  columns?: object
+  viaReason?: string
+  effect: Effect
+  singleClusterReason?: string | undefined
+  writesFile?: boolean
+  wrapsCommand?: boolean
+  new (argv: string[], config: Config): Runnable
+}

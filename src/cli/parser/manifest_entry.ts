@@ -1,0 +1,89 @@
+import type {Command} from '@oclif/core/command'
+import {mapValues} from '../../lib/collections.js'
+import type {ExitName} from '../../lib/errors.js'
+import type {Effect} from './command_class.js'
+import {isExtensionFlag} from './flags.js'
+
+/** oclif copies the static members of each command into its manifest. `BaseCommand` documents them. */
+interface CommandStatics {
+  id: string
+  aliases: string[]
+  summary: string
+  description?: string
+  usage?: string
+  section: string
+  effect: Effect
+  examples: string[]
+  guides: string[]
+  limitation?: string
+  access?: string
+  viaReason?: string
+  exits?: Partial<Record<ExitName, string>>
+  isExtension?: boolean
+  supportsNagios?: boolean
+}
+
+/** What the help, the manual pages and the command reference say about a command. */
+export interface ManifestEntry extends CommandStatics {
+  usage: string
+  args: Record<string, {name: string; description: string; required?: boolean; multiple?: boolean}>
+  /** Without the global flags, unless the command lists them. */
+  flags: Record<string, ManifestFlag>
+  /** The columns that it prints, or that its conditions refer to. */
+  columns: string[] | undefined
+}
+
+export interface ManifestFlag {
+  name: string
+  type: string
+  char?: string | undefined
+  /** Such as `<vhost>`; `undefined` for a boolean flag. */
+  helpValue?: string | undefined
+  summary: string
+  hidden?: boolean
+  /** Whether the flag is unavailable in compatibility mode. */
+  isExtension: boolean
+}
+
+/** Completes a command of `oclif.manifest.json` with its usage line and its defaults. */
+export function describeCommand(cached: Command.Cached): ManifestEntry {
+  const statics = cached as Command.Cached & CommandStatics
+  const columns = Object.keys(cached.columns ?? {}).sort()
+  // The flags of a group, such as those of all lists, come last.
+  const flags = Object.values(cached.flags).sort((a, b) => Number(!b.helpGroup) - Number(!a.helpGroup))
+  return {
+    ...statics,
+    usage: statics.usage ?? deriveUsage(cached),
+    args: mapValues(cached.args, (arg) => ({...arg, description: withDefault(arg.description, arg.default)})),
+    flags: Object.fromEntries(flags.map((flag) => [flag.name, describeFlag(flag)])),
+    columns: columns.length > 0 ? columns : undefined,
+  }
+}
+
+function describeFlag(flag: Command.Flag.Cached): ManifestFlag {
+  const summary = withDefault(flag.summary ?? flag.description, flag.default)
+  return {
+    ...flag,
+    helpValue: flag.type === 'option' ? `${flag.helpValue ?? `<${flag.options?.join('|') ?? 'value'}>`}` : undefined,
+    summary: flag.required ? `${summary} (required)` : summary,
+    isExtension: isExtensionFlag(flag),
+  }
+}
+
+/** Such as `purge_queue [--vhost <vhost>] <queue>`. */
+function deriveUsage({id, args, flags}: Command.Cached): string {
+  const bracket = (text: string, isRequired = false) => (isRequired ? text : `[${text}]`)
+  const flagUsages = Object.values(flags)
+    .filter(({name, hidden, helpGroup}) => !hidden && !helpGroup && !['timeout', 'watch'].includes(name))
+    .map((flag) => bracket(`--${flag.name} ${describeFlag(flag).helpValue ?? ''}`.trimEnd(), flag.required))
+  const argUsages = Object.values(args).map(({name, multiple, required}) =>
+    bracket(multiple ? `<${name}> ...` : `<${name}>`, required),
+  )
+  return [id.split(':').at(-1), ...flagUsages, ...argUsages].join(' ')
+}
+
+/** Appends a default to a description. */
+function withDefault(text = '', value: unknown): string {
+  const isShown = ['string', 'number'].includes(typeof value) && value !== '' && !text.includes('(default')
+  return isShown ? `${text} (default: ${value})` : text
+}
