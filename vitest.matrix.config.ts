@@ -74,8 +74,6 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/ansible': ['3.10.8'],
   'system/compile_cache': ['3.10.8'],
   'system/credentials': ['4.2.5'],
-  'system/curl': ['3.10.8'],
-  'system/curl_interpolation': ['3.10.8'],
   'system/describe_queue': ['3.10.8', '4.2.5'],
   'system/harness': ['3.10.8'],
   'system/hidden_vhosts': ['3.13.7', '4.3'],

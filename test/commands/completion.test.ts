@@ -91,7 +91,7 @@ describe('__complete', () => {
     [['check_upgrade', '4.'], '4.0\n4.1\n4.2\n4.3\n:4\n'],
     [['list_queues', '--formatter=ya'], '--formatter=yaml\n:4\n'],
     [['list_queues', 'name', 'message_bytes_r'], 'message_bytes_ram\nmessage_bytes_ready\n:4\n'],
-    [['explain', 'purge_q'], 'purge_queue\tDelete all ready messages from a queue\n:4\n'],
+    [['await', 'purge_q'], 'purge_queue\tDelete all ready messages from a queue\n:4\n'],
     [['delete_queue', '--where', 'messages_r'], 'messages_ready=\nmessages_ram=\nmessages_ready_ram=\n:6\n'],
     [['list_queues', '--sort', 'message_bytes_r'], 'message_bytes_ram\nmessage_bytes_ready\n:4\n'],
     [['apply', ''], ':0\n'],

@@ -105,8 +105,6 @@ describe('declare_shovel', () => {
   })
 
   it.each([
-    ['explain declare_shovel mover', 'PUT'],
-    ['declare_shovel mover --print-curl', 'PUT'],
     ['declare_shovel mover --dry-run --trace-http', 'would be created'],
     ['declare_shovel mover surplus', 'too many arguments'],
     ['declare_shovel mover --dest-uri app:s3cret@eu.example', 'must be an AMQP URI'],

@@ -92,7 +92,6 @@ describe('get_messages --output-file', () => {
 
   it.each([
     [['orders', '--dry-run'], 0],
-    [['orders', '--print-curl'], 0],
     [['orders', '--raw'], 64],
     [['orders', '--formatter=csv'], 64],
     [['orders', '--profile=*'], 64],

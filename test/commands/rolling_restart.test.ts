@@ -123,11 +123,8 @@ Notes:
       expect(cluster.events).toEqual([])
     })
 
-    it.each([
-      [['explain'], []],
-      [[], ['--print-curl']],
-    ])('runs no program for %j %j', async (before, after) => {
-      await run(...urls('mq1'), ...before, 'rolling_restart', ...exec(), '--yes', ...after)
+    it('runs no program in a dry run, even with --yes', async () => {
+      await run(...urls('mq1'), 'rolling_restart', ...exec(), '--yes', '--dry-run')
       expect(cluster.events).toEqual([])
     })
 

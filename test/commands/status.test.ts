@@ -276,10 +276,6 @@ describe('status', () => {
     })
   }
 
-  it('refuses an unknown unit without a request under explain', async () => {
-    expect(await run('explain', 'status', '--unit', 'bogus')).toMatchObject({exitCode: 64, stdout: ''})
-  })
-
   it('prints alarms, and the name of another product', async () => {
     mockOverview('3.10.8')
     arrange(

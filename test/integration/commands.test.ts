@@ -626,10 +626,6 @@ const definitions: Record<string, Test> = {
     return creates(newQueue, {durable: true}, writeDefinitionsFile(JSON.stringify({queues})))(run)
   },
   batch: (run) => creates(newQueue, {durable: true}, writeDefinitionsFile(`declare_queue -p ${vhost} new\n`))(run),
-  async explain(run) {
-    expect(await run('declare_queue', ...inVhost, 'new')).toMatch(new RegExp(`PUT .*${newQueue}`))
-    expect(await exists(newQueue)).toBe(false)
-  },
 }
 
 const cluster: Record<string, Test> = {

@@ -73,7 +73,7 @@ global_parameters: [{name: secret_map, value: {key: '\${env:TEST_QUOTE}'}}]`
 describe('a text from a reference is shown as the reference', () => {
   for (const words of [
     ...['string', 'json', 'csv', 'yaml', 'erlang'].map((formatter) => ['diff', '--formatter', formatter]),
-    ['explain', 'apply'],
+    ['apply', '--dry-run'],
   ])
     it(`by ${words.join(' ')}, also in names and routing keys`, async () => {
       const {exitCode, stdout} = await run(named, ...words)

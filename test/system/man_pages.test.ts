@@ -19,7 +19,7 @@ describe('the manual pages', () => {
 
   it('keep quotes and dashes as they must be typed', () => {
     const env = {...process.env, MANWIDTH: '120', LC_ALL: 'C.UTF-8'}
-    const text = execFileSync('man', ['-l', `${root}/dist/man/rmqctl-explain.1`], {env, encoding: 'utf8'})
-    expect(text).toContain("rmqctl explain set_permissions -p orders alice '^orders' '.*' '.*'")
+    const text = execFileSync('man', ['-l', `${root}/dist/man/rmqctl-set_policy.1`], {env, encoding: 'utf8'})
+    expect(text).toContain("rmqctl set_policy --vhost orders --apply-to queues limit '^billing'")
   })
 })

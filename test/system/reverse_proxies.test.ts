@@ -110,8 +110,6 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
     ['clear_permissions', 'guest'],
     ['add_vhost', 'gwx/y'],
     ['set_policy', 'gwx', 'b', '{"max-length":1}'],
-    ['explain', 'set_policy', 'gwx', 'b', '{"max-length":1}'],
-    ['set_policy', '--print-curl', 'gwx', 'b', '{"max-length":1}'],
   ])
     it(`refuses ${args.join(' ')}`, async () => {
       const before = (await callApi(broker, 'GET', '/definitions')).body

@@ -224,7 +224,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   protected async runVia(plannedCall?: ViaCall): Promise<void> {
     const call = plannedCall ?? (await this.planVia())
     const {runProgram} = await import('../via/run.js')
-    await runProgram(this.context.env, call)
+    await runProgram(this.context, call)
     if (this.isDryRun) this.reportDryRun()
   }
 

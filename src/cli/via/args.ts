@@ -45,18 +45,18 @@ interface Token {
  *   machine can see them
  */
 export function buildToolCommandLine(
-  {topic, name, args: inputArgs, options: inputFlags}: Invocation,
+  {topic, name, args: inputArgs, options: inputFlags, tool: {isCompatibilityMode}}: Invocation,
   {secretIndex, readsStdin}: {secretIndex: number; readsStdin: boolean},
   {forwardedFlags, allowsSecretsInArgv}: Pick<ViaSettings, 'forwardedFlags' | 'allowsSecretsInArgv'>,
 ): ToolCommandLine {
   const tool = getToolName(topic)
+  // rmqctl's dry run prints the command line of the real run.
+  const isOmitted = (flagName: string) => omittedFlags.has(flagName) || (flagName === 'dry-run' && !isCompatibilityMode)
   const flagTokens = [
     ...Object.entries(forwardedFlags).flatMap(([flagName, value]) =>
       value === undefined ? [] : toValueTokens(flagName, `${value}`),
     ),
-    ...[...inputFlags].flatMap(([flagName, value]) =>
-      omittedFlags.has(flagName) ? [] : toFlagTokens(flagName, value),
-    ),
+    ...[...inputFlags].flatMap(([flagName, value]) => (isOmitted(flagName) ? [] : toFlagTokens(flagName, value))),
   ]
   const args = inputArgs.map(
     (text, index): Token => ({text, redacted: index === secretIndex && text !== '' ? '****' : redactSecrets(text)}),

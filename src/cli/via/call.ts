@@ -14,6 +14,8 @@ import {buildToolCommandLine, type ToolCommandLine} from './args.js'
 export interface ViaCall extends ToolCommandLine {
   /** The setting that specifies how to reach the tool, such as `--via`. */
   source: string
+  /** Whether the command line is only printed, for --dry-run. In compatibility mode, the tool does the dry run. */
+  isPreview: boolean
   /** Whether the tool reads rmqctl's stdin. */
   readsStdin: boolean
 }
@@ -51,6 +53,7 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
     argv: fillTemplate(via.template, via.placeholders, argv),
     redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),
     source: via.source,
+    isPreview: invocation.options.get('dry-run') === true && !invocation.tool.isCompatibilityMode,
     readsStdin,
   }
   return stdin === undefined ? call : {...call, stdin}

@@ -6,6 +6,8 @@ import {spawnProgram} from '../../config/executables.js'
 import {clock} from '../../lib/clock.js'
 import {AlreadyReported, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
+import {shellJoin} from '../../lib/shell_quote.js'
+import type {Context} from '../../output/context.js'
 import type {ViaCall} from './call.js'
 
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
@@ -19,10 +21,13 @@ const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit
 
 /**
  * Runs a program in place of rmqctl: it inherits stdout and stderr, receives the signals, and determines the exit code.
+ * A preview prints the redacted command line instead.
  *
  * @throws AlreadyReported if the program fails, ToolError (69) if it cannot be started
  */
-export async function runProgram(env: NodeJS.ProcessEnv, {argv, source, stdin, readsStdin}: ViaCall): Promise<void> {
+export async function runProgram({io, env}: Context, call: ViaCall): Promise<void> {
+  if (call.isPreview) return io.log(shellJoin(call.redactedArgv))
+  const {argv, source, stdin, readsStdin} = call
   const [program = '', ...args] = argv
   // Avoids `process.stdin`: accessing it makes a pipe non-blocking for the child process too, and most programs cannot
   // read such a pipe.

@@ -64,21 +64,4 @@ describe('migrate finish', () => {
       stderr: 'Error: nothing was removed: user web (10.0.0.1:5) is still connected to http://blue:15672.\n',
     })
   })
-
-  it('changes neither cluster with --print-curl', async () => {
-    const exchange = {vhost: '/', name: 'rmqctl-migrate-a', type: 'fanout'}
-    const responses = {'/api/exchanges': [exchange], '/api/exchanges/%2F/rmqctl-migrate-a': exchange}
-    mockClusters({blue: responses, green: responses})
-    let isChanged = false
-    nock('http://blue:15672')
-      .delete(/./)
-      .optionally()
-      .reply(204, () => {
-        isChanged = true
-        return ''
-      })
-    const {stdout} = await runMigrate('finish', '--print-curl')
-    expect(isChanged).toBe(false)
-    expect(stdout).toMatch(/-X DELETE '?http:\/\/blue:15672\/api\/exchanges\/%2F\/rmqctl-migrate-a/)
-  })
 })

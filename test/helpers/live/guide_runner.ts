@@ -60,11 +60,9 @@ export class GuideRunner {
     )
   }
 
-  /** Runs a step. If its code block cannot be tested, `explain` validates the rmqctl commands in it instead. */
+  /** Runs a step, unless it cannot be tested. `test/unit/project/pages.test.ts` checks the command lines of such steps. */
   async runStep({script, isTested}: GuideStep): Promise<ScriptOutcome> {
-    if (isTested) return this.run(script)
-    const lines = script.match(/^(export [^$]*$|rmqctl (.*\\\n)*.*$)/gm) ?? []
-    return this.run(lines.map((line) => line.replace(/^rmqctl /, 'rmqctl explain ')).join('\n'))
+    return isTested ? this.run(script) : {exitCode: 0, output: ''}
   }
 
   remove = () => rmSync(this.directory, {recursive: true})

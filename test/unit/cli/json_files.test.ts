@@ -70,14 +70,15 @@ describe('@FILE', () => {
     expect(await run('batch', batch)).toMatchObject({exitCode: 64, stderr})
   })
 
-  it.each(['explain', '--print-curl'])('is shown without its secrets by %s', async (mode) => {
-    const outcome = await run(mode, ...setGlobal, toArgument(JSON.stringify(upstream)))
+  it('is shown without its secrets by a dry run of --via', async () => {
+    const via = ['--via', 'env', '--via-always', '--via-secrets-in-argv']
+    const outcome = await run('--dry-run', ...via, ...setGlobal, toArgument(JSON.stringify(upstream)))
     expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringContaining('@mq')})
   })
 
   it("is passed to the node's tool as JSON, unless it has a secret", async () => {
     const via = [...setGlobal, '--via', 'env', '--via-always']
-    const {stdout} = await run('explain', ...via, toArgument('[1,\n  2]\n'))
+    const {stdout} = await run('--dry-run', ...via, toArgument('[1,\n  2]\n'))
     expect(stdout).toMatch(/set_global_parameter --quiet p .\[1, 2\]/)
     const stderr = expect.stringContaining('contains a secret')
     expect(await run(...via, toArgument(JSON.stringify(upstream)))).toMatchObject({exitCode: 64, stderr})

@@ -159,13 +159,10 @@ describe('with production in the default profile', async () => {
     })
   })
 
-  it.each(['await --timeout 20 ping', 'doctor', 'explain list_vhosts'])(
-    'runs %s on the cluster of its batch',
-    async (line) => {
-      await rmqctl(['--url', staging, 'batch', '-'], line)
-      expect([...reached]).toEqual(['staging'])
-    },
-  )
+  it.each(['await --timeout 20 ping', 'doctor'])('runs %s on the cluster of its batch', async (line) => {
+    await rmqctl(['--url', staging, 'batch', '-'], line)
+    expect([...reached]).toEqual(['staging'])
+  })
 
   it.each(['--profile loc* --yes delete_vhost x', 'migrate start --from staging --to local'])(
     'does not use production for a profile without a URL: %s',

@@ -75,16 +75,12 @@ describe('a batch', () => {
   })
 })
 
-describe('--print-curl', () => {
-  it('escapes control characters on a terminal, in lines with the same meaning', async () => {
-    for (const name of names) {
-      const env = {RMQCTL_USERNAME: name, RMQCTL_PASSWORD: 's3cret'}
-      const {stdout} = await runAs('rmqctl', env, '--print-curl', 'set_permissions', 'alice', name, '', '')
-      expect(stdout).not.toMatch(obeyed)
-      const [, body = ''] = /--data-binary '(\{.*?\})'/.exec(stdout) ?? []
-      expect(JSON.parse(body)).toMatchObject({configure: name})
-    }
-  })
+it('a dry run of --via escapes control characters on a terminal', async () => {
+  for (const [index, name] of names.entries()) {
+    const {stdout} = await run('--dry-run', '--via', 'sudo', 'eval', name)
+    expect(stdout).not.toMatch(obeyed)
+    expect(stdout).toContain(shown[index])
+  }
 })
 
 it('traces, warnings and stack traces are escaped too', async () => {

@@ -94,10 +94,10 @@ describe('the secrets of a definitions file', () => {
     'diff FILE --formatter json',
     'diff FILE --formatter csv',
     'diff FILE --formatter json --profile eu --profile us',
-    'explain apply FILE',
+    'apply FILE --dry-run --trace-http',
     'batch -',
     'batch - --formatter json',
-    'explain batch -',
+    'batch - --trace-http',
   ])('are redacted by %s', async (line) => {
     const {env} = await startStubBroker(empty)
     const file = writeTemporaryFile('users.yaml', "users: [{name: 'app-${env:PW}', password: bunny, tags: []}]")

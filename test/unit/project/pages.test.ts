@@ -2,12 +2,16 @@ import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node
 import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 
+import {parse} from 'shell-quote'
 import {expect, it} from 'vitest'
+import {createCommand} from '../../../src/cli/parser/load.js'
+import {parseNested} from '../../../src/cli/parser/parse_nested.js'
 import {CertificateAuthority} from '../../helpers/certificates.js'
+import {createTestContext} from '../../helpers/context.js'
 import {blockNetwork} from '../../helpers/network.js'
-import {pages, parseCodeBlocks} from '../../helpers/pages.js'
+import {pages, parseCodeBlocks, parseSteps} from '../../helpers/pages.js'
 import {run} from '../../helpers/run.js'
-import {manifest} from '../../helpers/sources.js'
+import {manifest, sourceRegistry} from '../../helpers/sources.js'
 
 blockNetwork()
 
@@ -59,6 +63,20 @@ it.each(Object.entries(pages))('%s names commands that exist', (_, text) => {
     ([, first = '', second = '']) => ![first, first + second].some((id) => commands.includes(id)),
   )
   expect(unknown.map(([line]) => line)).toEqual([])
+})
+
+it('examples that cannot be tested have valid command lines', async () => {
+  const steps = Object.values(pages)
+    .flatMap(parseSteps)
+    .filter(({isTested}) => !isTested)
+  const lines = steps.flatMap(({script}) => script.replaceAll('\\\n', '').match(/(?<=^rmqctl ).*/gm) ?? [])
+  expect(lines).not.toEqual([])
+  for (const line of lines) {
+    const [id = '', ...argv] = parse(line).map(String)
+    const context = createTestContext()
+    const {Class, invocation} = await parseNested(context, sourceRegistry, {id, argv})
+    await expect(createCommand(Class, {invocation, context}).checkCommandLine(), line).resolves.toBeUndefined()
+  }
 })
 
 it('docs/guides/replace-rabbitmqadmin.md has command lines of rmqctl that are complete', async () => {

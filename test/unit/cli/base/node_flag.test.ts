@@ -95,19 +95,6 @@ describe('a node of another cluster', () => {
     expect(outcome).toEqual({exitCode: 69, stdout: '', stderr: refusal(elsewhere)})
   })
 
-  it('is refused by --print-curl and explain', async () => {
-    const words = ['delete_user', 'alice', '--url', origin, '-n', elsewhere]
-    for (const line of [
-      [...words, '--print-curl'],
-      ['explain', ...words],
-    ]) {
-      clusterOfOne()
-      const {exitCode, stdout, stderr} = await run(...line)
-      expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: refusal(elsewhere)})
-      expect(stdout).not.toContain('DELETE')
-    }
-  })
-
   it('is refused by a batch, and by a single line of it', async () => {
     clusterOfOne()
     expect(await batch(['delete_user alice'], '-n', elsewhere)).toEqual({

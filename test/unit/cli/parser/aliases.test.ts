@@ -25,7 +25,8 @@ list_users = list_vhosts --dry-run
 nested = lq
 sa = stop_app -n rabbit@mq2
 log = log_tail
-ex = explain list_users
+lu = list_users
+aw = await list_users
 option_first = -q list_queues
 unclosed = list_queues "a
 nothing =
@@ -92,18 +93,13 @@ describe('an alias', () => {
     expect((await carried('diagnostics', 'log', '-N', '5')).stdout).toBe('rabbitmq-diagnostics log_tail --number 5\n')
   })
 
-  it('works in explain, and may stand for explain', async () => {
-    const {stdout} = await run('--aliases-file', file, '--via', 'sudo', 'explain', 'sa')
-    expect(stdout).toMatch(
-      /^stop_app is served by the node's CLI tool, .*:\nsudo rabbitmqctl stop_app --node rabbit@mq2\n$/,
-    )
+  it.each(['await lu', 'aw'])('works in await, and may stand for await: %s', async (line) => {
     management()
       .get('/api/users')
       .query(true)
       .reply(200, [{name: 'guest', tags: ''}])
-    expect((await run('--aliases-file', file, 'ex')).stdout).toMatch(
-      /^list_users is served by the management API\.\nGET /,
-    )
+    const outcome = await run('--aliases-file', file, ...line.split(' '))
+    expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringContaining('guest')})
   })
 
   it('comes from --aliases-file before the environment', async () => {

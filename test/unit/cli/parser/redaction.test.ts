@@ -1,11 +1,10 @@
-import {execFileSync} from 'node:child_process'
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 import {redactSecrets} from '../../../../src/lib/redact.js'
-import {management, notFound} from '../../../helpers/management.js'
+import {management} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
 
@@ -45,13 +44,13 @@ describe('a secret in JSON, in any notation', () => {
       })
       const given = await runAs('rabbitmqctl', {}, ...upstream(value), 'surplus')
       expect(given.stderr).toContain(`Arguments given:\n\tset_parameter federation-upstream up ${shown} surplus\n`)
-      const explained = await runAs(
+      const dryRun = await runAs(
         'rmqctl',
         {...always, RMQCTL_VIA_SECRETS_IN_ARGV: '1'},
-        'explain',
+        '--dry-run',
         ...upstream(value),
       )
-      expect(explained.stdout).toContain(
+      expect(dryRun.stdout).toContain(
         `sudo rabbitmqctl set_parameter federation-upstream up '${shown.replaceAll("'", `'\\''`)}'\n`,
       )
     })
@@ -129,36 +128,10 @@ describe('a secret in the command line of --via', () => {
       const env = {RMQCTL_VIA: via, RABBITMQ_NODENAME: 'rabbit@mq1'}
       const {stdout} = await runAs('rmqctl', {...env, RMQCTL_TRACE_HTTP: ''}, 'config', 'show', '--formatter', 'json')
       expect(JSON.parse(stdout)).toContainEqual({setting: 'via', value: shown, origin: 'RMQCTL_VIA'})
-      const explained = await runAs('rmqctl', env, 'explain', 'stop_app')
-      expect(explained).toMatchObject({exitCode: 0, stdout: expect.stringContaining('****')})
+      const dryRun = await runAs('rmqctl', env, '--dry-run', 'stop_app')
+      expect(dryRun).toMatchObject({exitCode: 0, stdout: expect.stringContaining('****')})
     })
   }
-})
-
-describe('--print-curl', () => {
-  it.skipIf(process.platform === 'win32')(
-    'prints variables for the secrets of a change, which the shell expands',
-    async () => {
-      management().get('/api/users/alice').reply(404, notFound)
-      const {stdout} = await run('add_user', 'alice', 's3cret "x"', '--print-curl')
-      expect(stdout).toContain('# RMQCTL_SECRET: password, escaped as in a JSON string\n')
-      const [, body] = / --data-binary (.*) '[^ ]*'\n$/.exec(stdout) ?? []
-      const env = {RMQCTL_SECRET: 'hunter2 \\"x\\"'}
-      const said = execFileSync('sh', ['-c', `printf %s ${body}`], {env, encoding: 'utf8'})
-      expect(JSON.parse(said)).toMatchObject({password: 'hunter2 "x"'})
-    },
-  )
-
-  it.skipIf(process.platform === 'win32')('prints one variable for each secret, also in a body on stdin', async () => {
-    const filler = `$HOME \`x\` \\ ${'x'.repeat(30_000)}`
-    const value = JSON.stringify({'src-uri': 'amqp://a:s3cret@h', 'dest-uri': 'amqp://b:hunter2@h', filler})
-    const {stdout} = await run('set_parameter', 'shovel', 'x', value, '--print-curl')
-    const script = stdout.replace(/^curl .*<</m, 'cat <<')
-    const env = {RMQCTL_SECRET: 'a:one', RMQCTL_SECRET_2: 'b:two'}
-    const said = execFileSync('sh', ['-c', script], {env, encoding: 'utf8'})
-    expect(JSON.parse(said)).toMatchObject({value: {'src-uri': 'amqp://a:one@h', 'dest-uri': 'amqp://b:two@h', filler}})
-    expect(stdout.match(/^# RMQCTL_SECRET/gm)).toHaveLength(2)
-  })
 })
 
 it('does not backtrack catastrophically on a malicious text', () => {

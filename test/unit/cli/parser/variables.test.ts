@@ -52,10 +52,13 @@ describe('RMQCTL_DRY_RUN', () => {
   })
 
   it.skipIf(process.platform === 'win32').each(['reset', 'delete_queue q --via-always'])(
-    "reaches the node's own tool: %s",
+    "reaches the node's CLI tool in compatibility mode, and otherwise does not run it: %s",
     async (line) => {
       const RMQCTL_VIA = writeRecorder(dirname(writeTemporaryFile('empty', '')))
-      expect(JSON.parse((await run(line, {...dry, RMQCTL_VIA}, '', runProcess)).stdout).words).toContain('--dry-run')
+      const {stdout} = await run(`--script-name rabbitmqctl ${line}`, {...dry, RMQCTL_VIA}, '', runProcess)
+      expect(JSON.parse(stdout).words).toContain('--dry-run')
+      const preview = await run(`${line} --no-dry-run`, {...dry, RMQCTL_VIA}, '', runProcess)
+      expect(preview.stdout).toBe(`${RMQCTL_VIA} rabbitmqctl ${line.replace(' --via-always', '')}\n`)
     },
   )
 
@@ -127,10 +130,6 @@ describe('the variable of each global option', () => {
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain(
       `Command line only: ${absent.map((name) => `--${name}`).join(', ')},`,
     )
-  })
-
-  it('RMQCTL_PRINT_CURL does not let a change through', async () => {
-    expect(await run('purge_queue q', {RMQCTL_PRINT_CURL: '1'})).toMatchObject({exitCode: 78, requests: []})
   })
 
   it('RMQCTL_VHOST counts with several profiles', async () => {

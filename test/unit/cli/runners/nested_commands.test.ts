@@ -30,8 +30,7 @@ describe('removing messages while output is buffered', () => {
   })
 
   it.each([
-    ['explain get_messages q --remove', 0],
-    ['get_messages q --remove --print-curl', 0],
+    ['get_messages q --remove --dry-run', 0],
     ['await get_messages q --remove', 64],
     ['get_messages q --remove --watch', 64],
   ])('%s removes nothing', async (line, exitCode) => {
@@ -73,7 +72,7 @@ describe('buffered output', () => {
 })
 
 describe('the lines of a batch', () => {
-  it.each(['explain batch -', 'batch - --print-curl'])('change nothing under %s', async (line) => {
+  it.each(['--dry-run batch -', 'batch - --dry-run'])('change nothing under %s', async (line) => {
     const {env} = await startStubBroker()
     const before = readFileSync(env.RMQCTL_CONFIG, 'utf8')
     expect(await runProcess(line.split(' '), {env, stdin: 'config remove eu'})).toMatchObject({exitCode: 0})
@@ -89,13 +88,10 @@ describe('the lines of a batch', () => {
 })
 
 describe('several profiles, where only one is supported', () => {
-  it.each(['await list_vhosts', 'explain purge_queue q', '--script-name rabbitmqctl purge_queue q'])(
-    'are refused by %s',
-    async (line) => {
-      const {env, requests} = await startStubBroker()
-      const {exitCode, stderr} = await runProcess([...line.split(' '), '--profile', 'eu', '--profile', 'us'], {env})
-      expect({exitCode, requests}).toEqual({exitCode: 64, requests: []})
-      expect(stderr).toContain('--profile can name only one cluster here')
-    },
-  )
+  it.each(['await list_vhosts', '--script-name rabbitmqctl purge_queue q'])('are refused by %s', async (line) => {
+    const {env, requests} = await startStubBroker()
+    const {exitCode, stderr} = await runProcess([...line.split(' '), '--profile', 'eu', '--profile', 'us'], {env})
+    expect({exitCode, requests}).toEqual({exitCode: 64, requests: []})
+    expect(stderr).toContain('--profile can name only one cluster here')
+  })
 })

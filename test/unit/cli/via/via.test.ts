@@ -15,9 +15,23 @@ const tell = writeRecorder(folder)
 
 async function given(words: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<RecordedInvocation> {
   const {stdout, stderr, exitCode} = await runVia(words, {RMQCTL_VIA: tell, ...env}, stdin)
-  expect({stderr, exitCode}).toEqual({stderr: words.includes('--dry-run') ? dryRunMessage : '', exitCode: 0})
+  expect({stderr, exitCode}).toEqual({stderr: '', exitCode: 0})
   return JSON.parse(stdout)
 }
+
+describe.skipIf(process.platform === 'win32')('--dry-run', () => {
+  it.each([
+    ['-n rabbit@mq2 stop_app', 'stop_app --node rabbit@mq2'],
+    ['--via-always add_user alice hunter2', 'add_user alice'],
+    ['--via-always --via-secrets-in-argv add_user alice hunter2', "add_user alice '****'"],
+  ])('prints the redacted command line of %s, and does not run it', async (line, expected) => {
+    expect(await runVia(['--via', 'false', '--dry-run', ...line.split(' ')])).toEqual({
+      exitCode: 0,
+      stdout: `false rabbitmqctl ${expected}\n`,
+      stderr: dryRunMessage,
+    })
+  })
+})
 
 describe.skipIf(process.platform === 'win32')('--via passes to the node', () => {
   for (const [line, words] of [
@@ -34,7 +48,7 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
       ['rabbitmqctl', 'reset', '--longnames', '--erlang-cookie', 'a'],
     ],
     ['queues peek -p x q -- 1', ['rabbitmq-queues', 'peek', '--vhost', 'x', 'q', '1']],
-    ['shutdown --no-wait --dry-run', ['rabbitmqctl', 'shutdown', '--no-wait', '--dry-run']],
+    ['--script-name rabbitmqctl shutdown --no-wait --dry-run', ['rabbitmqctl', 'shutdown', '--no-wait', '--dry-run']],
     ['wait --pid 5', ['rabbitmqctl', 'wait', '--pid', '5']],
     ['plugins directories --offline', ['rabbitmq-plugins', 'directories', '--offline']],
     ['eval -- -x', ['rabbitmqctl', 'eval', '--', '-x']],
