@@ -1,18 +1,32 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {toDeletionError} from '../cli/base/error_texts.js'
 import {createQueueTargets} from '../cli/base/queue_targets.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {RemovalSkipped} from '../cli/base/revalidate_removal.js'
 import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {requiresZero} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
-import {AmqpError, QueueNotFound} from '../client/api/broker_errors.js'
+import {DeleteConditionFailed, DeleteConditionIgnored, QueueNotFound} from '../client/api/broker_errors.js'
 import {QueueUnavailable} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
-import {HttpError, UsageError} from '../lib/errors.js'
+import {nodeSupports} from '../client/api/versions.js'
+import {HttpError, NoSuchObject, ToolError, UsageError} from '../lib/errors.js'
 
-const conditionLabels = {'if-empty': 'if queue is empty', 'if-unused': 'if queue is unused'}
+/** Each condition in the banner, as a --where filter, as the error before 3.12.5, and as a reason to skip a queue. */
+const conditionTexts = {
+  'if-empty': {
+    banner: 'if queue is empty',
+    filter: 'messages=0',
+    error: 'Queue is not empty',
+    skipped: 'it now has messages',
+  },
+  'if-unused': {
+    banner: 'if queue is unused',
+    filter: 'consumers=0',
+    error: 'Queue is in use',
+    skipped: 'it now has a consumer',
+  },
+}
 
 export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queues.Queue> {
   static override summary = 'Delete a queue'
@@ -41,8 +55,8 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   static override defaultColumns = ['name', 'messages']
   static override wording = {one: 'queue', many: 'queues', verb: 'delete', done: 'deleted'}
 
-  protected override impliedConditions() {
-    return this.conditions.map((condition) => ({'if-empty': 'messages=0', 'if-unused': 'consumers=0'})[condition])
+  private get conditions() {
+    return (['if-empty', 'if-unused'] as const).filter((condition) => this.flags[condition])
   }
 
   protected override validate() {
@@ -51,7 +65,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   protected override banner() {
-    const conditions = this.conditions.map((condition) => conditionLabels[condition]).join(' and ')
+    const conditions = this.conditions.map((condition) => conditionTexts[condition].banner).join(' and ')
     return `Deleting queue '${this.args.queue_name}' on vhost '${this.flags.vhost}' ${conditions && `${conditions} `}...`
   }
 
@@ -65,49 +79,61 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
         this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
-      throw await toDeletionError(this.client, error)
+      throw await this.toRabbitmqctlError(error)
     }
   }
 
   private async removeNamed() {
-    const remove = (conditions: queues.DeleteCondition[]) =>
-      queues.remove(this.client, this.flags.vhost, this.args.queue_name, conditions)
-    await remove(this.conditions).catch(async (error) => {
+    const {client, flags, args} = this
+    try {
+      await queues.remove(client, flags.vhost, args.queue_name, this.conditions)
+    } catch (error) {
       // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
-      if (error instanceof QueueNotFound && this.flags['if-exists'])
-        throw await queues.explainNotFound(this.client, this.flags.vhost, this.args.queue_name)
+      if (error instanceof QueueNotFound && flags['if-exists'])
+        throw await queues.explainNotFound(client, flags.vhost, args.queue_name)
       // Only the refusals of rmqctl are overridden, not that of the broker for a quorum queue.
-      const isUnchecked =
-        error instanceof QueueUnavailable || (error instanceof AmqpError && error.subject.endsWith('by streams'))
-      if (!isUnchecked || !this.flags['allow-data-loss']) throw error
-      return remove([])
-    })
-  }
-
-  protected get targets() {
-    const {client, flags, selection} = this
-    const requiresZeroIn = (columns: RegExp) =>
-      selection?.conditions.some((condition) => columns.test(condition.column) && requiresZero(condition))
-    const checks: queues.DeleteCondition[] = [
-      ...(requiresZeroIn(/^messages(_ready)?$/) ? ['if-empty' as const] : []),
-      ...(requiresZeroIn(/^consumers$/) ? ['if-unused' as const] : []),
-    ]
-    return {
-      ...createQueueTargets(client, flags, selection),
-      remove: (queue: queues.Queue) => this.removeSelected(queue, queue.type === 'classic' ? checks : []),
+      const isUnchecked = error instanceof QueueUnavailable || error instanceof DeleteConditionIgnored
+      if (!isUnchecked || !flags['allow-data-loss']) throw error
+      await queues.remove(client, flags.vhost, args.queue_name, [])
     }
   }
 
-  private async removeSelected({name}: queues.Queue, checks: queues.DeleteCondition[]) {
-    await queues.remove(this.client, this.flags.vhost, name, checks).catch(async (error) => {
-      // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
-      if (error instanceof QueueNotFound) throw await queues.explainNotFound(this.client, this.flags.vhost, name)
-      if (!(error instanceof AmqpError) || error.code !== 'precondition_failed') throw error
-      throw new RemovalSkipped(error.subject.endsWith('in use') ? 'it now has a consumer' : 'it now has messages')
-    })
+  /** Before 3.12.5, an unmet condition is a usage error. From 4.1 on, an unknown queue has a different message. */
+  private async toRabbitmqctlError(error: unknown) {
+    if (error instanceof DeleteConditionFailed && !(await nodeSupports(this.client, 'cliAmqpErrors')))
+      return ToolError.block(conditionTexts[error.condition].error, 'usage')
+    if (error instanceof QueueNotFound && (await nodeSupports(this.client, 'cliNoSuchQueue')))
+      return new NoSuchObject('No such queue was found', 'usage', {layout: 'block'})
+    return error
   }
 
-  private get conditions() {
-    return (['if-empty', 'if-unused'] as const).filter((condition) => this.flags[condition])
+  protected override impliedConditions() {
+    return this.conditions.map((condition) => conditionTexts[condition].filter)
+  }
+
+  protected get targets() {
+    return {
+      ...createQueueTargets(this.client, this.flags, this.selection),
+      remove: (queue: queues.Queue) => this.removeSelected(queue),
+    }
+  }
+
+  /** Deletes a queue that --match or --where has selected. The broker can recheck only a classic queue. */
+  private async removeSelected({name, type}: queues.Queue) {
+    const conditions: queues.DeleteCondition[] = []
+    if (this.selectsZeroIn('messages', 'messages_ready')) conditions.push('if-empty')
+    if (this.selectsZeroIn('consumers')) conditions.push('if-unused')
+    try {
+      await queues.remove(this.client, this.flags.vhost, name, type === 'classic' ? conditions : [])
+    } catch (error) {
+      // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
+      if (error instanceof QueueNotFound) throw await queues.explainNotFound(this.client, this.flags.vhost, name)
+      if (error instanceof DeleteConditionFailed) throw new RemovalSkipped(conditionTexts[error.condition].skipped)
+      throw error
+    }
+  }
+
+  private selectsZeroIn(...columns: string[]) {
+    return this.selection?.conditions.some((condition) => columns.includes(condition.column) && requiresZero(condition))
   }
 }

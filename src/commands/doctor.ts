@@ -13,7 +13,7 @@ import {ToolError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {addHistories} from '../operations/diagnostics/activity.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
-import {type CheckResult, messageToResult} from '../operations/diagnostics/connectivity/check_results.js'
+import {type CheckResult, warningResult} from '../operations/diagnostics/connectivity/check_results.js'
 import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
 import {type Finding, isError, prependCommandFlags, runRules} from '../operations/diagnostics/finding.js'
 import {healthRules} from '../operations/diagnostics/health/index.js'
@@ -96,7 +96,10 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   private async checkConnectivity(settings: Settings): Promise<Check[]> {
     const fileFindings = await checkFilePermissions(await this.profiles({mayBeMissing: true}))
-    const checks: Check[] = fileFindings.map(({message}) => ({endpoint: '', ...messageToResult('config', message)}))
+    const checks: Check[] = fileFindings.map(({summary, detail}) => ({
+      endpoint: '',
+      ...warningResult('config', summary, detail),
+    }))
     for (const target of settings.targets) {
       const results = await checkEndpoint(this.io, target, {...settings, waitsForStatistics: false})
       checks.push(...results.map((result) => ({endpoint: toEndpoint(target), ...result})))

@@ -1,7 +1,8 @@
 import {stat} from 'node:fs/promises'
 import {isLoopback} from '../client/http/options.js'
-import {ToolError} from '../lib/errors.js'
+import {type Explanation, formatExplanation, ToolError} from '../lib/errors.js'
 import {findTrustProblem} from '../lib/file_owners.js'
+import {capitalize} from '../lib/text.js'
 import type {Context} from '../output/context.js'
 import {CredentialResolver, type UrlSource, validateToken} from './credentials.js'
 import {orderEndpoints} from './endpoint_order.js'
@@ -38,7 +39,11 @@ export interface ConfigFinding {
 /** Validates a config file without contacting a broker or running the commands that it configures. */
 export async function checkProfiles(context: Context, profiles: Profiles): Promise<ConfigFinding[]> {
   const {file, tables} = profiles
-  const findings: ConfigFinding[] = [...(await checkFilePermissions(profiles))]
+  const fileProblems = await checkFilePermissions(profiles)
+  const findings: ConfigFinding[] = fileProblems.map((each) => ({
+    status: each.status,
+    message: formatExplanation(each),
+  }))
   for (const [name, table] of tables) {
     if (isTable(table)) findings.push(...(await checkProfile(context, table, name, file)))
     else
@@ -193,19 +198,23 @@ async function checkVia(layer: SettingsLayer, {env}: Context): Promise<void> {
   checkExecutable(env, program, program, layer.source('via'))
 }
 
+type FileProblem = Pick<ConfigFinding, 'status'> & Explanation
+
 /** Checks whether other users can modify a config file or read the secrets in it. */
-export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'tables'>): Promise<ConfigFinding[]> {
+export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'tables'>): Promise<FileProblem[]> {
   const {file, tables} = profiles
   const usedKeys = [...tables.values()].filter(isTable).flatMap((table) => Object.keys(table))
   const trustProblem = await findTrustProblem(file)
   if (trustProblem) {
     const hasCommands = usedKeys.some((key) => commandKeys.has(key))
-    const reason = `${trustProblem.reason.replace(/^others/, 'Others')}${hasCommands ? ', so its commands are not run' : ''}`
-    return [{status: hasCommands ? 'failed' : 'warning', message: `${reason}: ${trustProblem.remedy}.`}]
+    const summary = `${capitalize(trustProblem.reason)}${hasCommands ? ', so its commands are not run' : ''}`
+    return [{status: hasCommands ? 'failed' : 'warning', summary, detail: `${trustProblem.remedy}.`}]
   }
   const {mode} = (process.platform !== 'win32' && (await stat(file).catch(() => undefined))) || {mode: 0}
   if ((mode & 0o044) === 0 || !usedKeys.some((key) => listSecretKeys().includes(key))) return []
-  return [{status: 'warning', message: `Other users can read ${file}, which contains secrets: run chmod 600.`}]
+  return [
+    {status: 'warning', summary: `Other users can read ${file}, which contains secrets`, detail: 'run chmod 600.'},
+  ]
 }
 
 /** Returns the result of `action`, or the error message if it throws a ToolError. */

@@ -157,9 +157,10 @@ export function validateToken(text: string): string {
 }
 
 const missingPasswordError = (username: string, origin: string) =>
-  new ConfigError(
-    `There is no password for the user ${JSON.stringify(username)} at ${origin}: use --password-file, RMQCTL_PASSWORD or a profile.`,
-  )
+  new ConfigError({
+    summary: `There is no password for the user ${JSON.stringify(username)} at ${origin}`,
+    detail: 'use --password-file, RMQCTL_PASSWORD or a profile.',
+  })
 
 function readFirstLine(file: string, source: string): string {
   let text: string

@@ -52,7 +52,10 @@ export const resolveProgram = (program: string, file: string) =>
 export function splitCommand(command: string | readonly string[], source: string): readonly string[] {
   const argv = typeof command === 'string' ? shellSplit(command) : command
   if (!argv)
-    throw new ConfigError(`${source} is run without a shell: put special characters in quotes, or run a script.`)
+    throw new ConfigError({
+      summary: `${source} is run without a shell`,
+      detail: 'put special characters in quotes, or run a script.',
+    })
   if (!argv[0]) throw new ConfigError(`${source} does not specify a program.`)
   return argv
 }

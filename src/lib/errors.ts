@@ -1,3 +1,5 @@
+import {toClause} from './text.js'
+
 /** The exit codes, named after sysexits.h where possible. No other module uses the numbers. */
 export const exitCodes = {
   success: 0,
@@ -37,12 +39,25 @@ interface ToolErrorOptions extends ErrorOptions {
   exitCode?: number
 }
 
+/** A message whose parts are also used separately. It is printed as `summary: detail`, or as `summary.` */
+export interface Explanation {
+  /** What has failed, as a clause. */
+  summary: string
+  /** The reason or the remedy, with its final punctuation. */
+  detail?: string | undefined
+}
+
+export const formatExplanation = ({summary, detail}: Explanation): string =>
+  detail === undefined ? `${summary}.` : `${summary}: ${detail}`
+
 /** An error that the user can act on. It is printed without a stack trace. Any other error is a bug. */
-export class ToolError extends Error {
+export class ToolError extends Error implements Explanation {
   override name = 'ToolError'
   readonly exit: ExitName
   readonly exitCode: number
   readonly layout: ErrorLayout
+  readonly summary: string
+  readonly detail: string | undefined
 
   /** An error that is printed on the lines below `Error:`, as most errors of rabbitmqctl are. */
   static block = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'block'})
@@ -50,8 +65,11 @@ export class ToolError extends Error {
   static bare = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'bare'})
 
   /** @param message one sentence, without secrets */
-  constructor(message: string, exit: ExitName, options: ToolErrorOptions = {}) {
-    super(message, options)
+  constructor(message: string | Explanation, exit: ExitName, options: ToolErrorOptions = {}) {
+    const isText = typeof message === 'string'
+    super(isText ? message : formatExplanation(message), options)
+    this.summary = isText ? toClause(message) : message.summary
+    this.detail = isText ? undefined : message.detail
     this.exit = exit
     this.exitCode = options.exitCode ?? exitCodes[exit]
     this.layout = options.layout ?? 'inline'
@@ -144,7 +162,7 @@ export class ConnectionRefused extends ToolError {
     advice: string,
     options: ErrorOptions,
   ) {
-    super(`${url} refused the connection: ${advice}`, 'unavailable', options)
+    super({summary: `${url} refused the connection`, detail: advice}, 'unavailable', options)
   }
 }
 
@@ -155,7 +173,7 @@ export class ConnectionRefused extends ToolError {
 export class LoginRefused extends ToolError {
   override name = 'LoginRefused'
 
-  constructor(message: string) {
+  constructor(message: string | Explanation) {
     super(message, 'noPermission')
   }
 }
@@ -185,7 +203,7 @@ export class MissingFromApi extends ToolError {
     readonly limitation: string,
     advice = '',
   ) {
-    super(`${limitation}${advice && `: ${advice}`}.`, 'unavailable')
+    super({summary: limitation, detail: advice ? `${advice}.` : undefined}, 'unavailable')
   }
 }
 
@@ -217,7 +235,7 @@ export class StatisticsDisabled extends MissingFromApi {
 export class ConfigError extends ToolError {
   override name = 'ConfigError'
 
-  constructor(message: string, options: ErrorOptions = {}) {
+  constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'config', options)
   }
 }
@@ -241,7 +259,10 @@ export class InvalidName extends ToolError {
   override name = 'InvalidName'
 
   constructor(name: string, reason = 'the server would interpret it as part of the path') {
-    super(`${JSON.stringify(name)} cannot be addressed over the management API: ${reason}.`, 'dataError')
+    super(
+      {summary: `${JSON.stringify(name)} cannot be addressed over the management API`, detail: `${reason}.`},
+      'dataError',
+    )
   }
 }
 
@@ -249,7 +270,7 @@ export class InvalidName extends ToolError {
 export class UnexpectedResponse extends ToolError {
   override name = 'UnexpectedResponse'
 
-  constructor(message: string, options: ErrorOptions = {}) {
+  constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'unavailable', options)
   }
 }
@@ -258,7 +279,7 @@ export class UnexpectedResponse extends ToolError {
 export class TooLarge extends ToolError {
   override name = 'TooLarge'
 
-  constructor(message: string, options: ErrorOptions = {}) {
+  constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'unavailable', options)
   }
 }
@@ -274,7 +295,7 @@ export class TimedOut extends ToolError {
 
   constructor(
     readonly limit: TimeoutKind,
-    message: string,
+    message: string | Explanation,
     options: ErrorOptions = {},
   ) {
     super(message, 'temporary', options)
@@ -284,6 +305,7 @@ export class TimedOut extends ToolError {
 /** A change was sent but no response arrived, so it may have taken effect. `cause` is the underlying failure. */
 export class UnknownOutcome extends ToolError {
   override name = 'UnknownOutcome'
+  override readonly summary: string
 
   /**
    * @param description a sentence that identifies the change
@@ -295,6 +317,7 @@ export class UnknownOutcome extends ToolError {
     readonly isSettled: boolean,
   ) {
     super(`${cause.message} ${description}`, cause.exit, {cause})
+    this.summary = cause.summary
   }
 
   /** Returns the first UnknownOutcome in an error's cause chain, including the error itself, or `undefined`. */
@@ -304,6 +327,9 @@ export class UnknownOutcome extends ToolError {
   }
 }
 
+/** The causes of an error response that matter outside the client. */
+export type BrokerCause = 'inequivalentArgument' | 'userExists' | 'processNotFound' | 'internalError'
+
 /** A response with an error status. The exit code depends on the status. */
 export class HttpError extends ToolError {
   override name = 'HttpError'
@@ -312,12 +338,14 @@ export class HttpError extends ToolError {
    * @param reason the decoded `reason` field of the response, or else its `error` field
    * @param message names the URL, what happened and what to do
    * @param body the JSON body of the response, with `error` and `reason` decoded
+   * @param brokerCause what `reason` means, if it is recognized
    */
   constructor(
     readonly status: number,
     readonly reason: string,
-    message: string,
+    message: string | Explanation,
     readonly body: Readonly<Record<string, unknown>> = {},
+    readonly brokerCause?: BrokerCause,
   ) {
     super(message, statusToExit(status))
   }
@@ -365,7 +393,7 @@ export abstract class BrokerError extends ToolError {
   /** @param subject the name of the affected resource, such as a user or virtual host */
   constructor(
     readonly subject: string,
-    message: string,
+    message: string | Explanation,
     exit: ExitName,
     options: ToolErrorOptions = {layout: 'block'},
   ) {

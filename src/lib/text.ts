@@ -14,3 +14,9 @@ export function formatList(items: readonly string[], maxItems = Number.POSITIVE_
   // Creating the first formatter takes 20 ms, so it is not done when the module loads.
   return new Intl.ListFormat('en-GB').format(visibleItems)
 }
+
+/** Removes the full stop of a sentence, so that it can become part of another. */
+export const toClause = (sentence: string): string => sentence.replace(/\.$/, '')
+
+/** Converts the first letter to upper case. */
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)

@@ -1,5 +1,6 @@
 import type {Readable} from 'node:stream'
 
+import {toClause} from '../lib/text.js'
 import type {Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
 import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, foldText} from './terminal.js'
@@ -181,7 +182,7 @@ export class Io {
   async #logWait<T>(describe: () => string, task: () => Promise<T>): Promise<T> {
     const startedAt = Date.now()
     const log = () => {
-      const text = escapeLineForTerminal(this.redactor.text(describe()).replace(/\.$/, '').replaceAll('\n', ' '))
+      const text = escapeLineForTerminal(toClause(this.redactor.text(describe())).replaceAll('\n', ' '))
       if (text === '' || Date.now() - (this.root.#waitLogTimes.get(text) ?? 0) < waitLogRepeatMs) return
       this.root.#waitLogTimes.set(text, Date.now())
       this.notify(`${text} (${Math.round((Date.now() - startedAt) / 1000)} s)\n`)

@@ -1,4 +1,5 @@
 import {clock} from '../lib/clock.js'
+import {toClause} from '../lib/text.js'
 import {isStdoutPiped, raiseSignal, terminationSignals} from './signals.js'
 import {escapeLineForTerminal} from './terminal.js'
 
@@ -80,7 +81,7 @@ export class ProgressLine {
   #describeOldest(activityKind: Activity['kind']): string | undefined {
     for (const [{kind, describe}, startedAt] of this.#activities) {
       const elapsedMs = clock.now() - startedAt
-      const text = kind === activityKind && elapsedMs >= delayMs[kind] ? describe().replace(/\.$/, '') : ''
+      const text = kind === activityKind && elapsedMs >= delayMs[kind] ? toClause(describe()) : ''
       if (text !== '') return `${text.replaceAll('\n', ' ')} (${Math.floor(elapsedMs / 1000)} s)`
     }
     return undefined

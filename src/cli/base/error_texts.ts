@@ -1,7 +1,4 @@
-import {AmqpError, QueueNotFound} from '../../client/api/broker_errors.js'
-import {nodeSupports} from '../../client/api/versions.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {type ExitName, NoSuchObject, ToolError} from '../../lib/errors.js'
+import {type ExitName, ToolError} from '../../lib/errors.js'
 
 interface ErrorText {
   text: string
@@ -48,17 +45,3 @@ export const superStreamErrorTexts: ErrorTexts = {
 /** The exit code differs from command to command. */
 export const missingPasswordError = (exit: ExitName) =>
   ToolError.block('Password is not provided via argument or stdin', exit)
-
-/**
- * Converts an error of delete_queue to that of rabbitmqctl. Before 3.12.5, an unmet condition is a usage error. From
- * 4.1 on, an unknown queue has a different message.
- */
-export async function toDeletionError(client: HttpClient, error: unknown): Promise<unknown> {
-  if (error instanceof QueueNotFound)
-    return (await nodeSupports(client, 'cliNoSuchQueue'))
-      ? new NoSuchObject('No such queue was found', 'usage', {layout: 'block'})
-      : error
-  if (!(error instanceof AmqpError && error.code === 'precondition_failed')) return error
-  if (await nodeSupports(client, 'cliAmqpErrors')) return error
-  return ToolError.block(error.subject.endsWith('in use') ? 'Queue is in use' : 'Queue is not empty', 'usage')
-}

@@ -61,5 +61,5 @@ export class NodeFallback {
 function describeOutage(error: unknown): string | undefined {
   if (!(error instanceof ToolError) || !isTransient(error)) return undefined
   if (HttpError.is(error, 429) || (error instanceof TimedOut && error.limit === 'deadline')) return undefined
-  return error.message.replace(/(: .*|\.)$/s, '')
+  return error.summary
 }

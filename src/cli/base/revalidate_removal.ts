@@ -2,6 +2,7 @@ import {isNotFound} from '../../client/api/broker_errors.js'
 import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
+import {toClause} from '../../lib/text.js'
 
 /** The objects that --match and --where select from, and how to remove them. */
 export interface RemovalTargets<R> {
@@ -104,5 +105,5 @@ function describeFailure(error: ToolError): string {
   if (UnknownOutcome.findInCauses(error)) return 'there was no response, so it may have taken effect'
   const httpError = [error, error.cause].find((each) => each instanceof HttpError)
   const reason = httpError?.reason || error.message
-  return reason.replace(/\.$/, '')
+  return toClause(reason)
 }

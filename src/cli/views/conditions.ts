@@ -2,6 +2,7 @@ import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {shellQuote} from '../../lib/shell_quote.js'
+import {toClause} from '../../lib/text.js'
 import {formatCell} from '../../output/cell.js'
 import {type Columns, parseColumnNames} from '../../output/columns.js'
 import {getUnitBytes} from './units.js'
@@ -77,7 +78,7 @@ function compilePattern(pattern: string): (text: string) => boolean {
   try {
     return compileBytePattern(pattern)
   } catch (error) {
-    throw error instanceof ToolError ? new UsageError(error.message.replace(/\.$/, '')) : error
+    throw error instanceof ToolError ? new UsageError(toClause(error.message)) : error
   }
 }
 

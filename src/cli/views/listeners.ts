@@ -1,5 +1,6 @@
 import type {Listener} from '../../client/api/cluster.js'
 import {atom, type Row, type Term, termMap} from '../../lib/erlang/term.js'
+import {capitalize} from '../../lib/text.js'
 
 const purposes: Readonly<Record<string, string>> = {
   amqp: 'AMQP 0-9-1 and AMQP 1.0',
@@ -37,7 +38,7 @@ export const sortListeners = (listeners: readonly Listener[]): Listener[] => {
 }
 
 /** Like `formatListener`, but capitalized, for the listeners of a single node. */
-export const formatListenerLine = (listener: Listener) => formatListener(listener).replace(/^i/, 'I')
+export const formatListenerLine = (listener: Listener) => capitalize(formatListener(listener))
 
 /** For JSON and YAML. */
 export const toListenerMap = (listener: Listener): Term => {

@@ -58,7 +58,10 @@ export class NodeNotRunning extends BrokerError {
 
   /** @param servingNode the node that serves the URL; omitted if the user may not see its name */
   constructor(node: string, url: string, servingNode = 'a node') {
-    const message = `unable to perform an operation on node '${node}': ${servingNode} responds at ${url}, and its cluster has no running node of that name.`
+    const message = {
+      summary: `unable to perform an operation on node '${node}'`,
+      detail: `${servingNode} responds at ${url}, and its cluster has no running node of that name.`,
+    }
     super(node, message, 'unavailable', {layout: 'inline'})
   }
 }
@@ -81,6 +84,9 @@ export const QueueNotFound = defineError('QueueNotFound', 'usage', () => 'Queue 
 /** Also used for policies, which are stored as runtime parameters. */
 export const ParameterNotFound = defineError('ParameterNotFound', 'unavailable', () => 'Parameter does not exist')
 
+/** No plugin provides the component of a runtime parameter. The error's subject is the broker's reason. */
+export const UnknownComponent = defineError('UnknownComponent', 'unavailable', (reason) => reason)
+
 export const FeatureFlagUnsupported = defineError(
   'FeatureFlagUnsupported',
   'usage',
@@ -91,11 +97,25 @@ export const FeatureFlagUnsupported = defineError(
 export class AmqpError extends BrokerError {
   override name = 'AmqpError'
 
+  constructor(code: 'precondition_failed' | 'not_implemented', reason: string) {
+    super(reason, `{:amqp_error, :${code}, ~c${JSON.stringify(reason)}, :none}`, 'unavailable')
+  }
+}
+
+/** A queue was not deleted, because it has messages or consumers. */
+export class DeleteConditionFailed extends AmqpError {
   constructor(
-    readonly code: 'precondition_failed' | 'not_implemented',
+    readonly condition: 'if-empty' | 'if-unused',
     reason: string,
   ) {
-    super(reason, `{:amqp_error, :${code}, ~c${JSON.stringify(reason)}, :none}`, 'unavailable')
+    super('precondition_failed', reason)
+  }
+}
+
+/** rmqctl refuses the conditional deletion of a stream, because the broker would ignore the condition. */
+export class DeleteConditionIgnored extends AmqpError {
+  constructor(reason: string) {
+    super('not_implemented', reason)
   }
 }
 
@@ -129,7 +149,7 @@ export class PluginDisabled extends ToolError {
 
   /** @param resource a plural noun, such as `shovels` */
   constructor(resource: string, plugin: string) {
-    super(`the broker does not list ${resource}: enable its plugin ${plugin}.`, 'unavailable')
+    super({summary: `the broker does not list ${resource}`, detail: `enable its plugin ${plugin}.`}, 'unavailable')
   }
 }
 

@@ -115,7 +115,7 @@ export async function setForUser(client: HttpClient, username: string, limits: L
     try {
       await client.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
     } catch (error) {
-      const failure = await combineUnknownLimitErrors(client, username, limits, toUserLimitError(error, username))
+      const failure = await combineUnknownLimitErrors(client, username, limits, error)
       if (i === 0 || !(failure instanceof ToolError)) throw failure
       const appliedNames = names.slice(0, i).join(', ')
       const remainingNames = names.slice(i).join(', ')
@@ -155,24 +155,26 @@ function toUserLimitError(error: unknown, username: string): unknown {
   return kind === 'no_such_user' ? new UserNotFound(username) : rejectionError(error.reason)
 }
 
-const unknownTermsPattern = /^Unrecognised terms \[(.*)\] in user-limits$/s
+const findUnknownTerm = (error: unknown) =>
+  HttpError.is(error, 400) ? /^Unrecognised terms \[(.*)\] in user-limits$/s.exec(error.reason)?.[1] : undefined
 
 /** rabbitmqctl reports all unknown limits in one error. To match it, each is sent in turn, which changes nothing. */
 async function combineUnknownLimitErrors(
   client: HttpClient,
   username: string,
   limits: Limits,
-  failure: unknown,
+  firstError: unknown,
 ): Promise<unknown> {
+  const failure = toUserLimitError(firstError, username)
   const names = Object.keys(limits).filter((name) => !userLimitNames.has(name))
-  if (names.length < 2 || !(failure instanceof ToolError) || !unknownTermsPattern.test(failure.message)) return failure
+  if (names.length < 2 || findUnknownTerm(firstError) === undefined) return failure
   const terms: string[] = []
   for (const name of names.sort(compareBytes)) {
     try {
       await client.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
       return failure
     } catch (error) {
-      const [, term] = (HttpError.is(error, 400) && unknownTermsPattern.exec(error.reason)) || []
+      const term = findUnknownTerm(error)
       if (term === undefined) return failure
       terms.push(term)
     }

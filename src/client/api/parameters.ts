@@ -1,7 +1,7 @@
 import {HttpError, ignoreError, TooLarge, translateStatus, UnexpectedResponse} from '../../lib/errors.js'
 import {isObject, type Json} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ignoreNotFound, ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
+import {ignoreNotFound, ParameterNotFound, rejectionError, UnknownComponent, VhostNotFound} from './broker_errors.js'
 import * as policies from './policies.js'
 import {listItemFeatures} from './required_features.js'
 import {assertSupported} from './versions.js'
@@ -72,15 +72,18 @@ export async function find(
  * Creates or replaces a runtime parameter: `PUT /api/parameters/{component}/{vhost}/{name}`.
  *
  * @throws VhostNotFound (65)
+ * @throws UnknownComponent (69)
  * @throws ToolError (69) with the broker's message if it rejects the parameter
  */
 export async function set(client: HttpClient, {vhost, component, name, value}: Parameter): Promise<void> {
   await assertSupported(client, listItemFeatures('parameters', {component, value}))
-  await client
-    .put(path`/parameters/${component}/${vhost}/${name}`, {value})
-    .catch(
-      translateStatus({400: ({reason}) => rejectionError(reason), 404: () => vhosts.explainNotFound(client, vhost)}),
-    )
+  await client.put(path`/parameters/${component}/${vhost}/${name}`, {value}).catch(
+    translateStatus({
+      400: ({reason}) =>
+        reason.includes(`component ${component} not found`) ? new UnknownComponent(reason) : rejectionError(reason),
+      404: () => vhosts.explainNotFound(client, vhost),
+    }),
+  )
 }
 
 /**

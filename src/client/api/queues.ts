@@ -3,7 +3,15 @@ import {formatList, selectPlural} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ChangeOutcome} from '../http/unknown_outcomes.js'
 import {assertWritable} from '../table_values.js'
-import {AmqpError, ignoreNotFound, QueueNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
+import {
+  AmqpError,
+  DeleteConditionFailed,
+  DeleteConditionIgnored,
+  ignoreNotFound,
+  QueueNotFound,
+  rejectionError,
+  VhostNotFound,
+} from './broker_errors.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
 import {
@@ -238,7 +246,9 @@ export async function countReady(client: HttpClient, vhost: string, name: string
  *
  * @param conditions checked before each attempt, and again by the broker
  * @throws QueueNotFound (64)
- * @throws AmqpError (69) if a condition is not met, or not supported by the queue type
+ * @throws DeleteConditionFailed (69)
+ * @throws DeleteConditionIgnored (69) for a stream with a condition
+ * @throws AmqpError (69) if the broker does not support a condition for the queue type
  * @throws QueueUnavailable (69) if the conditions cannot be checked
  */
 export async function remove(
@@ -283,10 +293,10 @@ async function assertConditions(
   if (!queue) return
   const subject = `queue '${name}' in vhost '${vhost}'`
   if (queue.type === 'stream')
-    throw new AmqpError('not_implemented', `cannot delete ${subject}. ${conditions[0]} is not supported by streams`)
+    throw new DeleteConditionIgnored(`cannot delete ${subject}. ${conditions[0]} is not supported by streams`)
   const readyCount = countOf(queue, 'messages_ready')
   if (conditions.includes('if-empty') && !hasStaleCounts(queue) && readyCount !== 'unknown' && readyCount > 0)
-    throw new AmqpError('precondition_failed', `${subject} not empty`)
+    throw new DeleteConditionFailed('if-empty', `${subject} not empty`)
 }
 
 /**
@@ -421,6 +431,7 @@ export async function listByPrefix(client: HttpClient, vhost: string, prefix: st
 function toAmqpError(error: unknown): AmqpError | undefined {
   if (!HttpError.is(error, 400)) return undefined
   const {reason} = error
-  if (/ (not empty|in use)$/.test(reason)) return new AmqpError('precondition_failed', reason)
+  if (reason.endsWith(' not empty')) return new DeleteConditionFailed('if-empty', reason)
+  if (reason.endsWith(' in use')) return new DeleteConditionFailed('if-unused', reason)
   return / not supported by [^']*$/.test(reason) ? new AmqpError('not_implemented', reason) : undefined
 }

@@ -39,6 +39,19 @@ export interface Shovel {
   forwarded?: number
 }
 
+/** Why a shovel has terminated. */
+type Termination =
+  | {cause: 'messageTooLarge'; messageBytes: number; maxBytes: number}
+  | {cause: 'connectionCrashed' | 'channelClosed' | 'other'}
+
+/** Recognizes the cause in the `reason` of a shovel. */
+export function parseTermination(reason: string): Termination {
+  const [, size, limit] = /message size (\d+) is larger than (?:configured )?max size (\d+)/.exec(reason) ?? []
+  if (limit !== undefined) return {cause: 'messageTooLarge', messageBytes: Number(size), maxBytes: Number(limit)}
+  if (/internal_error,541,.*:noproc/.test(reason)) return {cause: 'connectionCrashed'}
+  return {cause: reason.includes('noproc') ? 'channelClosed' : 'other'}
+}
+
 /**
  * Lists the shovels of all nodes: `GET /api/shovels`.
  *

@@ -28,7 +28,7 @@ export async function findBlocker(client: HttpClient, name: string | undefined):
     return isUp ? undefined : describeBooting(node)
   } catch (error) {
     if (!(error instanceof ToolError) || !isTemporary(error)) throw error
-    return `${error.message.split(': ')[0]}`
+    return error.summary
   }
 }
 

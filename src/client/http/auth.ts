@@ -30,8 +30,10 @@ function buildHeader(credentials: Credentials): string {
 /** Describes the user of a request in error messages. Contains no secrets. */
 export interface CredentialsDescription {
   name: string
-  /** Completes the sentence `… refused` after a 401 response. */
-  rejection: string
+  /** What a 401 response refuses, as a noun phrase. */
+  secret: string
+  /** What to check after a 401 response. */
+  advice: string | undefined
 }
 
 /** Describes credentials for error messages, with a hint about which setting to check. */
@@ -39,14 +41,15 @@ export function describeCredentials(credentials: Credentials): CredentialsDescri
   if ('token' in credentials) {
     return {
       name: 'the user of the token',
-      rejection: `the token (401): check that it has not expired, that the broker accepts its issuer, and that ${credentials.source} has the right one`,
+      secret: 'the token',
+      advice: `check that it has not expired, that the broker accepts its issuer, and that ${credentials.source} has the right one.`,
     }
   }
   const name = `the user ${JSON.stringify(credentials.username)}`
-  return {name, rejection: `${name} or its password (401)${formatHint(credentials)}`}
+  return {name, secret: `${name} or its password`, advice: formatHint(credentials)}
 }
 
-function formatHint({username, source}: Exclude<Credentials, {token: string}>): string {
-  if (source !== undefined) return `: check ${source}`
-  return username === 'guest' ? ': set another user with --username, RMQCTL_USERNAME or a profile' : ''
+function formatHint({username, source}: Exclude<Credentials, {token: string}>): string | undefined {
+  if (source !== undefined) return `check ${source}.`
+  return username === 'guest' ? 'set another user with --username, RMQCTL_USERNAME or a profile.' : undefined
 }

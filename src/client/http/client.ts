@@ -214,7 +214,7 @@ export class HttpClient {
   async pause(subject: string, durationMs: number): Promise<void> {
     if (this.remainingMs <= durationMs)
       throw new ToolError(
-        `waiting for ${subject} takes ${durationMs / 1000} seconds: use a longer --timeout.`,
+        {summary: `waiting for ${subject} takes ${durationMs / 1000} seconds`, detail: 'use a longer --timeout.'},
         'temporary',
       )
     await this.waitFor(subject, () => this.#failover.backOff(durationMs))
@@ -267,7 +267,10 @@ export class HttpClient {
     const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength
     if (isLarge && (await import('./response_size.js')).isTooExpensiveToParse(response.text)) {
-      throw new UnexpectedResponse(`${source} with more data than rmqctl can read: request fewer columns or one vhost.`)
+      throw new UnexpectedResponse({
+        summary: `${source} with more data than rmqctl can read`,
+        detail: 'request fewer columns or one vhost.',
+      })
     }
     try {
       const body = (await parse(response.text)) as Json

@@ -1,4 +1,4 @@
-import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
+import {ConfigError, ConnectionRefused, type Explanation, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
 import type {ConnectionLimits, HttpProxy} from './options.js'
 import {describeUnreadableStore} from './secure_context.js'
 
@@ -62,14 +62,17 @@ export function translateConnectionError(error: unknown, context: ConnectionErro
 const internalErrorCodes =
   /^(CLOSED|DESTROYED|INVALID_ARG|NOT_SUPPORTED|REQ_CONTENT_LENGTH_MISMATCH|ERR_INVALID|ERR_ASSERTION)/
 
-const unavailableError = (message: string, cause: Error) => new ToolError(message, 'unavailable', {cause})
+const unavailableError = (message: string | Explanation, cause: Error) => new ToolError(message, 'unavailable', {cause})
 const defaultPort = ({protocol}: URL) => (protocol === 'https:' ? 15671 : 15672)
 
 const describeProxy = ({url, source}: HttpProxy) => `proxy ${url.origin} of ${source}`
 
 /** Creates the error for a 407 response from a forward proxy. */
 export const proxyAuthError = (proxy: HttpProxy, options?: ErrorOptions): ConfigError =>
-  new ConfigError(`The ${describeProxy(proxy)} rejected the credentials (407): include them in the proxy URL.`, options)
+  new ConfigError(
+    {summary: `The ${describeProxy(proxy)} rejected the credentials (407)`, detail: 'include them in the proxy URL.'},
+    options,
+  )
 
 /** Returns `undefined` if the failure is in the broker behind the proxy rather than in the proxy. */
 function translateProxyError(
@@ -90,12 +93,18 @@ function translateProxyError(
   }
   if (code === 'PRX_CONN')
     return unavailableError(
-      `The ${proxyLabel} cannot be used for ${url.host}, because it closed the connection: check --proxy, HTTP_PROXY and HTTPS_PROXY.`,
+      {
+        summary: `The ${proxyLabel} cannot be used for ${url.host}, because it closed the connection`,
+        detail: 'check --proxy, HTTP_PROXY and HTTPS_PROXY.',
+      },
       cause,
     )
   if (/^(ENOTFOUND|EAI_|ECONNREFUSED|E[A-Z]+UNREACH|ECONNRESET|EPIPE|HPE_)/.test(code))
     return unavailableError(
-      `The ${proxyLabel} cannot be used for ${url.host} (${code}): check --proxy, HTTP_PROXY and HTTPS_PROXY.`,
+      {
+        summary: `The ${proxyLabel} cannot be used for ${url.host} (${code})`,
+        detail: 'check --proxy, HTTP_PROXY and HTTPS_PROXY.',
+      },
       cause,
     )
   return undefined
@@ -107,19 +116,31 @@ const stoppedHint =
 const connectionRefusedError: ErrorTranslator = ({url, label, hasRespondedBefore, proxy}, error) => {
   const hint = `is the broker running, is the rabbitmq_management plugin enabled, and is this the management port (usually ${defaultPort(url)})?`
   if (!hasRespondedBefore && !proxy) return new ConnectionRefused(label, hint, {cause: error})
-  return unavailableError(`${label} refused the connection: ${hasRespondedBefore ? stoppedHint : hint}`, error)
+  return unavailableError(
+    {summary: `${label} refused the connection`, detail: hasRespondedBefore ? stoppedHint : hint},
+    error,
+  )
 }
 
 const unknownHostError: ErrorTranslator = ({url, label}, error, code) =>
-  unavailableError(`The host ${url.hostname} of ${label} cannot be resolved (${code}): check the host name.`, error)
+  unavailableError(
+    {summary: `The host ${url.hostname} of ${label} cannot be resolved (${code})`, detail: 'check the host name.'},
+    error,
+  )
 
 const unreachableError: ErrorTranslator = ({label}, error, code) =>
-  unavailableError(`${label} cannot be reached (${code}): check the host, the network and any firewall.`, error)
+  unavailableError(
+    {summary: `${label} cannot be reached (${code})`, detail: 'check the host, the network and any firewall.'},
+    error,
+  )
 
 const connectTimeoutError: ErrorTranslator = ({label, limits}, cause) =>
   new TimedOut(
     'connect',
-    `${label} did not accept a connection within ${limits.connectMs / 1000} seconds: check the host, the port and any firewall.`,
+    {
+      summary: `${label} did not accept a connection within ${limits.connectMs / 1000} seconds`,
+      detail: 'check the host, the port and any firewall.',
+    },
     {cause},
   )
 
@@ -128,7 +149,10 @@ const idleTimeoutError: ErrorTranslator = ({label, limits}, cause) =>
 
 const tooLargeError: ErrorTranslator = ({label, limits}, cause) =>
   new TooLarge(
-    `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in one response: request fewer columns or one vhost.`,
+    {
+      summary: `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in one response`,
+      detail: 'request fewer columns or one vhost.',
+    },
     {cause},
   )
 
@@ -141,7 +165,10 @@ const connectionLostError: ErrorTranslator = ({url, label, hasRespondedBefore, h
       ? 'is this the management port (usually 15671), and does it need a client certificate (--cert and --key)?'
       : 'is this the management port (usually 15672), and does it need https://?'
   return unavailableError(
-    `${label} closed the connection without a response${detail}: ${hasRespondedBefore ? stoppedHint : hint}`,
+    {
+      summary: `${label} closed the connection without a response${detail}`,
+      detail: hasRespondedBefore ? stoppedHint : hint,
+    },
     error,
   )
 }
@@ -152,24 +179,33 @@ const notHttpError: ErrorTranslator = (context, error, code) => {
   const data = error.data ?? ''
   if (data.startsWith('AMQP')) {
     return unavailableError(
-      `${label} is the AMQP port of the broker: use the management port (usually ${defaultPort(url)}).`,
+      {
+        summary: `${label} is the AMQP port of the broker`,
+        detail: `use the management port (usually ${defaultPort(url)}).`,
+      },
       error,
     )
   }
   // A TLS record header: alert (21) or handshake (22), protocol version 3.x.
   if (['\x15\x03', '\x16\x03'].some((record) => data.startsWith(record))) return tlsRequiredError(context, error, code)
   return unavailableError(
-    `${label} did not respond with HTTP: is this the management port (usually ${defaultPort(url)})?`,
+    {
+      summary: `${label} did not respond with HTTP`,
+      detail: `is this the management port (usually ${defaultPort(url)})?`,
+    },
     error,
   )
 }
 
 const tlsRequiredError: ErrorTranslator = ({label}, error) =>
-  unavailableError(`${label} requires TLS: try ${label.replace('http:', 'https:')}.`, error)
+  unavailableError({summary: `${label} requires TLS`, detail: `try ${label.replace('http:', 'https:')}.`}, error)
 
 const tlsUnsupportedError: ErrorTranslator = ({label}, error) =>
   unavailableError(
-    `${label} does not support TLS: try ${label.replace('https:', 'http:')}, or the management port for TLS (usually 15671).`,
+    {
+      summary: `${label} does not support TLS`,
+      detail: `try ${label.replace('https:', 'http:')}, or the management port for TLS (usually 15671).`,
+    },
     error,
   )
 
@@ -178,13 +214,19 @@ const tlsNegotiationError: ErrorTranslator = ({label}, error, code) =>
 
 const untrustedCertificateError: ErrorTranslator = ({label}, cause, code) =>
   new ConfigError(
-    `The certificate of ${label} is not trusted (${code}): specify its CA with --cacert, or skip verification with --insecure${describeUnreadableStore()}.`,
+    {
+      summary: `The certificate of ${label} is not trusted (${code})`,
+      detail: `specify its CA with --cacert, or skip verification with --insecure${describeUnreadableStore()}.`,
+    },
     {cause},
   )
 
 const certificateValidityError: ErrorTranslator = ({label}, cause, code) =>
   new ConfigError(
-    `The certificate of ${label} ${code === 'CERT_HAS_EXPIRED' ? 'has expired' : 'is not valid yet'}: renew it, or check the clock of this host.`,
+    {
+      summary: `The certificate of ${label} ${code === 'CERT_HAS_EXPIRED' ? 'has expired' : 'is not valid yet'}`,
+      detail: 'renew it, or check the clock of this host.',
+    },
     {cause},
   )
 
@@ -194,15 +236,21 @@ const revokedCertificateError: ErrorTranslator = ({label}, cause) =>
 const hostnameMismatchError: ErrorTranslator = ({url, label}, error) => {
   const names = error.cert?.subjectaltname || `CN:${error.cert?.subject?.CN ?? 'none'}`
   return new ConfigError(
-    `The certificate of ${label} is not for ${error.host ?? url.hostname} but for ${names}: connect to one of those names.`,
+    {
+      summary: `The certificate of ${label} is not for ${error.host ?? url.hostname} but for ${names}`,
+      detail: 'connect to one of those names.',
+    },
     {cause: error},
   )
 }
 
 const clientCertificateError: ErrorTranslator = ({label}, cause, code) =>
-  new ConfigError(`${label} requires a trusted client certificate (${code}): specify one with --cert and --key.`, {
-    cause,
-  })
+  new ConfigError(
+    {summary: `${label} requires a trusted client certificate (${code})`, detail: 'specify one with --cert and --key.'},
+    {
+      cause,
+    },
+  )
 
 /** Error codes for an oversized response: undici's for the received size, and zlib's for the decompressed size. */
 export const tooLargeCodes = /^(RES_EXCEEDED_MAX_SIZE|ERR_BUFFER_TOO_LARGE)$/

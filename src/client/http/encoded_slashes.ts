@@ -61,17 +61,18 @@ export async function diagnoseProbeFailure(
 
 /** Creates the error for a reverse proxy that rejects paths with an encoded slash. */
 export const blockedPathError = (label: string, {path}: Probe, {status}: HttpResponse): ConfigError =>
-  new ConfigError(
-    `${label} returned ${status} for GET ${path}, so paths with an encoded slash do not reach the broker, and nothing in the ` +
-      'virtual host "/" can be read: configure the reverse proxy to forward all paths under /api, or use a URL that reaches ' +
-      'the broker directly.',
-  )
+  new ConfigError({
+    summary: `${label} returned ${status} for GET ${path}, so paths with an encoded slash do not reach the broker, and nothing in the virtual host "/" can be read`,
+    detail:
+      'configure the reverse proxy to forward all paths under /api, or use a URL that reaches the broker directly.',
+  })
 
 /** Creates the error for a reverse proxy that decodes or merges encoded slashes. */
 export const alteredPathError = (label: string): ConfigError =>
-  new ConfigError(
-    `the reverse proxy at ${label} alters encoded slashes in paths, so nothing in the virtual host "/" and no name with a slash ` +
-      'can be reached: configure it to leave paths unchanged (nginx: proxy_pass without a path after the port; ' +
+  new ConfigError({
+    summary: `the reverse proxy at ${label} alters encoded slashes in paths, so nothing in the virtual host "/" and no name with a slash can be reached`,
+    detail:
+      'configure it to leave paths unchanged (nginx: proxy_pass without a path after the port; ' +
       'Apache: AllowEncodedSlashes NoDecode, and nocanon on ProxyPass; others: neither decode nor merge slashes), ' +
       'or use a URL that reaches the broker directly.',
-  )
+  })

@@ -280,9 +280,9 @@ function allFailedError(request: HttpRequest, failures: Failures): ToolError {
   const errors = [...failures.values()].map(
     ({response, error}) => (response ? toResponseError(request, response) : error) as ToolError,
   )
-  const summaries = errors.map(({message}) => message.replace(/(: .*|\.)$/, ''))
+  const summaries = errors.map(({summary}) => summary)
   const exit = errors.some(isTimeoutOrRateLimit) ? 'temporary' : 'unavailable'
-  return new ToolError(`All endpoints failed: ${summaries.join('; ')}.`, exit, {
+  return new ToolError({summary: 'All endpoints failed', detail: `${summaries.join('; ')}.`}, exit, {
     cause: errors.at(-1),
   })
 }

@@ -1,5 +1,5 @@
 import {clock} from '../../lib/clock.js'
-import {isTransient, LoginRefused} from '../../lib/errors.js'
+import {type Explanation, isTransient, LoginRefused} from '../../lib/errors.js'
 import type {Credentials} from './auth.js'
 import {describeFailedLogin, isFailedLogin, type RequestAttempt} from './response.js'
 
@@ -130,7 +130,7 @@ export class Login {
   }
 
   /** Decides with at most one login whether a refusal is final. */
-  async #recover(probe: Send, message: string): Promise<void> {
+  async #recover(probe: Send, message: Explanation): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)
     if (hasWorked) await clock.sleep(confirmationDelayMs)
     if (this.isRenewable) await this.#renew().catch((error) => this.#failRenewal(error))

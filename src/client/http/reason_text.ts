@@ -1,3 +1,5 @@
+import type {BrokerCause} from '../../lib/errors.js'
+
 /**
  * Decodes the `reason` or `error` field of an error response. Up to 3.x, RabbitMQ HTML-escapes `<`, `>` and `&`. Erlang
  * strings nested in a term arrive as arrays of bytes, which are converted to strings:
@@ -43,3 +45,15 @@ function decodeCharlist(codes: readonly number[]): string {
   const text = bytes.toString('utf8')
   return text.includes('\ufffd') ? bytes.toString('latin1') : text
 }
+
+/** The first match wins: a missing process is also reported as an internal error (541). */
+const causePatterns: ReadonlyArray<readonly [BrokerCause, RegExp]> = [
+  ['inequivalentArgument', /inequivalent arg/],
+  ['userExists', /user_already_exists/],
+  ['processNotFound', /noproc/],
+  ['internalError', /(^|: )541 /],
+]
+
+/** Recognizes the cause in the reason of an error response. */
+export const parseCause = (reason: string): BrokerCause | undefined =>
+  causePatterns.find(([, pattern]) => pattern.test(reason))?.[0]

@@ -1,7 +1,8 @@
-import {HttpError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
+import {type Explanation, HttpError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
 import {isTooDeep, smallJsonLength} from '../../lib/json.js'
+import {toClause} from '../../lib/text.js'
 import type {CredentialsDescription} from './auth.js'
-import {decodeReason, formatReason} from './reason_text.js'
+import {decodeReason, formatReason, parseCause} from './reason_text.js'
 
 /** A complete, decoded response from the broker or from a proxy in front of it. */
 export interface HttpResponse {
@@ -52,7 +53,7 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
   if (status < 400) return redirectError(request, response)
   const body = readErrorBody(response)
   if (status === 400 && !body && /https/i.test(response.text) && /http request/i.test(response.text)) {
-    return new ToolError(`${label} requires TLS: try https:// instead.`, 'unavailable')
+    return new ToolError({summary: `${label} requires TLS`, detail: 'try https:// instead.'}, 'unavailable')
   }
   // RabbitMQ returns 404 for these paths only if the path prefix is wrong. All its other 404 responses have a JSON
   // body.
@@ -62,7 +63,7 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
   const reason = body ? formatReason(body.reason ?? body.error) : ''
   if (status === 400 && reason.startsWith('Stats in management UI are disabled'))
     return new StatisticsDisabled(describeResource(path))
-  return new HttpError(status, reason, describeError(request, response, reason), body)
+  return new HttpError(status, reason, describeError(request, response, reason), body, parseCause(reason))
 }
 
 const alwaysPresentPaths =
@@ -105,20 +106,28 @@ export function isFailedLogin(response: HttpResponse): boolean {
     : failedLoginPattern.test(formatReason(reason))
 }
 
-/** Returns a sentence that names the URL, the user and the setting to check. */
-export const describeFailedLogin = ({label, identity}: Pick<HttpResponse, 'label' | 'identity'>): string =>
-  `${label} refused ${identity.rejection}.`
+/** Names the URL, the user and the setting to check. */
+export const describeFailedLogin = ({label, identity}: Pick<HttpResponse, 'label' | 'identity'>): Explanation => ({
+  summary: `${label} refused ${identity.secret} (401)`,
+  detail: identity.advice,
+})
 
 /** Creates the error (69) for a path that a reverse proxy blocks although it forwards others. */
 export const proxyBlockedError = ({method, path}: RequestLine, {label, status}: HttpResponse): ToolError =>
   new ToolError(
-    `${label} returned ${status} for ${method} ${path}, and the response did not come from RabbitMQ: configure the reverse proxy to forward all paths under /api.`,
+    {
+      summary: `${label} returned ${status} for ${method} ${path}, and the response did not come from RabbitMQ`,
+      detail: 'configure the reverse proxy to forward all paths under /api.',
+    },
     'unavailable',
   )
 
 function notManagementApiError(label: string, symptom: string): ToolError {
   return new ToolError(
-    `${label} ${symptom}, so it is not a management API: check the port (usually 15672, with TLS 15671) and the path prefix.`,
+    {
+      summary: `${label} ${symptom}, so it is not a management API`,
+      detail: 'check the port (usually 15672, with TLS 15671) and the path prefix.',
+    },
     'unavailable',
   )
 }
@@ -128,7 +137,10 @@ function redirectError({method, path}: RequestLine, {url, label, status, header}
   const location = header('location')
   const target = URL.canParse(location, url) ? new URL(location, url).origin : 'nowhere'
   return new ToolError(
-    `${label} redirected ${method} ${path} to ${target} (${status}), which is not followed: use the URL of the management API itself.`,
+    {
+      summary: `${label} redirected ${method} ${path} to ${target} (${status}), which is not followed`,
+      detail: 'use the URL of the management API itself.',
+    },
     'unavailable',
   )
 }
@@ -157,25 +169,32 @@ function parseObject({text}: HttpResponse): object | undefined {
   }
 }
 
-function describeError({method, path}: RequestLine, {label, identity, status}: HttpResponse, reason: string): string {
+function describeError(
+  {method, path}: RequestLine,
+  {label, identity, status}: HttpResponse,
+  reason: string,
+): Explanation {
   const reasonLine = toOneLine(reason)
   if (status === 401 && (reasonLine === '' || failedLoginPattern.test(reasonLine))) {
     return describeFailedLogin({label, identity})
   }
   if (status === 401 && /^Not management user$/i.test(reasonLine)) {
-    return `${label} refused ${identity.name}, which has no tag (401): add the tag management, monitoring or administrator with set_user_tags.`
+    return {
+      summary: `${label} refused ${identity.name}, which has no tag (401)`,
+      detail: 'add the tag management, monitoring or administrator with set_user_tags.',
+    }
   }
-  const detail = reasonLine && `: ${reasonLine.replace(/\.$/, '')}`
+  const detail = reasonLine ? `${toClause(reasonLine)}.` : undefined
   if (status === 401 || status === 403) {
-    return `${label} does not let ${identity.name} ${method} ${path} (${status})${detail}.`
+    return {summary: `${label} does not let ${identity.name} ${method} ${path} (${status})`, detail}
   }
-  return `${label} returned ${status} for ${method} ${path}${detail || suggestCause(status)}.`
+  return {summary: `${label} returned ${status} for ${method} ${path}`, detail: detail ?? suggestCause(status)}
 }
 
-/** Returns a hint for a response that has no reason, or ''. */
-function suggestCause(status: number): string {
-  if (status === 405) return ': this RabbitMQ version may not support it'
-  return status >= 500 ? ': see its log' : ''
+/** Returns a hint for a response that has no reason. */
+function suggestCause(status: number): string | undefined {
+  if (status === 405) return 'this RabbitMQ version may not support it.'
+  return status >= 500 ? 'see its log.' : undefined
 }
 
 /** Replaces newlines and terminal control characters with spaces. */

@@ -67,7 +67,10 @@ const typeDescriptions: Record<FieldType, string> = {
 }
 
 const shapeError = (source: ResponseSource, subject: string, actual: unknown, expected: string) =>
-  new UnexpectedResponse(`${source} with unexpected JSON: ${subject} is ${describeType(actual)}, not ${expected}.`)
+  new UnexpectedResponse({
+    summary: `${source} with unexpected JSON`,
+    detail: `${subject} is ${describeType(actual)}, not ${expected}.`,
+  })
 
 function describeType(value: unknown): string {
   if (value === undefined) return 'missing'

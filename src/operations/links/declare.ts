@@ -1,4 +1,5 @@
 import {unescape as percentDecode} from 'node:querystring'
+import {UnknownComponent} from '../../client/api/broker_errors.js'
 import * as parameters from '../../client/api/parameters.js'
 import type {RequiredPlugin} from '../../client/api/plugins.js'
 import {listItemFeatures} from '../../client/api/required_features.js'
@@ -96,9 +97,9 @@ function describeDifference({path, from, to}: Difference): string {
   return key.endsWith('uri') ? `${key} differs` : `${key} is ${format(from)} and not ${format(to)}`
 }
 
-function explainRejection({component, plugin}: LinkKind, link: Link, error: ToolError): ToolError {
+function explainRejection({plugin}: LinkKind, link: Link, error: ToolError): ToolError {
   // The preflight does not see the plugins of the broker with every user tag.
-  if (error.message.includes(`component ${component} not found`))
+  if (error instanceof UnknownComponent)
     return new ToolError(`a plugin is missing: run rabbitmq-plugins enable ${plugin} on every node.`, 'unavailable')
   const redactor = new Redactor()
   for (const {text} of findSecrets({parameters: [{...link}]})) {

@@ -1,5 +1,6 @@
 import {findListeners} from '../../client/api/cluster.js'
 import * as environment from '../../client/api/environment.js'
+import {parseTermination} from '../../client/api/shovels.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {exchange} from '../definitions/kinds/index.js'
@@ -49,10 +50,10 @@ export async function listLimitations(
  * @param destination the cluster that the shovel publishes to
  */
 export async function explainShovelFailure(destination: HttpClient, reason: string): Promise<string> {
-  const [, size, limit] = /message size (\d+) is larger than (?:configured )?max size (\d+)/.exec(reason) ?? []
-  if (limit !== undefined)
-    return `a message of ${size} bytes exceeds the max_message_size of ${formatLimit(Number(limit))} of the destination`
-  if (!reason.includes('noproc')) return reason
+  const termination = parseTermination(reason)
+  if (termination.cause === 'messageTooLarge')
+    return `a message of ${termination.messageBytes} bytes exceeds the max_message_size of ${formatLimit(termination.maxBytes)} of the destination`
+  if (termination.cause === 'other') return reason
   const configuredLimit = formatLimit(await fetchMaxMessageBytes(destination))
   return `the destination has closed the channel, for example because a message exceeds its max_message_size of ${configuredLimit}`
 }

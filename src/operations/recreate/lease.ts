@@ -123,7 +123,7 @@ export class Lease {
       await queues.declare(client, this.ref.vhost, this.#queueName, declaration)
       return true
     } catch (error) {
-      if (HttpError.is(error, 400) && error.reason.includes('inequivalent')) return false
+      if (HttpError.is(error, 400) && error.brokerCause === 'inequivalentArgument') return false
       throw error
     }
   }

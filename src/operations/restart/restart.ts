@@ -3,6 +3,7 @@ import * as leaders from '../../client/api/leaders.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
+import {toClause} from '../../lib/text.js'
 import type {Io} from '../../output/io.js'
 import {type CurrentNode, RestartJournal, RivalRun} from './journal.js'
 import type {NodeCommand} from './node_commands.js'
@@ -62,7 +63,7 @@ export class RestartRun {
       node = undefined
       await this.#finish()
     } catch (error) {
-      result.failure = (error as Error).message.replace(/\.$/, '')
+      result.failure = toClause((error as Error).message)
       if (node) await this.#abandon(node, result.failure)
       if (!(error instanceof ToolError)) throw error
     } finally {
@@ -185,7 +186,7 @@ export class RestartRun {
     const {failure, hasBegun} = this.#result
     await this.#journal.close({keepsProgress: failure !== undefined && hasBegun}).catch((error) => {
       if (!(error instanceof ToolError)) throw error
-      this.#result.failure ??= `the global parameter ${this.#journal.name} could not be deleted: ${error.message.replace(/\.$/, '')}`
+      this.#result.failure ??= `the global parameter ${this.#journal.name} could not be deleted: ${toClause(error.message)}`
     })
   }
 }

@@ -107,5 +107,5 @@ export class Waiter {
 function toBlocker(error: unknown): string[] {
   const isFinal = [StepFailed, RivalRun, InvalidName, LoginRefused].some((errorClass) => error instanceof errorClass)
   if (isFinal || !(error instanceof ToolError)) throw error
-  return [`the management API failed (${error.message.split(/: |\.$/, 1)[0]})`]
+  return [`the management API failed (${error.summary})`]
 }

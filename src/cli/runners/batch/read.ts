@@ -1,4 +1,5 @@
 import {ToolError} from '../../../lib/errors.js'
+import {toClause} from '../../../lib/text.js'
 import {readTextFileSync} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
 import type {Io} from '../../../output/io.js'
@@ -34,9 +35,7 @@ export async function prepareJobs(text: string, batch: BatchContext): Promise<Ba
 function formatInvalidLines(invalid: readonly InvalidLine[]): string {
   const sorted = invalid.toSorted((a, b) => a.number - b.number)
   const toOneLine = (text: string) => text.trim().replace(/\s*\n\s*/g, ' ')
-  const messages = sorted
-    .slice(0, 20)
-    .map(({number, message}) => `line ${number}: ${toOneLine(message).replace(/\.$/, '')}`)
+  const messages = sorted.slice(0, 20).map(({number, message}) => `line ${number}: ${toClause(toOneLine(message))}`)
   if (sorted.length > messages.length) messages.push(`and ${sorted.length - messages.length} more lines`)
   return `${messages.join('; ')}.`
 }

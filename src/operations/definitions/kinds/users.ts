@@ -6,6 +6,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {findUserNameError} from '../../../client/http/fixed_routes.js'
 import {HttpError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
+import {toClause} from '../../../lib/text.js'
 import type {Kind} from './kind.js'
 import {itemSchema} from './kind.js'
 import {toMap} from './values.js'
@@ -55,7 +56,10 @@ export const user: Kind = {
     const limitsByUser = new Map(userLimits.map(({user, limits}) => [user, limits]))
     return liveUsers.map((liveUser) => user.normalize({...liveUser, limits: limitsByUser.get(liveUser.name) ?? {}}))
   },
-  findObjection: ({name}) => findUserNameError(String(name))?.message.replace(/\.$/, ''),
+  findObjection({name}) {
+    const error = findUserNameError(String(name))
+    return error && toClause(error.message)
+  },
   isExemptFromPrune: ({tags}) => Array.isArray(tags) && tags.includes('protected'),
   async create(client, item) {
     const name = String(item.name)
@@ -63,7 +67,7 @@ export const user: Kind = {
     const put = () => users.put(client, name, toPasswordFields({password_hash: '', ...item}), tags.join(','))
     // The broker rejects a user that another request is creating at the same moment. A second PUT updates it.
     await put().catch((error) =>
-      HttpError.is(error, 400) && /user_already_exists/.test(error.reason) ? put() : Promise.reject(error),
+      HttpError.is(error, 400) && error.brokerCause === 'userExists' ? put() : Promise.reject(error),
     )
     await putLimits(client, name, toMap(item.limits), {})
   },

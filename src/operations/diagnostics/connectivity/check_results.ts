@@ -42,14 +42,9 @@ export const warningResult = createFactory('warning')
 /** Creates the result of a check that failed. */
 export const failedResult = createFactory('failed')
 
-/** Converts a message of the form `problem: suggested action` to a result, by default a warning. */
-export function messageToResult(check: CheckName, message: string, createResult = warningResult): CheckResult {
-  const [, detail = message, advice = ''] = /^(.*?): (.*)$/s.exec(message) ?? []
-  return createResult(check, detail, advice)
-}
-
 /** Converts a `ToolError` to a failed result. Rethrows any other error. */
 export function errorToResult(check: CheckName, error: unknown): CheckResult {
   if (!(error instanceof ToolError)) throw error
-  return {...messageToResult(check, error.message, failedResult), ...(isAccessDenied(error) && {isAccessDenied: true})}
+  const result = error.detail ? failedResult(check, error.summary, error.detail) : failedResult(check, error.message)
+  return {...result, ...(isAccessDenied(error) && {isAccessDenied: true})}
 }

@@ -127,7 +127,7 @@ export async function waitForShovel(
     if (pollResult instanceof ToolError) {
       outcome.wasDisrupted = true
       downSince ??= clock.now()
-      outage = pollResult.message.replace(/(: .*|\.)$/s, '')
+      outage = pollResult.summary
       if (chunk.signal?.aborted || clock.now() - downSince > outageTimeoutMs)
         throw moveInProgressError(pollResult, shovel)
     } else {
@@ -218,12 +218,15 @@ async function removeIdleShovel(
   shovel: ResourceRef,
   depth: QueueDepth,
 ): Promise<Partial<ShovelOutcome>> {
-  const reason = await fetchReasonSuffix(client, shovel)
+  const reason = await fetchReason(client, shovel)
   await removeShovel(client, shovel)
   if (depth.messages_ready === 0) return {isStarved: true}
   // A rare crash of the shovel's connection (seen on 3.10.8). It may have published messages without acknowledging them.
-  if (/internal_error,541,.*:noproc/.test(reason)) return {wasDisrupted: true}
-  throw new IdleShovelError(`the shovel is not moving messages out of '${source.name}'${reason}.`, 'unavailable')
+  if (shovels.parseTermination(reason).cause === 'connectionCrashed') return {wasDisrupted: true}
+  throw new IdleShovelError(
+    `the shovel is not moving messages out of '${source.name}'${reason && `: ${reason}`}.`,
+    'unavailable',
+  )
 }
 
 function moveInProgressError(cause: ToolError, {vhost, name}: ResourceRef): MoveInProgressError {
@@ -247,9 +250,8 @@ export async function removeShovel(client: HttpClient, {vhost, name}: ResourceRe
   await ignoreNotFound(shovels.remove(client, vhost, name))
 }
 
-/** Returns the reason in the shovel's status as `: reason`, or an empty string if there is none. */
-async function fetchReasonSuffix(client: HttpClient, {vhost, name}: ResourceRef): Promise<string> {
+/** Returns the reason in the shovel's status, or an empty string if there is none. */
+async function fetchReason(client: HttpClient, {vhost, name}: ResourceRef): Promise<string> {
   const statuses = await shovels.list(client).catch(() => [])
-  const reason = statuses.find((status) => status.name === name && status.vhost === vhost)?.reason
-  return reason ? `: ${reason}` : ''
+  return statuses.find((status) => status.name === name && status.vhost === vhost)?.reason ?? ''
 }

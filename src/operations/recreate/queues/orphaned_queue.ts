@@ -63,9 +63,9 @@ async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<'work
     } catch (error) {
       if (error instanceof TimedOut || error instanceof QueueUnavailable) return 'silent'
       const response = [error, (error as Error).cause].find((each) => each instanceof HttpError)
-      if (response?.reason.includes('noproc')) return 'dead'
+      if (response?.brokerCause === 'processNotFound') return 'dead'
       // The broker returns internal errors while the queue process is terminating.
-      if (response?.status === 500 || /(^|: )541 /.test(response?.reason ?? '')) return undefined
+      if (response?.status === 500 || response?.brokerCause === 'internalError') return undefined
       // For example, a queue with single active consumer rejects the get.
       if (response?.status === 400) return 'works'
       if (await queues.exists(client, queue.vhost, queue.name)) throw error
