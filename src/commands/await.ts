@@ -55,7 +55,7 @@ export default class Await extends BaseCommand<typeof Await> {
           }),
       )
       this.io.print(stdout)
-      if (stderr !== '') this.io.warn(stderr.trimEnd())
+      if (stderr !== '') this.io.warn(...stderr.trimEnd().split('\n'))
     } catch (error) {
       throw new AlreadyReported(await reportError(context, error, wrapped))
     }

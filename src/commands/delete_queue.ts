@@ -78,7 +78,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
-        this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
+        this.io.alert('Note: the management API cannot force a deletion: set --via to do so.')
       throw await this.toRabbitmqctlError(error)
     }
   }

@@ -36,7 +36,7 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
       await shovels.remove(this.client, vhost, this.args.name)
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
-        this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
+        this.io.alert('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
       const mentionsParameter = await nodeSupports(this.client, 'cliDeletesShovelParameter')
       const message = formatShovelNotFound(await this.node(), vhost, mentionsParameter)

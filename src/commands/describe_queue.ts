@@ -45,6 +45,6 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
       rows: [Object.entries(object).map(([name, value]) => [name, fromJson(value)])],
     })
     if (snapshot.hidden.length > 0)
-      this.io.warn(`\nNot checked (insufficient permissions): ${snapshot.hidden.join(', ')}.`)
+      this.io.warn('', `Not checked (insufficient permissions): ${snapshot.hidden.join(', ')}.`)
   }
 }

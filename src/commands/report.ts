@@ -68,7 +68,7 @@ export default class Report extends ApiCommand<typeof Report> {
       const text = formatOmissionWarning(part, (error as Error).message, vhost)
       if (error instanceof MissingFromApi && !(error instanceof StatisticsDisabled)) return this.io.warn(text)
       this.failedCount++
-      this.io.error(text)
+      this.io.alert(text)
     }
   }
 }

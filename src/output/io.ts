@@ -123,10 +123,17 @@ export class Io {
 
   /** Writes a message to stderr. @param usage text to append, which may have bold headings */
   error(message: string, usage = ''): void {
-    const {stderr} = this
     const redacted = this.redactor.text(message)
-    const text =
-      this.hasUntrustedInput || /^(?:Note|Warning): /.test(message) ? escapeLineForTerminal(redacted) : redacted
+    this.#writeError(this.hasUntrustedInput ? escapeLineForTerminal(redacted) : redacted, usage)
+  }
+
+  /** Writes a warning or a note to stderr in any mode. Each line is escaped, so that a name cannot forge another. */
+  alert(...lines: string[]): void {
+    this.#writeError(lines.map((line) => escapeLineForTerminal(this.redactor.text(line))).join('\n'))
+  }
+
+  #writeError(text: string, usage = ''): void {
+    const {stderr} = this
     const folded = stderr.isInteractive ? foldText(text, stderr.columns || undefined) : text
     this.flushDeferredLine()
     this.#write(
@@ -136,11 +143,11 @@ export class Io {
   }
 
   /**
-   * Writes a warning or a note to stderr. In compatibility mode it is written only to a terminal, because many scripts
+   * Like `alert`, but in compatibility mode it writes only to a terminal, because many scripts
    * treat any text on stderr as an error or as part of the result.
    */
-  warn(message: string): void {
-    if (!this.options.isCompatibilityMode || this.stderr.isTTY) this.error(message)
+  warn(...lines: string[]): void {
+    if (!this.options.isCompatibilityMode || this.stderr.isTTY) this.alert(...lines)
   }
 
   /** Like `warn`, but once for the whole process. */

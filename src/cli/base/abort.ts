@@ -54,8 +54,8 @@ export async function abortAndReport(command: ApiCommand<typeof Command>, option
   }
   const {items, unblockedUsers, errors} = await abortRuns(client, runs, context.signal)
   for (const run of runs) {
-    if (run.journal.shovels?.length) io.error(`Warning: ${describeKeptShovels(run)}.`)
-    if (run.journal.hasStoppedShovels) io.error(`Warning: ${stoppedShovelsWarning}.`)
+    if (run.journal.shovels?.length) io.alert(`Warning: ${describeKeptShovels(run)}.`)
+    if (run.journal.hasStoppedShovels) io.alert(`Warning: ${stoppedShovelsWarning}.`)
   }
   const [error] = [...errors, ...refusals]
   if (error && items.length + unblockedUsers.length === 0) throw error

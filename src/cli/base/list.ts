@@ -133,7 +133,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     if (this.collect) return this.collect(all)
     const visibleItems = await this.applySortAndLimit(all)
     const missingVhostMessage = visibleItems.length === 0 ? await this.describeMissingVhost() : undefined
-    if (missingVhostMessage !== undefined) return this.io.warn(missingVhostMessage)
+    if (missingVhostMessage !== undefined) return this.io.warn(...missingVhostMessage.split('\n'))
     if (visibleItems.length === 0) await this.explainEmptyList(fields)
     else if (missing) this.io.warn(`Warning: the management API ${missing}; the values are left empty.`)
     if (visibleItems.length === 0 && !printsRowByRow) await this.printValue([])

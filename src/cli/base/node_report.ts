@@ -2,7 +2,7 @@ import type {Command} from '@oclif/core/command'
 import type {Term} from '../../lib/erlang/term.js'
 import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
-import {formatSections, type Section} from '../../output/sections.js'
+import {type Field, formatLine, formatSections, type Line, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'
 import type {BaseCommand} from './base.js'
 
@@ -39,14 +39,26 @@ function printSections(io: Io, sections: readonly Section[]): void {
 
 /** Omits lines without a value, such as `OS: `, and lists them in one note. */
 function printInteractive(io: Io, sections: readonly Section[]): void {
-  const isEmpty = (line: string) => line.endsWith(': ')
-  const omitEmpty = (lines: readonly string[]) =>
-    lines.filter((line) => !isEmpty(line)).map((line) => line.replaceAll(': , ', ': unknown, '))
-  const missing = sections.flatMap(({lines}) => lines.filter(isEmpty)).map((line) => line.slice(0, -': '.length))
+  const omitEmpty = (lines: readonly Line[]) =>
+    lines.filter((line) => findMissingLabel(line) === undefined).map(markUnknownValues)
+  const missing = sections.flatMap(({lines}) => lines).flatMap((line) => findMissingLabel(line) ?? [])
   printSections(
     io,
     sections.map(({heading, lines}) => ({heading, lines: omitEmpty(lines)})),
   )
   if (missing.length > 0)
-    io.warn(`\nNot reported by the management API: ${missing.join(', ')}. Use --via to query the node directly.`)
+    io.warn('', `Not reported by the management API: ${missing.join(', ')}. Use --via to query the node directly.`)
 }
+
+const isUnknown = ([, value]: Field) => (value ?? '') === ''
+
+/** Returns a line up to its last label, if the value of that label is unknown. */
+function findMissingLabel(line: Line): string | undefined {
+  if (typeof line === 'string') return undefined
+  const last = line.at(-1)
+  if (!last || !isUnknown(last)) return undefined
+  return line.length > 1 ? `${formatLine(line.slice(0, -1))}, ${last[0]}` : last[0]
+}
+
+const markUnknownValues = (line: Line): Line =>
+  typeof line === 'string' ? line : line.map((field) => (isUnknown(field) ? [field[0], 'unknown'] : field))

@@ -13,5 +13,5 @@ export function checkCmdQuotes(io: Io, argv: readonly string[]): void {
   if (index === -1 || !/'.*'( |$)/s.test(args.slice(index).join(' '))) return
   const problem = `argument ${index + 1} is in single quotes, which cmd does not remove: use double quotes`
   if (!io.options.isCompatibilityMode) throw new ToolError(`${problem}. After --, single quotes are kept.`, 'usage')
-  io.error(`Warning: ${problem}.`)
+  io.alert(`Warning: ${problem}.`)
 }

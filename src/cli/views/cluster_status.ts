@@ -6,7 +6,7 @@ import {atom, atomPairs, atoms, type Term, TermMap, Tuple} from '../../lib/erlan
 import {statisticsDisabledReason} from '../../lib/errors.js'
 import {selectPlural} from '../../lib/text.js'
 import {fromJson} from '../../output/columns.js'
-import {orNone, type Section, section} from '../../output/sections.js'
+import {type Line, orNone, type Section, section} from '../../output/sections.js'
 import {formatAlarm} from './checks.js'
 import {formatListener, sortListeners, toListenerMap} from './listeners.js'
 import {toAlarmMap, toAlarmTuple, toListenerTuple, toProplist} from './report_terms.js'
@@ -51,7 +51,12 @@ export class ClusterReport {
     const nodes = this.#runningNodes
     const totalCores = nodes.reduce((sum, {processors}) => sum + Number(processors), 0)
     const tags = Object.entries(cluster_tags ?? {}).map(([name, value]) => `${name}: ${value}`)
-    const cores = nodes.map(({name, processors}) => `Node: ${name}, available CPU cores: ${processors ?? ''}`)
+    const cores = nodes.map(
+      ({name, processors}): Line => [
+        ['Node', name],
+        ['available CPU cores', processors],
+      ],
+    )
     const statuses = nodes.map(({name, maintenance}) => `Node: ${name}, status: ${maintenance}`)
     const partitions = [
       ...this.#partitions.map(([name, peers]) => `Node ${name} cannot communicate with ${peers.join(', ')}`),

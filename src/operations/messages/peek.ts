@@ -49,7 +49,7 @@ export async function withPeeks<T>(
   }
   const restore = async () => {
     if (await lastPeek?.then(() => false, mayHoldMessages))
-      io.error(
+      io.alert(
         `Warning: the policy '${temporaryPolicy.name}' may remain, because the broker may still requeue messages. Delete it later with clear_policy.`,
       )
     else await clearTemporaryPolicy(client, plan)

@@ -120,7 +120,7 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
     await deletionMarks.clear(run.client, ({vhost, name}) => vhost === journal.vhost && isTemporary(name))
   }
   await ReplacementRun.recover(client, unfinished, (run) => restoringClients(io, run, shovels, () => resume(run)))
-  if (unfinished.journal.shovels?.length) io.error(`Warning: ${describeKeptShovels(unfinished)}.`)
+  if (unfinished.journal.shovels?.length) io.alert(`Warning: ${describeKeptShovels(unfinished)}.`)
   if (failure) throw failure
 }
 
@@ -177,9 +177,9 @@ async function restoringClients<T>(
     await restoreAfterFailure().catch(ignoreError(ToolError))
     const users = formatList(journal.keptOut.map(({user}) => `user ${quoteName(user)}`))
     if (journal.keptOut.some(({limit}) => limit !== undefined))
-      io.error(`Warning: the clients of ${users} stay blocked until you run the command again, or with --abort.`)
+      io.alert(`Warning: the clients of ${users} stay blocked until you run the command again, or with --abort.`)
     else if (users) io.warn(`Note: the clients of ${users} can connect again.`)
-    if (journal.hasStoppedShovels) io.error(`Warning: ${stoppedShovelsWarning}.`)
+    if (journal.hasStoppedShovels) io.alert(`Warning: ${stoppedShovelsWarning}.`)
     throw error
   }
 }
