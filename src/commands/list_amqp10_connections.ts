@@ -42,8 +42,8 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override banner() {
-    return 'Listing AMQP 1.0 connections ...'
+  protected override listing() {
+    return {subject: 'AMQP 1.0 connections'}
   }
 
   protected override chooseColumns(requested?: string[]) {

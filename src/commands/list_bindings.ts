@@ -28,8 +28,12 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
   } satisfies Columns<Binding>
   static override key = ['source', 'destination', 'destination_type', 'routing_key', 'properties_key']
 
+  protected override listing() {
+    return {subject: 'bindings', vhost: this.flags.vhost}
+  }
+
   protected override banner() {
-    return `Listing bindings for vhost ${this.flags.vhost}...`
+    return this.isAllVhosts ? super.banner() : `Listing bindings for vhost ${this.flags.vhost}...`
   }
 
   protected override items(requiredFields: string[]) {

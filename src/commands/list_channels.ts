@@ -57,8 +57,8 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     'messages_unacknowledged',
   ]
 
-  protected override banner() {
-    return 'Listing channels ...'
+  protected override listing() {
+    return {subject: 'channels'}
   }
 
   protected override async items(requiredFields: string[]) {

@@ -23,8 +23,8 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   static override columns = amqpConnectionColumns
   static override defaultColumns = ['user', 'peer_host', 'peer_port', 'state']
 
-  protected override banner() {
-    return 'Listing connections ...'
+  protected override listing() {
+    return {subject: 'connections'}
   }
 
   protected override items(requiredFields: string[]) {

@@ -27,8 +27,12 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
 
   private readonly byQueue = new Map<string, Row[]>()
 
+  protected override listing() {
+    return {subject: 'consumers', vhost: this.flags.vhost}
+  }
+
   protected override banner() {
-    return `Listing consumers in vhost ${this.flags.vhost} ...`
+    return this.isAllVhosts ? super.banner() : `Listing consumers in vhost ${this.flags.vhost} ...`
   }
 
   protected override async items(fields: string[]) {

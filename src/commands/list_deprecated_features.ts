@@ -21,8 +21,8 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
   } satisfies Columns<Feature>
   static override defaultColumns = ['name', 'deprecation_phase', 'state']
 
-  protected override banner() {
-    return this.flags.used ? 'Listing deprecated features in use ...' : 'Listing deprecated features ...'
+  protected override listing() {
+    return {subject: this.flags.used ? 'deprecated features in use' : 'deprecated features'}
   }
 
   protected override items() {

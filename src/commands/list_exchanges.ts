@@ -16,8 +16,8 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges, exc
   static override columns = exchangeColumns
   static override defaultColumns = ['name', 'type']
 
-  protected override banner() {
-    return `Listing exchanges for vhost ${this.flags.vhost} ...`
+  protected override listing() {
+    return {subject: 'exchanges', vhost: this.flags.vhost}
   }
 
   protected override items(requiredFields: string[]) {

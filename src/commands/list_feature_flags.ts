@@ -20,8 +20,8 @@ export default class ListFeatureFlags extends ListCommand<typeof ListFeatureFlag
   } satisfies Columns<FeatureFlag>
   static override defaultColumns = ['name', 'state']
 
-  protected override banner() {
-    return 'Listing feature flags ...'
+  protected override listing() {
+    return {subject: 'feature flags'}
   }
 
   protected override items() {

@@ -20,8 +20,8 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
     ...fields<Parameter>()('value'),
   } satisfies Columns<Parameter>
 
-  protected override banner() {
-    return 'Listing global runtime parameters ...'
+  protected override listing() {
+    return {subject: 'global runtime parameters'}
   }
 
   protected override async items() {

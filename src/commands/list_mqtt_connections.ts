@@ -32,8 +32,8 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override banner() {
-    return 'Listing MQTT connections ...'
+  protected override listing() {
+    return {subject: 'MQTT connections'}
   }
 
   protected override chooseColumns(requested?: string[]) {

@@ -27,8 +27,8 @@ export default class ListNodes extends ListCommand<typeof ListNodes, Node> {
     ...displayAs('duration', fields<Node>()('uptime')),
   } satisfies Columns<Node>
 
-  protected override banner() {
-    return 'Listing nodes ...'
+  protected override listing() {
+    return {subject: 'nodes'}
   }
 
   protected override items() {

@@ -14,8 +14,8 @@ export default class ListOperatorPolicies extends ListCommand<typeof ListOperato
   static override flags = {...vhost, ...timeout}
   static override columns = policyColumns
 
-  protected override banner() {
-    return `Listing operator policy overrides for vhost "${this.flags.vhost}" ...`
+  protected override listing() {
+    return {subject: 'operator policy overrides', vhost: `"${this.flags.vhost}"`}
   }
 
   protected override async items() {

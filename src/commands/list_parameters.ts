@@ -18,8 +18,8 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
   static override columns = fields<Parameter>()('component', 'name', 'value')
   static override key = ['component', 'name']
 
-  protected override banner() {
-    return `Listing runtime parameters for vhost "${this.flags.vhost}" ...`
+  protected override listing() {
+    return {subject: 'runtime parameters', vhost: `"${this.flags.vhost}"`}
   }
 
   protected override async items() {

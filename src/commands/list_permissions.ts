@@ -15,8 +15,8 @@ export default class ListPermissions extends ListCommand<typeof ListPermissions,
   static override columns = fields<permissions.Grant>()('user', 'configure', 'write', 'read')
   static override key = 'user'
 
-  protected override banner() {
-    return `Listing permissions for vhost "${this.flags.vhost}" ...`
+  protected override listing() {
+    return {subject: 'permissions', vhost: `"${this.flags.vhost}"`}
   }
 
   protected override items() {

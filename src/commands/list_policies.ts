@@ -14,8 +14,8 @@ export default class ListPolicies extends ListCommand<typeof ListPolicies, Liste
   static override flags = {...vhost, ...timeout}
   static override columns = policyColumns
 
-  protected override banner() {
-    return `Listing policies for vhost "${this.flags.vhost}" ...`
+  protected override listing() {
+    return {subject: 'policies', vhost: `"${this.flags.vhost}"`}
   }
 
   protected override async items() {

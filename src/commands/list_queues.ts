@@ -33,8 +33,14 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
 
   private printsEmptyPolicyAsList = false
 
+  protected override listing() {
+    return {subject: 'queues', vhost: this.flags.vhost}
+  }
+
   protected override banner() {
-    return `Timeout: ${this.flags.timeout?.toFixed(1)} seconds ...\nListing queues for vhost ${this.flags.vhost} ...`
+    // The timeout line of rabbitmqctl is omitted on a terminal.
+    if (this.io.stdout.isInteractive) return super.banner()
+    return `Timeout: ${this.flags.timeout?.toFixed(1)} seconds ...\n${super.banner()}`
   }
 
   protected override async items(requiredFields: string[]) {

@@ -40,8 +40,8 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override banner() {
-    return 'Listing STOMP connections ...'
+  protected override listing() {
+    return {subject: 'STOMP connections'}
   }
 
   protected override chooseColumns(requested?: string[]) {

@@ -53,8 +53,8 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
     return names.toSpliced(names.indexOf('peer_cert_subject') + 1, 0, 'peer_cert_serial_number')
   }
 
-  protected override banner() {
-    return 'Listing stream connections ...'
+  protected override listing() {
+    return {subject: 'stream connections'}
   }
 
   protected override async items(requiredFields: string[]) {

@@ -40,8 +40,8 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override banner() {
-    return 'Listing stream consumers ...'
+  protected override listing() {
+    return {subject: 'stream consumers'}
   }
 
   protected override chooseColumns(requested?: string[]) {

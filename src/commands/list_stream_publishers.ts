@@ -47,8 +47,8 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override banner() {
-    return 'Listing stream publishers ...'
+  protected override listing() {
+    return {subject: 'stream publishers'}
   }
 
   protected override chooseColumns(requested?: string[]) {

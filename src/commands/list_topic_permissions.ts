@@ -15,8 +15,8 @@ export default class ListTopicPermissions extends ListCommand<typeof ListTopicPe
   static override columns = fields<permissions.TopicGrant>()('user', 'exchange', 'write', 'read')
   static override key = ['user', 'exchange']
 
-  protected override banner() {
-    return `Listing topic permissions for vhost "${this.flags.vhost}" ...`
+  protected override listing() {
+    return {subject: 'topic permissions', vhost: `"${this.flags.vhost}"`}
   }
 
   protected override items() {

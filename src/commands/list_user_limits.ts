@@ -29,8 +29,10 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
   static override columns = fields<Item>()('user', 'limits')
   static override key = 'user'
 
-  protected override banner() {
-    return `Listing limits for ${this.flags.global ? 'all users' : `user "${this.flags.user}"`} ...`
+  protected override listing() {
+    return this.flags.global
+      ? {subject: 'limits for all users', emptySubject: 'limits for any user'}
+      : {subject: `limits for user "${this.flags.user}"`}
   }
 
   protected override async work() {

@@ -17,8 +17,8 @@ export default class ListUserPermissions extends ListCommand<typeof ListUserPerm
   static override columns = fields<permissions.Grant>()('vhost', 'configure', 'write', 'read')
   static override key = 'vhost'
 
-  protected override banner() {
-    return `Listing permissions for user "${this.args.username}" ...`
+  protected override listing() {
+    return {subject: `permissions for user "${this.args.username}"`}
   }
 
   protected override items() {

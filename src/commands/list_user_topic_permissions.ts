@@ -26,8 +26,8 @@ export default class ListUserTopicPermissions extends ListCommand<typeof ListUse
   static override columns = fields<Grant>()('vhost', 'exchange', 'write', 'read')
   static override key = ['vhost', 'exchange']
 
-  protected override banner() {
-    return `Listing topic permissions for user "${this.args.username}" ...`
+  protected override listing() {
+    return {subject: `topic permissions for user "${this.args.username}"`}
   }
 
   protected override items() {

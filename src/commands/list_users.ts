@@ -16,8 +16,8 @@ export default class ListUsers extends ListCommand<typeof ListUsers, users.User>
   static override nameColumn = 'user'
   static override defaultColumns = ['user', 'tags']
 
-  protected override banner() {
-    return 'Listing users ...'
+  protected override listing() {
+    return {subject: 'users'}
   }
 
   protected override items(requiredFields: string[]) {

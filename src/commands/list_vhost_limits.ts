@@ -23,8 +23,10 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   static override columns = fields<Item>()('vhost', 'limits')
   static override key = 'vhost'
 
-  protected override banner() {
-    return `Listing limits for ${this.flags.global ? 'all vhosts' : `vhost "${this.flags.vhost}"`} ...`
+  protected override listing() {
+    return this.flags.global
+      ? {subject: 'limits for all vhosts', emptySubject: 'limits for any vhost'}
+      : {subject: 'limits', vhost: `"${this.flags.vhost}"`}
   }
 
   protected override async work() {

@@ -18,8 +18,8 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
   static override columns = vhostColumns
   static override defaultColumns = ['name']
 
-  protected override banner() {
-    return 'Listing vhosts ...'
+  protected override listing() {
+    return {subject: 'vhosts'}
   }
 
   protected override items(requiredFields: string[]) {

@@ -21,8 +21,8 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override banner() {
-    return 'Listing Web MQTT connections ...'
+  protected override listing() {
+    return {subject: 'Web MQTT connections'}
   }
 
   protected override chooseColumns(requested?: string[]) {

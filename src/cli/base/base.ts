@@ -183,6 +183,11 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return this.banner()
   }
 
+  /** What a terminal shows in place of a table without rows. */
+  protected emptyText(): string {
+    return 'Nothing to list.'
+  }
+
   protected printBanner(banner: string): void {
     const {stdout} = this.io
     this.io.log(stdout.isInteractive ? foldText(banner, stdout.columns || undefined) : banner)
@@ -269,9 +274,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   protected get listOptions(): AlignedListOptions {
     const {stdout, options} = this.io
-    const banner = this.isQuiet ? undefined : this.fullBanner()
+    const emptyText = this.isQuiet || this.fullBanner() === undefined ? undefined : this.emptyText()
     const {isAscii} = options
-    return {width: stdout.columns, isAscii, columns: {}, keyFields: [], hasExplicitColumns: false, banner}
+    return {width: stdout.columns, isAscii, columns: {}, keyFields: [], hasExplicitColumns: false, emptyText}
   }
 
   /** A value in the chosen format, redacted, with its newline. */

@@ -17,6 +17,15 @@ import {ApiCommand} from './api.js'
 /** For lists whose columns can be chosen: `name messages` or `name,messages`. */
 export const columnArgs = {column: Args.string({multiple: true, description: 'Columns to print, any of'})}
 
+interface Listing {
+  /** What follows `Listing`, such as `queues`. */
+  subject: string
+  /** What follows `No`, if it differs. */
+  emptySubject?: string
+  /** The virtual host, in quotes if rabbitmqctl prints them. */
+  vhost?: string
+}
+
 /** A command that prints a table. Its class names the columns and fetches the items. */
 export abstract class ListCommand<T extends typeof Command, R> extends ApiCommand<T> {
   static override effect: Effect = 'read'
@@ -86,26 +95,37 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     }
   }
 
-  protected override fullBanner() {
-    const text = super.fullBanner()
-    // The timeout line of rabbitmqctl is omitted on a terminal.
-    const banner = this.io.stdout.isInteractive ? text?.replace(/^Timeout: .*\n/, '') : text
-    return this.isAllVhosts ? banner?.replace(/ (for|in|on) vhost .*/, ' in all virtual hosts ...') : banner
+  /** Describes the list for the banner, and for the sentence that replaces an empty table. */
+  protected listing(): Listing | undefined {
+    return undefined
+  }
+
+  protected override banner(): string | undefined {
+    const listing = this.listing()
+    if (!listing) return undefined
+    const {subject, vhost} = listing
+    if (vhost === undefined) return `Listing ${subject} ...`
+    return `Listing ${subject} ${this.isAllVhosts ? 'in all virtual hosts' : `for vhost ${vhost}`} ...`
+  }
+
+  protected override emptyText(): string {
+    const listing = this.listing()
+    if (!listing) return super.emptyText()
+    const {subject, emptySubject = subject, vhost = this.vhostColumn && this.explicitVhost} = listing
+    const clause = `No ${this.selection ? 'matching ' : ''}${emptySubject}`
+    if (vhost === undefined) return `${clause}.`
+    return `${clause} in ${this.isAllVhosts ? 'any virtual host' : `vhost ${vhost}`}.`
   }
 
   protected override get listOptions() {
     const options = super.listOptions
-    const withVhost = this.vhostColumn
-      ? options.banner?.replace(/ ?\.{3}$/, ` in vhost ${this.explicitVhost} ...`)
-      : options.banner
-    const banner = this.selection ? withVhost?.replace(/^Listing /m, 'Listing matching ') : withVhost
     return {
       ...options,
       columns: this.columns,
       keyFields: [this.statics.key].flat(),
       hasExplicitColumns: this.requestedColumns !== undefined,
       hint: this.hint,
-      banner: this.listFlags.limit === 0 ? undefined : banner,
+      emptyText: this.listFlags.limit === 0 ? undefined : options.emptyText,
     }
   }
 
@@ -233,7 +253,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
 
   /** An empty list may be misleading, since the API omits items that the user has no access to. */
   private async explainEmptyList(fields: string[]): Promise<void> {
-    const isInteractive = this.formatterName === 'aligned' && this.listOptions.banner !== undefined
+    const isInteractive = this.formatterName === 'aligned' && this.listOptions.emptyText !== undefined
     this.hint = isInteractive ? await this.findHint(fields) : undefined
     if (this.hint !== undefined) return
     const user = await session.whoami(this.client)

@@ -13,6 +13,10 @@ export default class List extends ConfigCommand<typeof List> {
     return 'Listing profiles ...'
   }
 
+  protected override emptyText() {
+    return 'No profiles.'
+  }
+
   protected override async work() {
     const profiles = await this.profiles({
       mayBeMissing: this.flags.config === undefined && !this.context.env.RMQCTL_CONFIG,

@@ -17,8 +17,8 @@ export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListC
   static override columns = mirroringPolicyColumns
   static override key = ['vhost', 'name']
 
-  protected override banner() {
-    return 'Listing operator policies with classic queue mirroring ...'
+  protected override listing() {
+    return {subject: 'operator policies with classic queue mirroring'}
   }
 
   protected override items() {

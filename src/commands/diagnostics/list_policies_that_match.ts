@@ -34,6 +34,10 @@ export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPolicie
     return `Listing policies that match ${this.flags['object-type']} '${this.args.name}' in vhost '${this.flags.vhost}' ...`
   }
 
+  protected override emptyText() {
+    return `No policies that match ${this.flags['object-type']} '${this.args.name}' in vhost '${this.flags.vhost}'.`
+  }
+
   protected override async work() {
     const policies = await this.policies().catch(ignoreError(QueueNotFound))
     if (!policies) {

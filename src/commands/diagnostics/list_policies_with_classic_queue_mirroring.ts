@@ -17,8 +17,8 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   static override columns = mirroringPolicyColumns
   static override key = ['vhost', 'name']
 
-  protected override banner() {
-    return 'Listing policies with classic queue mirroring ...'
+  protected override listing() {
+    return {subject: 'policies with classic queue mirroring'}
   }
 
   protected override items() {

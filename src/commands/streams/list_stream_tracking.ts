@@ -36,6 +36,10 @@ export default class ListStreamTracking extends ApiCommand<typeof ListStreamTrac
     return `Listing tracking information for stream ${this.args.stream} ...`
   }
 
+  protected override emptyText() {
+    return `No tracking information for stream ${this.args.stream}.`
+  }
+
   protected override async work() {
     const type = types.find((each) => this.flags[each]) ?? 'all'
     const {offsets, writers} = await streams.getTracking(this.client, this.flags.vhost, this.args.stream, type)

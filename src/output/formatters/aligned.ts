@@ -36,13 +36,9 @@ export function formatRows(source: Iterable<Row>, options: FormatOptions): strin
   return formatBlocks(allColumns, tableRows.length, options)
 }
 
-/** Derives a message such as `No queues in vhost orders.` from the banner `Listing queues for vhost orders ...`. */
 function formatEmptyList({list, terminal}: FormatOptions): string {
-  if (list?.banner === undefined) return ''
-  const [, subject] = /^Listing (.+?) ?\.{3}$/m.exec(list.banner) ?? []
-  if (subject === undefined) return 'Nothing to list.\n'
-  const sentence = `No ${subject.replace(' for vhost ', ' in vhost ').replace(/ (in|for) all (.+)s$/, ' $1 any $2')}.`
-  const text = list.hint === undefined ? sentence : `${sentence} ${list.hint}`
+  if (list?.emptyText === undefined) return ''
+  const text = list.hint === undefined ? list.emptyText : `${list.emptyText} ${list.hint}`
   return `${terminal ? escapeLineForTerminal(text) : text}\n`
 }
 

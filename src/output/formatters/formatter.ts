@@ -27,8 +27,8 @@ export interface AlignedListOptions {
   hasExplicitColumns: boolean
   /** A sentence to print for an empty list, which suggests where else to look. */
   hint?: string | undefined
-  /** Describes the list, such as `Listing queues ...`. It is `undefined` if the user wants only rows. */
-  banner: string | undefined
+  /** The sentence for an empty list, such as `No queues.` It is `undefined` if the user wants only rows. */
+  emptyText: string | undefined
 }
 
 /** Both functions return the complete text for stdout, including newlines. */

@@ -18,9 +18,9 @@ const columns = {
   ...displayAs('exact', fields<Record<string, unknown>>()('port', 'error')),
 } satisfies Columns<Record<string, unknown>>
 
-const wide = (width: number, banner?: string): FormatOptions => ({
+const wide = (width: number, emptyText?: string): FormatOptions => ({
   ...terminalOptions,
-  list: {width, isAscii: false, columns, hasExplicitColumns: false, keyFields: ['name'], banner},
+  list: {width, isAscii: false, columns, hasExplicitColumns: false, keyFields: ['name'], emptyText},
 })
 
 describe('aligned', () => {
@@ -140,16 +140,13 @@ describe('a terminal that is too narrow', () => {
 
 describe('an empty list', () => {
   const cases = {
-    'Timeout: 60.0 seconds ...\nListing queues for vhost / ...': 'No queues in vhost /.',
-    'Listing bindings for vhost a\u001b[2J...': 'No bindings in vhost a\\u{1b}[2J.',
-    'Listing policies in all virtual hosts ...': 'No policies in any virtual host.',
-    'Listing limits for all vhosts ...': 'No limits for any vhost.',
-    'Growing all queues on rabbit@one...': 'Nothing to list.',
+    'No queues in vhost /.': 'No queues in vhost /.',
+    'No bindings in vhost a\u001b[2J.': 'No bindings in vhost a\\u{1b}[2J.',
   }
-  for (const [banner, sentence] of Object.entries(cases)) {
+  for (const [emptyText, sentence] of Object.entries(cases)) {
     it(`says: ${sentence}`, () => {
-      expect(formatRows([], wide(80, banner))).toBe(`${sentence}\n`)
-      expect(formatValue([], wide(80, banner))).toBe(`${sentence}\n`)
+      expect(formatRows([], wide(80, emptyText))).toBe(`${sentence}\n`)
+      expect(formatValue([], wide(80, emptyText))).toBe(`${sentence}\n`)
     })
   }
 
