@@ -161,6 +161,28 @@ describe('src', () => {
     ])
   })
 
+  it('matches on the text of a message only where another program has written it', () => {
+    const text = String.raw`\b(\w*([mM]essage|[rR]eason)|banner|subject|summary|detail|stderr)\b`
+    const method = String.raw`(includes|startsWith|endsWith|indexOf|search|match|matchAll|replace|replaceAll|split(?!\('\\n'))`
+    const matchesOn = (name: string) =>
+      new RegExp(String.raw`${name}\s*\??\.${method}\(|\.(test|exec)\((\(\w+ as Error\))?[\w.?]*${name}(?![.?])`)
+    // Only the client reads the reasons of the broker.
+    const outsideClient = findSources(matchesOn(text)).filter((file) => !file.startsWith('client/'))
+    const inClient = findSources(matchesOn(String.raw`\b(message|summary)\b`)).filter((file) =>
+      file.startsWith('client/'),
+    )
+    const foreignText = [
+      'cli/flags/json_syntax.ts', // V8
+      'cli/runners/fleet/run.ts', // RabbitMQ's CLI tools, with --via
+      'client/api/byte_pattern.ts', // V8
+      'client/http/connection_errors.ts', // OpenSSL and undici
+      'lib/json.ts', // V8
+    ]
+    // These only trim a message for display.
+    const trimming = ['cli/base/api.ts', 'cli/base/repeat.ts', 'cli/help/rmqctl_pages.ts', 'output/nagios.ts']
+    expect([...outsideClient, ...inClient].sort()).toEqual([...foreignText, ...trimming].sort())
+  })
+
   it('has no variable at module level', () => {
     expect(findSources(/^(export )?(let|var) /m)).toEqual([])
   })
