@@ -3,8 +3,15 @@ import {Float} from './float.js'
 
 /** The JSON values that `parse` returns. */
 export type Json = string | number | bigint | boolean | null | Float | readonly Json[] | JsonObject
+/** Declare a type that is also used as JSON with `type`: an interface is not assignable to an index signature. */
 export interface JsonObject {
   readonly [key: string]: Json
+}
+
+/** JSON in which some scalars are replaced with a `T`. */
+export type JsonWith<T> = T | Json | readonly JsonWith<T>[] | JsonObjectWith<T>
+export interface JsonObjectWith<T> {
+  readonly [key: string]: JsonWith<T>
 }
 
 /**

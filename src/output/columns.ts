@@ -93,8 +93,11 @@ export function parseColumnNames(columns: Readonly<Record<string, unknown>>, arg
 /** Splits lines of column names that are separated by spaces. */
 export const splitNames = (...lines: string[]): string[] => lines.flatMap((line) => line.split(' ').filter(Boolean))
 
-export const toRow = <R>(columns: Columns<R>, names: readonly string[], item: R): Row =>
-  names.map((name) => [name, columns[name]?.read(item) ?? null])
+/** Reads a cell. Commands declare their columns in a static field, which cannot refer to the type of their items. */
+export const readCell = (column: Column<never> | undefined, item: unknown): Term => column?.read(item as never) ?? null
+
+export const toRow = (columns: Columns<never>, names: readonly string[], item: unknown): Row =>
+  names.map((name) => [name, readCell(columns[name], item)])
 
 /** Converts a string, or a list of strings, that RabbitMQ holds as atoms, such as a node name, a type or a state. */
 export const fromAtoms = (value: unknown): Term =>

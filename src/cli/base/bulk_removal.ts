@@ -3,7 +3,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {type Row, type Term, TermMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {formatCount} from '../../lib/numbers.js'
-import {type Columns, toRow} from '../../output/columns.js'
+import {type Columns, readCell, toRow} from '../../output/columns.js'
 import type {Selection} from '../views/conditions.js'
 import type {RemovalTargets} from './revalidate_removal.js'
 import {type RemovalOutcome, removeWithRevalidation, type SelectionSnapshot} from './revalidate_removal.js'
@@ -100,7 +100,7 @@ export class BulkRemoval<R> {
   }
 
   private nameOf(item: R): string {
-    return String(this.options.columns[this.nameColumn]?.read(item as never) ?? '')
+    return String(readCell(this.options.columns[this.nameColumn], item) ?? '')
   }
 
   private async printMatches({selected, protectedCount}: SelectionSnapshot<R>): Promise<void> {
@@ -108,7 +108,7 @@ export class BulkRemoval<R> {
     const names = [...new Set([...defaultColumns, ...selection.conditions.map(({column}) => column)])]
     const rows = [...selected]
       .sort(([one], [other]) => (one < other ? -1 : 1))
-      .map(([, item]) => toRow(columns, names, item as never))
+      .map(([, item]) => toRow(columns, names, item))
     const {one, many} = wording
     const number = selected.size === 0 ? 'No' : formatCount(selected.size)
     const heading = `${number} ${selected.size === 1 ? `${one} matches` : `${many} match`}${rows.length > 0 ? ':' : '.'}\n`

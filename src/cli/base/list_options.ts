@@ -8,7 +8,7 @@ import {ToolError} from '../../lib/errors.js'
 import {Float} from '../../lib/float.js'
 import {formatList} from '../../lib/text.js'
 import {formatCell} from '../../output/cell.js'
-import type {Column} from '../../output/columns.js'
+import {type Column, readCell} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 
 /**
@@ -18,7 +18,7 @@ import type {Io} from '../../output/io.js'
  * @param column the column to sort by
  */
 export function sortAndLimit<R>(items: readonly R[], column?: Column<never>, reverse = false, limit?: number): R[] {
-  const entries = items.map((item) => ({item, value: column?.read(item as never) ?? null}))
+  const entries = items.map((item) => ({item, value: readCell(column, item)}))
   if (column) entries.sort((one, other) => compare(one.value, other.value, reverse ? -1 : 1))
   else if (reverse) entries.reverse()
   return entries.slice(0, limit).map(({item}) => item)

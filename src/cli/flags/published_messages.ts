@@ -124,7 +124,7 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
         ? 'is truncated. If the disk was full when it was written, its message is still in the queue: delete the line'
         : 'is not a message from get_messages --formatter json_stream',
     )
-  const message = value as unknown as ReceivedMessage
+  const message = value as ReceivedMessage
   const {payload, payload_encoding: encoding = 'string', payload_bytes: size} = message
   if (size !== undefined && Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8').length !== Number(size))
     throw createError('has a truncated payload: get it again without --truncate')

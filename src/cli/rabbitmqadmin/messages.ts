@@ -106,7 +106,7 @@ async function withRecoveryFile(
 async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promise<JsonObject[]>): Promise<void> {
   const messages = (await removalRequest?.catch(() => undefined)) ?? []
   const recoveryBuffer = new RecoveryBuffer()
-  recoveryBuffer.add(messages.map((message) => ({...message, queue}) as unknown as ReceivedMessage))
+  recoveryBuffer.add(messages.map((message) => ({...message, queue}) as ReceivedMessage))
   const saved = await recoveryBuffer.writeToFile()
   if (!saved) return
   const {count, file, lines} = saved

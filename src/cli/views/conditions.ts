@@ -4,7 +4,7 @@ import {ToolError, UsageError} from '../../lib/errors.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import {toClause} from '../../lib/text.js'
 import {formatCell} from '../../output/cell.js'
-import {type Columns, parseColumnNames} from '../../output/columns.js'
+import {type Columns, parseColumnNames, readCell} from '../../output/columns.js'
 import {getUnitBytes} from './units.js'
 
 /** A condition on a column, such as `messages<=1000`. */
@@ -153,7 +153,7 @@ export class Selection {
   /** Returns an explanation for each condition that the item violates. */
   listViolations(item: unknown): string[] {
     return this.conditions.flatMap(
-      ({column, findViolation}) => findViolation(this.columns[column]?.read(item as never) ?? null) ?? [],
+      ({column, findViolation}) => findViolation(readCell(this.columns[column], item)) ?? [],
     )
   }
 

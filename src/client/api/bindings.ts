@@ -11,7 +11,7 @@ import * as session from './session.js'
 import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts.js'
 
-export interface Binding {
+export type Binding = {
   /** The default exchange has an empty name. */
   source: string
   destination: string

@@ -47,7 +47,7 @@ export async function assertCreated(client: HttpClient, category: string, items:
   const isCreated =
     category === 'queues'
       ? await queueExists(client, item)
-      : (await bindings.listBetween(client, item as unknown as bindings.BindingIdentity)).length > 0
+      : (await bindings.listBetween(client, item as bindings.BindingIdentity)).length > 0
   if (!isCreated)
     throw new ImportSkippedError(
       `the broker did not create any of the ${category}: it defers them until the cluster reaches cluster_formation.target_cluster_size_hint nodes.`,

@@ -81,14 +81,14 @@ export async function exportAll(client: HttpClient, vhost?: string): Promise<Def
   return sortKeys({...Object.fromEntries(categories), rabbit_version, rabbitmq_version}) as Definitions
 }
 
-const listArgumentOwners = (definitions: JsonObject) =>
+const listArgumentOwners = (definitions: Record<string, unknown>) =>
   ['queues', 'exchanges', 'bindings'].flatMap((category) => getItems(definitions, category))
 
 const describeOwner = ({name, source, destination, vhost}: JsonObject) =>
   `${name === undefined ? `the binding of '${source}' to '${destination}'` : `'${name}'`}${vhost ? ` in vhost '${vhost}'` : ''}`
 
 /** Warns of each object in a file that is about to be written whose arguments the API could not restore. */
-export function warnOfUnwritable(client: HttpClient, definitions: JsonObject): void {
+export function warnOfUnwritable(client: HttpClient, definitions: Record<string, unknown>): void {
   for (const item of listArgumentOwners(definitions)) {
     const reason = describeUnwritable(item.arguments)
     if (reason) client.warn(`these definitions cannot restore ${describeOwner(item)}: ${reason}.`)
@@ -232,7 +232,7 @@ function toVhostMetadata(item: JsonObject) {
  * Returns the objects in one category of definitions, such as `queues`. Other values are skipped; the broker rejects
  * them.
  */
-export const getItems = (definitions: JsonObject, category: string): JsonObject[] => {
+export const getItems = (definitions: Record<string, unknown>, category: string): JsonObject[] => {
   const items = definitions[category]
   return Array.isArray(items) ? items.filter((item) => item !== null && typeof item === 'object') : []
 }

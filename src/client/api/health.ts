@@ -40,7 +40,7 @@ export interface ExpiringListener {
 }
 
 /** The fields that a health check response may have besides its status. */
-interface HealthCheckDetails {
+type HealthCheckDetails = {
   reason?: string
   alarms: Alarm[]
   queues: CriticalQueue[]
@@ -76,7 +76,7 @@ export async function runCheck(client: HttpClient, check: string): Promise<Healt
     return {...(await client.get<HealthCheckDetails>(`/health/checks${check}`, {}, detailsShape)), passed: true}
   } catch (error) {
     if (HttpError.is(error, 503) && error.body.status === 'failed')
-      return {...(error.body as unknown as HealthCheckDetails), passed: false}
+      return {...(error.body as HealthCheckDetails), passed: false}
     throw error
   }
 }

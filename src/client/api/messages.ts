@@ -16,7 +16,7 @@ import * as vhosts from './vhosts.js'
 /** The properties of a message by their AMQP names, including its headers. */
 export type MessageProperties = JsonObject & {headers?: JsonObject}
 
-export interface Message {
+export type Message = {
   /** The exchange that it was published to; empty for the default exchange. */
   exchange: string
   routing_key: string
@@ -28,7 +28,7 @@ export interface Message {
 }
 
 /** A message fetched from a queue. */
-export interface ReceivedMessage extends Message {
+export type ReceivedMessage = Message & {
   /** The size of the whole payload, even if `payload` is truncated. */
   payload_bytes: number
   redelivered: boolean

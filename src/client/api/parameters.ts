@@ -8,14 +8,14 @@ import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 /** A runtime parameter of a virtual host. The component `policy` has separate endpoints. */
-export interface Parameter {
+export type Parameter = {
   vhost: string
   component: string
   name: string
   value: Json
 }
 
-export interface GlobalParameter {
+export type GlobalParameter = {
   name: string
   value: Json
 }

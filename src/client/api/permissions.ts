@@ -15,14 +15,14 @@ import * as users from './users.js'
 import {nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
-export interface Permissions {
+export type Permissions = {
   configure: string
   write: string
   read: string
 }
 
 /** The user that permissions are granted to, and the virtual host in which they apply. */
-interface Grantee {
+type Grantee = {
   user: string
   vhost: string
 }
@@ -30,7 +30,7 @@ interface Grantee {
 export type Grant = Permissions & Grantee
 
 /** The routing key patterns for one topic exchange. */
-export interface TopicPermissions {
+export type TopicPermissions = {
   exchange: string
   write: string
   read: string

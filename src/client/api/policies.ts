@@ -11,7 +11,7 @@ import * as vhosts from './vhosts.js'
 /** Policies and operator policies have the same endpoints under different paths. */
 export type PolicyKind = 'policies' | 'operator-policies'
 
-export interface Policy {
+export type Policy = {
   pattern: string
   /** `queues`, `exchanges` or `all`; from 3.12 on also a queue type. */
   'apply-to': string
@@ -19,7 +19,7 @@ export interface Policy {
   priority: number | bigint
 }
 
-export interface NamedPolicy extends Policy {
+export type NamedPolicy = Policy & {
   vhost: string
   name: string
 }

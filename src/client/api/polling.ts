@@ -2,7 +2,7 @@
  * The `message_stats` counters of `basic.get`, which queues and channels report in the same way. `get_empty` exists from
  * RabbitMQ 3.8 on.
  */
-export interface PollCounters {
+export type PollCounters = {
   get?: number
   get_no_ack?: number
   get_empty?: number

@@ -18,7 +18,7 @@ import {noStatistics} from './statistics.js'
 import {assertStorableTags} from './tags.js'
 import {assertSupported, nodeSupports} from './versions.js'
 
-export interface Vhost {
+export type Vhost = {
   name: string
   description?: string
   /** An array, or an empty string if the virtual host was created without tags. */
@@ -32,7 +32,7 @@ export interface Vhost {
 }
 
 /** Contains only the fields that have been set. Further fields depend on the RabbitMQ version. */
-interface VhostMetadata {
+type VhostMetadata = {
   description?: string
   tags?: string[]
   /** 4.0 returns the string `undefined` if there is none. */

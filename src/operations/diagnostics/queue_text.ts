@@ -143,7 +143,7 @@ export function queueDescriptionToJson(description: QueueDescription): JsonObjec
   const {queue, growth, policy, operatorPolicy, deadLetters, consumers, findings} = description
   const {consumer_details: _consumers, messages_details: _lengths, message_stats: _stats, ...queueFields} = queue
   return {
-    ...(queueFields as unknown as JsonObject),
+    ...queueFields,
     rates: description.hasKnownRates ? {...getRates(queue), messages: growth ?? null} : null,
     policy: policy ?? null,
     operator_policy: operatorPolicy ?? null,

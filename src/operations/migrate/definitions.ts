@@ -78,7 +78,7 @@ export async function translateDefinitions(
   })
   const translatedVhosts = groupByVhost(items, target)
   const {policies, queues} = await preserveBehaviour(clusters, translatedVhosts)
-  const policyItems = policies.map((item) => ({kind: policy, item: item as unknown as JsonObject}))
+  const policyItems = policies.map((item) => ({kind: policy, item: item}))
   return {
     definitions: toExport(target.version, [...items, ...policyItems]),
     notes: [

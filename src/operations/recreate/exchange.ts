@@ -105,8 +105,8 @@ const importExchange = (
 ): Promise<unknown> =>
   bulk.createAll(client, {
     exchanges: [{vhost, name, ...definition} as JsonObject],
-    topic_permissions: grants as unknown as JsonObject[],
-    bindings: bindingCopies as unknown as JsonObject[],
+    topic_permissions: grants,
+    bindings: bindingCopies,
   })
 
 const listTopicGrants = async (client: HttpClient, {vhost, name}: ReplacementItem): Promise<permissions.TopicGrant[]> =>

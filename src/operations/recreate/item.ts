@@ -20,7 +20,7 @@ export type ResourceDefinition = {
  * A queue or an exchange that must be replaced because the broker cannot change it in place. Items are stored in the
  * journal, so the field names are a persistent format.
  */
-export interface ReplacementItem {
+export type ReplacementItem = {
   kind: 'queue' | 'exchange'
   vhost: string
   name: string
@@ -41,7 +41,7 @@ export interface ReplacementItem {
 
 export type ItemRef = Pick<ReplacementItem, 'kind' | 'vhost' | 'name'>
 
-export interface PendingRequest {
+export type PendingRequest = {
   action: 'create' | 'delete'
   queue: string
 }

@@ -14,7 +14,7 @@ import {isJournal} from './journal_schema.js'
  * first change, so the field names are a persistent format. Every policymaker can read and write it: it must hold no
  * secret, and nothing may be done on its word alone; see `isVerified`.
  */
-export interface Journal {
+export type Journal = {
   /** The virtual host of the items, which also contains the run's lease. */
   vhost: string
   items: ReplacementItem[]
@@ -60,7 +60,7 @@ export async function readJournals(
   const journals: StoredJournal[] = []
   const unusable: UnusableJournal[] = []
   for (const {name, value} of candidates.sort((a, b) => compareBytes(a.name, b.name))) {
-    const journal = value as unknown as Journal
+    const journal = value as Journal
     if (!/^[\w-]{1,64}$/.test(name) || !isJournal(journal))
       unusable.push({
         command: ['clear_global_parameter', name],

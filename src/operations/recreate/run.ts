@@ -4,7 +4,7 @@ import * as policies from '../../client/api/policies.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'
-import type {Json} from '../../lib/json.js'
+import {omitUndefined} from '../../lib/json.js'
 import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
 import {generateTemporaryName} from '../messages/move/temporary.js'
 import type {ReplacementItem} from './item.js'
@@ -127,7 +127,7 @@ export class ReplacementRun {
   #write = (journal: Journal) =>
     parameters.setGlobal(this.client, {
       name: this.name,
-      value: {...journal, owner: this.lease.owner} as unknown as Json,
+      value: omitUndefined({...journal, owner: this.lease.owner}),
     })
 
   /** An empty journal needs no checksum, and lets the next run find the checksum store if this one is killed. */

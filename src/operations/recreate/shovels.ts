@@ -86,7 +86,7 @@ export async function restoreShovels(client: HttpClient, stoppedShovels: readonl
   const liveShovels = stoppedShovels.length > 0 ? await listShovels(client, []) : []
   const missingShovels = stoppedShovels.filter((shovel) => !liveShovels.some(isSameShovel(shovel)))
   // An administrator can import a shovel without permissions in its virtual host.
-  if (missingShovels.length > 0) await bulk.create(client, 'parameters', missingShovels as unknown as JsonObject[])
+  if (missingShovels.length > 0) await bulk.create(client, 'parameters', missingShovels)
 }
 
 const probeTimeoutMs = 30_000

@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import type {FindableKind} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 
@@ -18,7 +18,7 @@ export async function declare(client: HttpClient, kind: FindableKind, desired: J
   const live = existing ?? (await kind.find(client, desired).catch(() => undefined))
   const differences = live ? compare(desired, live) : []
   if (differences.length === 0) return !existing
-  const format = (value: unknown) => (value === undefined ? 'none' : toCanonicalJson(value as never))
+  const format = (value: Json | undefined) => (value === undefined ? 'none' : toCanonicalJson(value))
   const summary = differences.map(({path, from, to}) => `${path} is ${format(from)} and not ${format(to)}`).join(', ')
   throw new ToolError(
     `${kind.name} ${JSON.stringify(desired.name)} already exists with different properties: ${summary}.`,

@@ -32,8 +32,8 @@ const groupByPriority = (changes: readonly Change[]): Change[][] =>
 /** Whether an updated policy may match different queues than before. That also depends on which keys it defines. */
 function mayChangeCoverage({action, item, live}: Change): boolean {
   if (action !== 'update' || !live) return false
-  const coverage = ({pattern, priority, 'apply-to': applyTo, definition}: JsonObject) =>
-    toCanonicalJson([pattern, priority, applyTo, Object.keys(definition as JsonObject).sort()] as never)
+  const coverage = ({pattern = null, priority = null, 'apply-to': applyTo = null, definition}: JsonObject) =>
+    toCanonicalJson([pattern, priority, applyTo, Object.keys(definition as JsonObject).sort()])
   return coverage(item) !== coverage(live)
 }
 

@@ -65,11 +65,11 @@ export const toExport = (version: string, items: readonly DefinitionItem[]): Jso
  *
  * @param listedKinds the kinds that get a list even if it is empty
  */
-export function groupByCategory(
-  items: readonly (readonly [Category, JsonObject])[],
+export function groupByCategory<T>(
+  items: readonly (readonly [Category, T])[],
   listedKinds: readonly Kind[] = [],
-): JsonObject {
-  const lists: Partial<Record<Category, JsonObject[]>> = {}
+): Record<string, T[]> {
+  const lists: Partial<Record<Category, T[]>> = {}
   for (const {category} of listedKinds) lists[category] = []
   for (const [category] of items) lists[category] = []
   for (const [category, item] of items) lists[category]?.push(item)

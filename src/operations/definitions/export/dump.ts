@@ -11,10 +11,10 @@ import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, toDefi
 import {mapScalars} from '../kinds/values.js'
 import {mayContainSecrets} from '../load/secrets.js'
 import {fetchLiveState, type LiveState, listVhostNames} from '../plan/live_state.js'
-import {escapeReferences, InterpolatedString} from './serialize.js'
+import {escapeReferences, InterpolatedString, type Template} from './serialize.js'
 
 export interface DumpResult {
-  definitions: JsonObject
+  definitions: Template
   /** The queues, exchanges and shovels that were omitted because they delete themselves. */
   omitted: DefinitionItem[]
   /** The variables that stand for secrets. */
@@ -94,7 +94,7 @@ function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
 function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFactory, liveVhost?: JsonObject) {
   if (kind === user) {
     const {password_hash: hash, hashing_algorithm: _, ...fields} = item
-    return hash === '' ? fields : {...fields, password: references.createPassword(String(item.name)) as unknown as Json}
+    return hash === '' ? fields : {...fields, password: references.createPassword(String(item.name))}
   }
   if (kind === queue) {
     // RabbitMQ's import reads the type only from the arguments.
@@ -105,16 +105,16 @@ function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFacto
   }
   const definition = toDefinition(kind, item)
   return mayContainSecrets(kind.category)
-    ? (references.replaceSecrets(definition, keyOf(kind, item)) as JsonObject)
+    ? (references.replaceSecrets(definition, keyOf(kind, item)) as Template)
     : definition
 }
 
 /** Removes optional fields that have their default value, and puts the name first. */
-function withoutDefaults(kind: Kind, item: JsonObject): JsonObject {
+function withoutDefaults(kind: Kind, item: Template): Template {
   // Omitted tags and limits are unmanaged, not empty.
   const keptFields = [...(kind.schema.required as string[]), 'tags', 'limits']
-  const isNeeded = ([name, value]: readonly [string, Json]) =>
-    keptFields.includes(name) || !isDefaultValue(kind, name, value)
+  const isNeeded = ([name, value]: readonly [string, Template[string]]) =>
+    keptFields.includes(name) || !isDefaultValue(kind, name, value as Json)
   return Object.fromEntries(
     Object.entries(item.name === undefined ? item : {name: item.name, ...item}).filter(isNeeded),
   )
@@ -133,7 +133,7 @@ class ReferenceFactory {
   }
 
   /** Replaces the secrets in a definition, such as passwords in URIs, with references. @param key from `keyOf` */
-  replaceSecrets(definition: JsonObject, key: string): Json {
+  replaceSecrets(definition: JsonObject, key: string) {
     const delimiter = randomUUID()
     return mapScalars(definition, (value, path) => {
       if (typeof value !== 'string') return value
@@ -157,7 +157,7 @@ class ReferenceFactory {
       const parts = text
         .split(delimiter)
         .map((part, index) => (index % 2 ? references[Number(part)] : escapeReferences(part)))
-      return new InterpolatedString(parts.join('')) as unknown as Json
+      return new InterpolatedString(parts.join(''))
     })
   }
 

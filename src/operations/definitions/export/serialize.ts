@@ -1,7 +1,7 @@
 import {Document, type Node, Pair, Scalar, YAMLMap, YAMLSeq} from 'yaml'
 
 import {Float} from '../../../lib/float.js'
-import {isObject, type Json, type JsonObject, stringify} from '../../../lib/json.js'
+import {isObject, type Json, type JsonObjectWith, type JsonWith, stringify} from '../../../lib/json.js'
 import {escapeControlCharacters} from '../../../output/terminal.js'
 
 /** A string that contains references and is serialized verbatim. In all other strings, `${` is escaped. */
@@ -9,11 +9,14 @@ export class InterpolatedString {
   constructor(readonly text: string) {}
 }
 
+/** Definitions, or one of their items, with references in place of secrets. */
+export type Template = JsonObjectWith<InterpolatedString>
+
 /** In characters. A longer item is written with one field per line. */
 const maxInlineItemLength = 140
 
 /** Serializes definitions as JSON, or as YAML with one line per short item. */
-export async function serializeDefinitions(definitions: JsonObject, isJson: boolean): Promise<string> {
+export async function serializeDefinitions(definitions: Template, isJson: boolean): Promise<string> {
   // A file with `rabbitmq_version` is an export, which is loaded without interpolation.
   const escapeText = 'rabbitmq_version' in definitions ? (text: string) => text : escapeReferences
   const plainJson = toPlainJson(definitions, escapeText)
@@ -26,11 +29,11 @@ export async function serializeDefinitions(definitions: JsonObject, isJson: bool
 /** Escapes `${` as `$${`. The replacement is a function because `$$` in a replacement string yields a single `$`. */
 export const escapeReferences = (text: string) => text.replaceAll('${', () => '$${')
 
-function toPlainJson(value: Json | InterpolatedString, escapeText: (text: string) => string): Json {
+function toPlainJson(value: JsonWith<InterpolatedString>, escapeText: (text: string) => string): Json {
   if (value instanceof InterpolatedString) return value.text
   if (typeof value === 'string') return escapeText(value)
   if (Array.isArray(value)) return value.map((item) => toPlainJson(item, escapeText))
-  if (!isObject(value)) return value
+  if (typeof value !== 'object' || value === null || value instanceof Float) return value
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, toPlainJson(item, escapeText)]))
 }
 

@@ -30,12 +30,12 @@ export const binding: Kind = {
     listAcrossVhosts(vhosts, async (vhost) => {
       const fields = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']
       const liveBindings = await bindings.listDeclared(client, vhost, fields)
-      return liveBindings.map((liveBinding) => binding.normalize({...(liveBinding as unknown as JsonObject), vhost}))
+      return liveBindings.map((liveBinding) => binding.normalize({...liveBinding, vhost}))
     }),
   isBuiltIn: ({source}) => source === '',
   // MQTT and STOMP clients bind their queues to the `amq.*` exchanges.
   isExemptFromPrune: ({source}) => String(source).startsWith('amq.'),
   isImportable: true,
-  create: (client, item) => bindings.create(client, item as unknown as bindings.BindingIdentity),
-  remove: (client, item) => bindings.remove(client, item as unknown as bindings.BindingIdentity),
+  create: (client, item) => bindings.create(client, item as bindings.BindingIdentity),
+  remove: (client, item) => bindings.remove(client, item as bindings.BindingIdentity),
 }

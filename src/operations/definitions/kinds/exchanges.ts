@@ -53,6 +53,6 @@ export const exchange: FindableKind = {
     internal === true || auto_delete === true || 'x-internal-purpose' in toMap(args),
   isImportable: true,
   create: (client, {vhost, name, ...declaration}) =>
-    exchanges.declare(client, String(vhost), String(name), declaration as unknown as exchanges.ExchangeDeclaration),
+    exchanges.declare(client, String(vhost), String(name), declaration as exchanges.ExchangeDeclaration),
   remove: (client, {vhost, name}) => exchanges.remove(client, String(vhost), String(name)),
 }

@@ -27,5 +27,5 @@ export const globalParameter: Kind = {
 }
 
 function set(client: HttpClient, item: JsonObject): Promise<unknown> {
-  return parameters.setGlobal(client, item as unknown as parameters.GlobalParameter)
+  return parameters.setGlobal(client, item as parameters.GlobalParameter)
 }

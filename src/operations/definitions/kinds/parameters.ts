@@ -44,7 +44,7 @@ export const parameter: Kind = {
   normalize: ({vhost, component, name, value = {}}) =>
     ({vhost, component, name, value: unwrapSingleUris(value)}) as JsonObject,
   async list(client, vhosts) {
-    const liveParameters = (await parameters.list(client, vhosts)) as unknown as JsonObject[]
+    const liveParameters = await parameters.list(client, vhosts)
     return liveParameters
       .filter((item) => vhosts.includes(String(item.vhost)) && !excludedComponents.has(String(item.component)))
       .map((item) => parameter.normalize(item))
@@ -54,7 +54,7 @@ export const parameter: Kind = {
   isImportable: true,
   create: set,
   update: set,
-  remove: (client, item) => parameters.clear(client, item as unknown as parameters.Parameter),
+  remove: (client, item) => parameters.clear(client, item as parameters.Parameter),
 }
 
 /** A shovel that deletes itself after a number of messages or seconds is a one-off task, not desired state. */
@@ -63,7 +63,7 @@ const isSelfDeletingShovel = (shovel: Json | undefined) =>
   ['src-delete-after', 'delete-after', 'src-delete-after-duration'].some((key) => (shovel[key] ?? 'never') !== 'never')
 
 function set(client: HttpClient, item: JsonObject): Promise<void> {
-  return parameters.set(client, item as unknown as parameters.Parameter)
+  return parameters.set(client, item as parameters.Parameter)
 }
 
 /** A list with a single URI is equivalent to that URI. */

@@ -5,8 +5,7 @@ import {patternSchema} from './known_settings.js'
 
 const pattern = {...patternSchema, description: 'A regular expression; an empty one denies everything'}
 
-const toPermissions = ({configure, write, read}: JsonObject) =>
-  ({configure, write, read}) as unknown as permissions.Permissions
+const toPermissions = ({configure, write, read}: JsonObject) => ({configure, write, read}) as permissions.Permissions
 
 export const permission: Kind = {
   name: 'permission',
@@ -23,8 +22,7 @@ export const permission: Kind = {
     read: pattern,
   }),
   normalize: ({vhost, user, configure, write, read}) => ({vhost, user, configure, write, read}) as JsonObject,
-  list: (client, vhosts) =>
-    listAcrossVhosts(vhosts, (vhost) => permissions.listInVhost(client, vhost)) as unknown as Promise<JsonObject[]>,
+  list: (client, vhosts) => listAcrossVhosts(vhosts, (vhost) => permissions.listInVhost(client, vhost)),
   create: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
   update: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
   remove: (client, {vhost, user}) => permissions.clear(client, String(vhost), String(user)),

@@ -18,12 +18,12 @@ export const temporaryPolicyPrefix = 'rmqctl-stand-in-'
 /** Creates the part of a `Kind` that policies and operator policies share. */
 function createPolicyOperations(kind: policies.PolicyKind) {
   const set = (client: HttpClient, {vhost, name, ...policy}: JsonObject) =>
-    policies.set(client, kind, String(vhost), String(name), policy as unknown as policies.Policy)
+    policies.set(client, kind, String(vhost), String(name), policy as policies.Policy)
   return {
     identity: ['vhost', 'name'],
     async list(client: HttpClient, vhosts: readonly string[]) {
       const livePolicies = await listAcrossVhosts(vhosts, (vhost) => policies.listInVhost(client, kind, vhost))
-      return livePolicies.map((livePolicy) => normalize(livePolicy as unknown as JsonObject))
+      return livePolicies.map((livePolicy) => normalize(livePolicy))
     },
     findObjection({definition}: JsonObject, _live: unknown, version: string) {
       const newerKeys = Object.keys(toMap(definition)).filter((key) => isNewerSetting(key, version))
@@ -68,5 +68,12 @@ export const operatorPolicy: Kind = {
 }
 
 /** Combines the policy items of one virtual host for matching against queues. */
-export const toPolicyRules = (policies: JsonObject[], operatorPolicies: JsonObject[], version: string) =>
-  ({policies, operatorPolicies, version}) as unknown as PolicyRules
+export const toPolicyRules = (
+  policies: JsonObject[],
+  operatorPolicies: JsonObject[],
+  version: string,
+): PolicyRules => ({
+  policies: policies as policies.NamedPolicy[],
+  operatorPolicies: operatorPolicies as policies.NamedPolicy[],
+  version,
+})

@@ -118,9 +118,9 @@ export const queue: FindableKind = {
 
 /** The reported type counts: 3.6 stores the argument `x-queue-type` and ignores it. */
 const toLiveItem = (liveQueue: queues.Queue, vhost: string): JsonObject => ({
-  ...queue.normalize({...(liveQueue as unknown as JsonObject), vhost}),
+  ...queue.normalize({...liveQueue, vhost}),
   type: liveQueue.type,
 })
 
 /** Returns the fields of a queue item that determine its behaviour. The item must have a type. */
-export const toQueueDefinition = (item: JsonObject): QueueDefinition => item as unknown as QueueDefinition
+export const toQueueDefinition = (item: JsonObject): QueueDefinition => item as QueueDefinition

@@ -23,7 +23,7 @@ export const topicPermission: Kind = {
   normalize: ({vhost, user, exchange, write, read}) => ({vhost, user, exchange, write, read}) as JsonObject,
   async list(client, vhosts) {
     const grants = await listAcrossVhosts(vhosts, (vhost) => permissions.listTopicsInVhost(client, vhost))
-    return grants as unknown as JsonObject[]
+    return grants
   },
   create: set,
   update: set,
@@ -32,5 +32,5 @@ export const topicPermission: Kind = {
 }
 
 function set(client: HttpClient, {vhost, user, ...grant}: JsonObject): Promise<void> {
-  return permissions.setTopic(client, String(vhost), String(user), grant as unknown as permissions.TopicPermissions)
+  return permissions.setTopic(client, String(vhost), String(user), grant as permissions.TopicPermissions)
 }

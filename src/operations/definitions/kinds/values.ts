@@ -1,5 +1,5 @@
 import {compareBytes} from '../../../lib/byte_order.js'
-import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {isObject, type Json, type JsonObject, type JsonWith, toCanonicalJson} from '../../../lib/json.js'
 
 /**
  * Converts `[["max-length", 3]]` to `{"max-length": 3}`, recursively: rabbitmqctl 3.x exports some maps as lists of
@@ -62,11 +62,11 @@ export const formatValue = (value: Json): string =>
   typeof value === 'string' && value !== '' ? value : toCanonicalJson(value)
 
 /** Returns a copy of a value in which `replace` has replaced everything other than arrays and objects. */
-export function mapScalars(
+export function mapScalars<T = never>(
   value: Json,
-  replace: (scalar: Json, path: DocumentPath) => Json,
+  replace: (scalar: Json, path: DocumentPath) => Json | T,
   path: DocumentPath = [],
-): Json {
+): JsonWith<T> {
   if (Array.isArray(value)) return value.map((item, index) => mapScalars(item, replace, [...path, index]))
   if (!isObject(value)) return replace(value, path)
   const entries = Object.entries(value).map(([name, item]) => [name, mapScalars(item, replace, [...path, name])])

@@ -15,7 +15,7 @@ export const vhostLimits: Kind = {
   schema: parameterSchema,
   includes: ({component}) => component === 'vhost-limits',
   normalize: ({vhost, value}) => ({vhost: vhost ?? '', limits: toMap(value)}),
-  toDefinition: ({vhost, limits}) => ({vhost, component: 'vhost-limits', name: 'limits', value: limits}) as never,
+  toDefinition: ({vhost = '', limits = {}}) => ({vhost, component: 'vhost-limits', name: 'limits', value: limits}),
   async list(client, vhosts) {
     const liveLimits = await limits.listForVhosts(client)
     return liveLimits

@@ -46,7 +46,7 @@ export const vhost: Kind = {
   },
   async list(client) {
     const fields = ['name', 'description', 'tags', 'default_queue_type', 'metadata', 'protected_from_deletion']
-    const liveVhosts = (await vhosts.list(client, fields)) as unknown as JsonObject[]
+    const liveVhosts = await vhosts.list(client, fields)
     return liveVhosts.map((liveVhost) => ({
       description: '',
       tags: [],

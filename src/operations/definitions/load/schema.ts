@@ -1,4 +1,4 @@
-import {format, type OutputUnit, Validator} from '@cfworker/json-schema'
+import {format, type OutputUnit, type Schema, Validator} from '@cfworker/json-schema'
 
 import {isValidBytePattern} from '../../../client/api/byte_pattern.js'
 import {parseMaxAgeMs} from '../../../client/api/stream_arguments.js'
@@ -120,7 +120,7 @@ export interface SchemaViolation {
  */
 export function findSchemaViolations(value: JsonObject, tolerance?: 'unknown' | 'incomplete'): SchemaViolation[] {
   const input = toValidatorInput(value, tolerance === 'incomplete')
-  const {errors} = new Validator(schema as never, '7', false).validate(input)
+  const {errors} = new Validator(schema as Schema, '7', false).validate(input)
   const ignoredKeyword = tolerance && {unknown: 'false', incomplete: 'required'}[tolerance]
   // The broker accepts any value for an argument that it does not know.
   const isExportedArgument = (path: DocumentPath) =>

@@ -20,7 +20,7 @@ export function createSecretPredicate(
   references: readonly ResolvedReference[] = [],
 ): (field: string) => boolean {
   if (references.length === 0) return () => false
-  const raw = references.reduce((marked, {path}) => withValueAt(marked, path.slice(2), sentinel), item)
+  const raw = references.reduce((marked, {path}) => withValueAt(marked, path.slice(2), sentinel) as JsonObject, item)
   const markedItem = kindOf(category, item).normalize(raw)
   return (field) => {
     const [name = '', ...subpath] = field.split('.')
@@ -140,9 +140,8 @@ const sentinel = '\ufffe'
 export const valueAt = (value: unknown, path: DocumentPath): unknown =>
   path.reduce<unknown>((parent, segment) => (parent as Record<string | number, unknown>)[segment], value)
 
-function withValueAt(value: unknown, [segment, ...remainingPath]: DocumentPath, replacement: string): JsonObject {
-  if (segment === undefined) return replacement as never
-  const copy = (Array.isArray(value) ? [...value] : {...(value as object)}) as Record<string | number, unknown>
-  copy[segment] = withValueAt(copy[segment], remainingPath, replacement)
-  return copy as never
+function withValueAt(value: unknown, [segment, ...remainingPath]: DocumentPath, replacement: string): Json {
+  if (segment === undefined) return replacement
+  const child = withValueAt(valueAt(value ?? {}, [segment]), remainingPath, replacement)
+  return Array.isArray(value) ? value.with(Number(segment), child) : {...(value as JsonObject), [segment]: child}
 }

@@ -22,14 +22,14 @@ export async function readSnapshot(
   const options = {context, access, defaultVhost: '/', isValidationOnly: true}
   const {present, version = defaultVersion} = await loadDesiredState(files, options)
   const listOfKind = (name: string) => [...present.values()].filter(({kind}) => kind.name === name)
-  const listItems = <T>(name: string) => listOfKind(name).map(({item}) => item as unknown as T)
+  const listItems = <T>(name: string) => listOfKind(name).map(({item}) => item as T)
   return {
     version,
     // Normalization drops the queue type `undefined`, which the upgrade rules look for.
     vhosts: listOfKind('vhost').map(({item, raw}) => ({name: String(item.name), metadata: raw.metadata})),
     queues: listOfKind('queue').map(({item, raw}) => {
       const args = hasUndefinedQueueType(raw.arguments) ? raw.arguments : item.arguments
-      return {type: 'classic', exclusive: false, state: 'running', ...item, arguments: args} as unknown as Queue
+      return {type: 'classic', exclusive: false, state: 'running', ...item, arguments: args} as Queue
     }),
     grants: listItems<Grant>('permission'),
     exchanges: listItems<ExchangeSnapshot>('exchange'),

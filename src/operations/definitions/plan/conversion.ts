@@ -127,7 +127,7 @@ async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, opt
   const isConverting = convertedQueues.length > 0 || vhostInfo.unfinished.some((each) => each.defaultType === 'quorum')
   return {
     vhosts: after === before || !isConverting ? [] : [{name, default_queue_type: 'quorum'}],
-    policies: policies as unknown as JsonObject[],
+    policies: policies,
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
     queueRefs: liveQueues.map(toResourceRef),
     notes: [...notes, ...describePreservingPolicies(policies)],

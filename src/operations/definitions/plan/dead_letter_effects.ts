@@ -72,8 +72,8 @@ function toPlannedTopology(topology: Topology, vhost: string, changes: readonly 
   const toItems = (objects: readonly object[]): JsonObject[] => objects.map((object) => ({...object, vhost}))
   return {
     ...topology,
-    exchanges: toPlannedItems(toItems(topology.exchanges), exchange, changes) as unknown as Topology['exchanges'],
-    bindings: toPlannedItems(toItems(topology.bindings), binding, changes) as unknown as Topology['bindings'],
+    exchanges: toPlannedItems(toItems(topology.exchanges), exchange, changes) as Topology['exchanges'][number][],
+    bindings: toPlannedItems(toItems(topology.bindings), binding, changes) as Topology['bindings'][number][],
   }
 }
 

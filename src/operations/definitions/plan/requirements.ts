@@ -67,7 +67,7 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
   const ownGrants = changes.filter(
     ({kind, action, item}) => kind === permission && action !== 'delete' && item.user === username,
   )
-  const plannedGrants = ownGrants.map(({item}) => item as unknown as Grant)
+  const plannedGrants = ownGrants.map(({item}) => item as Grant)
   const filledVhosts = new Set(changes.filter(({kind}) => kind !== permission).map(({item}) => item.vhost))
   const newVhosts = changes
     .filter(({kind, action, item}) => kind === vhostKind && action === 'create' && filledVhosts.has(item.name))

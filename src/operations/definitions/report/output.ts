@@ -1,11 +1,10 @@
-import {replaceValue} from '../../../client/table_values.js'
 import {atom, type Row} from '../../../lib/erlang/term.js'
-import type {Json} from '../../../lib/json.js'
 import {green, red, yellow} from '../../../output/colors.js'
 import {fromJson} from '../../../output/columns.js'
 import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdown.js'
 import type {Output} from '../../../output/io.js'
 import {escapeLineForTerminal, foldText} from '../../../output/terminal.js'
+import {mapScalars} from '../kinds/values.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {Change, Recovery, RequiredFlag} from '../plan/plan.js'
 import * as report from './report.js'
@@ -34,7 +33,9 @@ export function renderPlan(
     text: lines.map((line) => `${line}\n`).join(''),
     markdown: formatPlanMarkdown(cluster, groups, summary, failures),
     // Formatters print `nil` as null, and `null` as an empty string.
-    object: fromJson(replaceValue(report.toPlanJson(cluster, plan), null, atom('nil') as unknown as Json)),
+    object: fromJson(
+      mapScalars(report.toPlanJson(cluster, plan), (scalar) => (scalar === null ? atom('nil') : scalar)),
+    ),
     rows: [...plan.recoveries.map(toRecoveryRow), ...plan.changes.map(toRow), ...failures.map(toFailureRow)],
     isRedacted: true,
   }
