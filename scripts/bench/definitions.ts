@@ -19,17 +19,19 @@ const createDefinitions = (size: number) => ({
     {name: 'events', vhost, type: 'topic', durable: true, auto_delete: false, internal: false, arguments: {}},
   ],
   queues: Array.from({length: size}, (_, i) => ({
-    ...{name: `orders.${i}`, vhost, durable: true, auto_delete: false, arguments: {'x-queue-type': 'classic'}},
+    name: `orders.${i}`,
+    vhost,
+    durable: true,
+    auto_delete: false,
+    arguments: {'x-queue-type': 'classic'},
   })),
   bindings: Array.from({length: size}, (_, i) => ({
-    ...{
-      source: 'events',
-      vhost,
-      destination: `orders.${i}`,
-      destination_type: 'queue',
-      routing_key: `a.${i}`,
-      arguments: {},
-    },
+    source: 'events',
+    vhost,
+    destination: `orders.${i}`,
+    destination_type: 'queue',
+    routing_key: `a.${i}`,
+    arguments: {},
   })),
 })
 

@@ -67,7 +67,11 @@ export const buildRabbitmqctlArgv = ({tools: {prefix, bin, env}}: Broker, ...arg
 /** Declares the queues `orders.FROM` up to, but not including, `orders.TO`. */
 export async function declareQueues(broker: Broker, from: number, to: number): Promise<void> {
   const queues = Array.from({length: to - from}, (_, i) => ({
-    ...{name: `orders.${from + i}`, vhost: '/', durable: true, auto_delete: false, arguments: {}},
+    name: `orders.${from + i}`,
+    vhost: '/',
+    durable: true,
+    auto_delete: false,
+    arguments: {},
   }))
   const {status, body} = await callApi(broker, 'POST', '/definitions', {queues})
   if (status >= 300) throw new Error(`The queues could not be declared: ${status} ${JSON.stringify(body)}`)

@@ -205,8 +205,12 @@ export const failureScenarios: readonly FailureScenario[] = [
     async setUp(context) {
       await context.put('parameters/shovel', 'to-warehouse', {
         value: {
-          ...{'src-protocol': 'amqp091', 'src-uri': context.uri, 'src-queue': 'parcels'},
-          ...{'dest-protocol': 'amqp091', 'dest-uri': 'amqp://127.0.0.1:1', 'dest-queue': 'parcels'},
+          'src-protocol': 'amqp091',
+          'src-uri': context.uri,
+          'src-queue': 'parcels',
+          'dest-protocol': 'amqp091',
+          'dest-uri': 'amqp://127.0.0.1:1',
+          'dest-queue': 'parcels',
         },
       })
     },

@@ -173,7 +173,10 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = this.file ? 'json_stream' : raw || this.isText ? 'text' : this.formatterName
     await backUpMessages(this.client, this.context, {
-      ...{vhost, name: this.args.queue, count, ackMode},
+      vhost,
+      name: this.args.queue,
+      count,
+      ackMode,
       isChunked: ['text', 'table', 'json_stream'].includes(format),
       isBackup: ackMode === 'remove' && format.startsWith('json') && !isLossy,
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),

@@ -28,9 +28,15 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   ]
   const hint = total === 0 && filter === '' ? await describeMissingAccess(client, vhost) : undefined
   return {
-    ...{totals, nodes, queues, queueCount: Math.max(total, queues.length), hint, connections},
+    totals,
+    nodes,
+    queues,
+    queueCount: Math.max(total, queues.length),
+    hint,
+    connections,
     vhosts: vhostList.map(({name}) => name).sort(),
-    ...{tookMs: performance.now() - startMs, fetchedAt: new Date()},
+    tookMs: performance.now() - startMs,
+    fetchedAt: new Date(),
   }
 }
 

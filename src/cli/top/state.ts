@@ -44,8 +44,16 @@ const sortKeys: TopViewState['sort'][] = ['messages_ready', 'messages_unacknowle
 const intervals: readonly number[] = [5, 10, 15, 30, 60]
 
 export const createViewState = (vhost?: string): TopViewState => ({
-  ...{view: 'queues', cursor: 0, vhost, vhostFilter: '', filter: '', isEditingFilter: false},
-  ...{sort: 'messages_ready', isReversed: false, isPaused: false, seconds: 5},
+  view: 'queues',
+  cursor: 0,
+  vhost,
+  vhostFilter: '',
+  filter: '',
+  isEditingFilter: false,
+  sort: 'messages_ready',
+  isReversed: false,
+  isPaused: false,
+  seconds: 5,
 })
 
 /** By default, counts sort in descending order and names in ascending order. */

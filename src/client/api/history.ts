@@ -55,7 +55,8 @@ export function addChannelHistories(
   channels: readonly ChannelSnapshot[],
 ): Promise<ChannelSnapshot[]> {
   const query = {
-    ...{msg_rates_age: '600', msg_rates_incr: '10'},
+    msg_rates_age: '600',
+    msg_rates_incr: '10',
     columns: 'message_stats.ack_details.samples,message_stats.deliver_get_details.samples',
   }
   const stalled = channels

@@ -112,7 +112,10 @@ export async function listQueues(
 ): Promise<{items: MonitoredQueue[]; total: number}> {
   const {vhost, filter, sort, isDescending, count} = selection
   const query = {
-    ...{page: '1', page_size: `${count}`, sort, sort_reverse: `${isDescending}`},
+    page: '1',
+    page_size: `${count}`,
+    sort,
+    sort_reverse: `${isDescending}`,
     ...(filter !== '' && {name: toPrefixPattern(filter).slice(1), use_regex: 'true'}),
     ...queueTotalsOnly,
     columns: 'vhost,name,type,state,messages_ready,messages_unacknowledged',

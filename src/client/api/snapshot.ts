@@ -185,7 +185,15 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
   const queuesWithConsumers =
     hasStats && session.isAdministrator(caller) ? withConsumerCounts(queues, consumers) : queues
   return {
-    ...{version, alarms, nodes, consumers, connections, exchanges, bindings, policies, operatorPolicies},
+    version,
+    alarms,
+    nodes,
+    consumers,
+    connections,
+    exchanges,
+    bindings,
+    policies,
+    operatorPolicies,
     hidden: hidden.sort(),
     lacksStatistics: !hasStats,
     lacksRates: !collectsRates,

@@ -74,8 +74,11 @@ export function convertV1Profile(section: ReadonlyMap<string, string>, location:
     username: baseUri.username === undefined ? 'username' : 'base_uri',
     password: baseUri.password === undefined ? 'password' : 'base_uri',
     vhost: vhostKey,
-    ...{cacert: 'ssl_ca_cert_file', cert: 'ssl_cert_file', key: 'ssl_key_file'},
-    ...{insecure: 'ssl_insecure', timeout: 'request_timeout'},
+    cacert: 'ssl_ca_cert_file',
+    cert: 'ssl_cert_file',
+    key: 'ssl_key_file',
+    insecure: 'ssl_insecure',
+    timeout: 'request_timeout',
   }
   const options = getBoolean('ssl_disable_hostname_verification') ? {skipsHostnameCheck: true} : {}
   return {layer: conversion.createLayer(values, sourceKeys, location, options), warnings}

@@ -43,12 +43,21 @@ export async function createLinks(
 ): Promise<void> {
   // These exchanges are auto-deleted with their queue. The shovel then fails, and no message is lost.
   const exchanges = queues.map(({vhost, name}) => ({
-    ...{vhost, name: toLinkName(name), type: 'fanout'},
-    ...{durable: true, auto_delete: true, internal: false, arguments: {}},
+    vhost,
+    name: toLinkName(name),
+    type: 'fanout',
+    durable: true,
+    auto_delete: true,
+    internal: false,
+    arguments: {},
   }))
   const bindings = queues.map(({vhost, name}) => ({
-    ...{vhost, source: toLinkName(name), destination: name, destination_type: 'queue'},
-    ...{routing_key: '', arguments: {}},
+    vhost,
+    source: toLinkName(name),
+    destination: name,
+    destination_type: 'queue',
+    routing_key: '',
+    arguments: {},
   }))
   await awaitAll(
     [clusters.old, clusters.new].map(async (client) => {

@@ -36,6 +36,13 @@ export async function readSnapshot(
     bindings: listItems<Snapshot['bindings'][number]>('binding'),
     policies: listItems<NamedPolicy>('policy'),
     operatorPolicies: listItems<NamedPolicy>('operator policy'),
-    ...{alarms: [], nodes: [], consumers: [], channels: [], connections: [], shovels: [], links: [], hidden: []},
+    alarms: [],
+    nodes: [],
+    consumers: [],
+    channels: [],
+    connections: [],
+    shovels: [],
+    links: [],
+    hidden: [],
   }
 }
