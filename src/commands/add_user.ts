@@ -61,13 +61,13 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
     // There is no point in prompting for a password that is not used.
     const mayAvoidPrompt = this.flags['if-not-exists'] && this.args.password === undefined && this.io.canPrompt
     if (mayAvoidPrompt && (await users.exists(this.client, username))) throw new UserExists(username)
-    await users.create(this.client, username, await this.password())
+    await users.create(this.client, username, await this.#password())
     const hint = formatHint(this.io.stdout.isInteractive ? 'rmqctl' : 'rabbitmqctl')
     if (this.isObjectFormat) return termMap({message: hint, node: await this.nodeForResult(), status: 'ok'})
     return this.isQuiet ? undefined : hint
   }
 
-  private async password(): Promise<users.Password> {
+  async #password(): Promise<users.Password> {
     const isHashed = this.flags['pre-hashed-password']
     const prompt = isHashed ? 'Hashed and salted password: ' : 'Password: '
     const password = this.args.password ?? (await readPassword(this.context, prompt, this.isQuiet))

@@ -51,9 +51,9 @@ export default class Apply extends ApiCommand<typeof Apply> {
   static override limits = {idleMs: 0}
   static override effect = 'write' as const
 
-  private desired: DesiredState | undefined
-  private readonly planRunner = new PlanRunner(this, {
-    compare: () => this.compare(),
+  #desired: DesiredState | undefined
+  readonly #planRunner = new PlanRunner(this, {
+    compare: () => this.#compare(),
     getFlags: () => this.flags,
     getTrustedChecksums: () => this.flags['trust-journal'] ?? [],
   })
@@ -63,23 +63,23 @@ export default class Apply extends ApiCommand<typeof Apply> {
     else if (!this.args.file) throw UsageError.notEnoughArguments()
   }
 
-  private get loadOptions() {
+  get #loadOptions() {
     const {vhost, override: overrides} = this.flags
     const access = toAccessOptions(this.flags, this.context, this.settings)
     return {context: this.context, access, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
   }
 
   /** The files are loaded once, because a recovery plans again and they may be standard input. */
-  private async compare() {
+  async #compare() {
     const filter = new ItemFilter(this.flags.only)
-    this.desired ??= await loadDesiredState(this.args.file ?? [], this.loadOptions)
-    return Comparison.fromDesiredState(this.client, this.desired, toScopeOptions(this.flags), filter)
+    this.#desired ??= await loadDesiredState(this.args.file ?? [], this.#loadOptions)
+    return Comparison.fromDesiredState(this.client, this.#desired, toScopeOptions(this.flags), filter)
   }
 
   /** Aborts the runs that have a queue or an exchange of the files, or else those of --vhost, or else all. */
-  private async abort() {
+  async #abort() {
     const {file: files} = this.args
-    const items = files && [...(await loadDesiredState(files, this.loadOptions)).present.values()]
+    const items = files && [...(await loadDesiredState(files, this.#loadOptions)).present.values()]
     const includesVhost = (name: string) => (this.explicitVhost ?? name) === name
     const selection: Selection = items
       ? toSelection(items)
@@ -101,14 +101,14 @@ export default class Apply extends ApiCommand<typeof Apply> {
   protected override reportInterruption() {}
 
   protected override preview() {
-    return this.flags.abort ? this.abort() : this.planRunner.preview()
+    return this.flags.abort ? this.#abort() : this.#planRunner.preview()
   }
 
   protected override progress() {
-    return this.planRunner.progress
+    return this.#planRunner.progress
   }
 
   protected override work() {
-    return this.flags.abort ? this.abort() : this.planRunner.apply()
+    return this.flags.abort ? this.#abort() : this.#planRunner.apply()
   }
 }

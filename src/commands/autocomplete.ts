@@ -30,7 +30,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override effect = 'read' as const
 
   /** The topic, if the arguments name one, and the prefix. */
-  private get query(): {topic: string; prefix: string} {
+  get #query(): {topic: string; prefix: string} {
     const {tool, topic} = this.invocation
     const args = this.args.prefix
     const [first = '', second] = args
@@ -40,22 +40,22 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   }
 
   protected override validate() {
-    void this.query
+    void this.#query
   }
 
   protected override async work() {
     const {manifest, tool} = this.invocation
-    const {topic, prefix} = this.query
+    const {topic, prefix} = this.#query
     const commands = [...listCommands(manifest, topic).keys()]
     const names =
       prefix === '' || prefix.startsWith('-')
         ? Object.keys(globalFlags).map((name) => `--${name}`)
         : [...commands, ...(topic === tool.topic ? tool.subtopics : [])]
     const matches = names.filter((name) => name.startsWith(prefix)).sort(compareBytes)
-    await this.printNames(commands.includes(prefix) ? [] : matches)
+    await this.#printNames(commands.includes(prefix) ? [] : matches)
   }
 
-  private async printNames(names: string[]) {
+  async #printNames(names: string[]) {
     if (machineReadableFormatters.has(this.formatterName))
       return this.printRows(names.map((name) => [['message', name]]))
     if (this.formatterName === 'erlang') return this.printValue(names)

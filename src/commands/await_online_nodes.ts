@@ -17,12 +17,12 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
   static override defaultTimeout = 300
 
   /** Like rabbitmqctl, reads only the digits at the start of the argument. */
-  private get count() {
+  get #count() {
     return Number.parseInt(/^[-+]?\d+/.exec(this.args.count)?.[0] ?? '', 10)
   }
 
   protected override validate() {
-    if (!(this.count > 0)) throw UsageError.badArgument('Argument must be a positive integer')
+    if (!(this.#count > 0)) throw UsageError.badArgument('Argument must be a positive integer')
   }
 
   protected override banner() {
@@ -32,7 +32,7 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
 
   protected override async findBlocker() {
     const running = (await nodes.list(this.client, ['name', 'running'])).filter((node) => node.running).length
-    return running < this.count ? `${running} of ${this.count} nodes are running` : undefined
+    return running < this.#count ? `${running} of ${this.#count} nodes are running` : undefined
   }
 
   protected override get timeoutMessage() {

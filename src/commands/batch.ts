@@ -36,27 +36,28 @@ export default class Batch extends ApiCommand<typeof Batch> {
   static override limits = {maxSockets: 100}
   static override effect = 'write' as const
 
-  private jobs: BatchJob[] = []
+  #jobs: BatchJob[] = []
 
   protected override async prepare() {
     await super.prepare()
     const {invocation, context, connection, flags} = this
     const text = await readBatch(this.io, this.args.file)
-    this.jobs = await prepareJobs(text, {invocation, context, connection, ...flags})
+    this.#jobs = await prepareJobs(text, {invocation, context, connection, ...flags})
   }
 
   protected override banner() {
-    return `Running ${this.jobs.length} commands ...`
+    return `Running ${this.#jobs.length} commands ...`
   }
 
   protected override progress() {
-    const codes = this.jobs.flatMap(({exitCode}) => exitCode ?? [])
+    const codes = this.#jobs.flatMap(({exitCode}) => exitCode ?? [])
     const failed = codes.filter((code) => code !== exitCodes.success).length
-    return `${codes.length} of ${this.jobs.length} commands done${failed > 0 ? `, ${failed} failed` : ''}`
+    return `${codes.length} of ${this.#jobs.length} commands done${failed > 0 ? `, ${failed} failed` : ''}`
   }
 
   protected override async work() {
-    const {jobs, flags} = this
+    const {flags} = this
+    const jobs = this.#jobs
     const login = flags.parallel > 1 && (await this.client.login.getCredentials())
     if (login && 'username' in login) for (const job of jobs) job.access = withLogin(job.access, login.username)
     const isText = flags.formatter === undefined

@@ -45,22 +45,24 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   }
   static columns = queueColumns
 
-  private critical = parseLimits()
-  private warning = parseLimits()
+  #critical = parseLimits()
+  #warning = parseLimits()
 
   protected override validate() {
     const {min, max, 'warn-min': warnMin, 'warn-max': warnMax} = this.flags
-    this.critical = parseLimits(min, max, this.args.condition as string[] | undefined)
-    this.warning = parseLimits(warnMin, warnMax)
+    this.#critical = parseLimits(min, max, this.args.condition as string[] | undefined)
+    this.#warning = parseLimits(warnMin, warnMax)
   }
 
   /** A quorum queue reports its counts every five seconds. */
   override get stableSeconds() {
-    return this.critical.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
+    return this.#critical.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
   }
 
   protected override async probe() {
-    const {client, critical, warning} = this
+    const {client} = this
+    const critical = this.#critical
+    const warning = this.#warning
     const {vhost} = this.flags
     const name = this.args.queue
     const subject = `'${name}' in vhost '${vhost}'`

@@ -93,7 +93,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     const text = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
     const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : ''
     await this.printResultAs({
-      text: `${formatHeading(cluster, upgrade)}\n\n${text}${conclusion}${this.formatFullPathAdvice(from)}`,
+      text: `${formatHeading(cluster, upgrade)}\n\n${text}${conclusion}${this.#formatFullPathAdvice(from)}`,
       object: fromJson({cluster, from, to, path: upgrade.path ?? null, findings: findings.map(findingToJson)}),
       rows: findings.map((finding) => Object.entries(toFindingRow(finding))),
     })
@@ -102,7 +102,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   }
 
   /** How to check the whole upgrade path, if only its first version was checked. */
-  private formatFullPathAdvice(from: string): string {
+  #formatFullPathAdvice(from: string): string {
     const newest = String(knownSeries.at(-1))
     const isFullPath = this.args.version !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
     if (isFullPath) return ''

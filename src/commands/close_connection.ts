@@ -55,14 +55,14 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   static override defaultColumns = ['name', 'user', 'user_provided_name']
   static override wording = {one: 'connection', many: 'connections', verb: 'close', done: 'closed'}
 
-  private reason: Promise<connections.CloseReason> | undefined
+  #reason: Promise<connections.CloseReason> | undefined
 
   protected readonly targets = {
     list: (fields: string[]) => connections.list(this.client, ['node', ...fields]),
     remove: async ({name, isShared}: connections.Connection) => {
       if (isShared) throw new ToolError('a connection to another node has the same name', 'dataError')
-      this.reason ??= prepareCloseReason(this.client, this.args.explanation)
-      await connections.close(this.client, name, await this.reason)
+      this.#reason ??= prepareCloseReason(this.client, this.args.explanation)
+      await connections.close(this.client, name, await this.#reason)
     },
   }
 
@@ -78,14 +78,14 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     } catch (error) {
       if (!(error instanceof ConnectionNotFound)) throw error
       if (pidPattern.test(name)) await this.preferVia('does not accept process IDs')
-      const resolvedName = fullNamePattern.test(name) ? undefined : await this.findByClient()
+      const resolvedName = fullNamePattern.test(name) ? undefined : await this.#findByClient()
       if (resolvedName === undefined) throw error
       await connections.close(this.client, resolvedName, reason)
     }
   }
 
   /** @throws ToolError (65) if the client has several connections */
-  private async findByClient(): Promise<string | undefined> {
+  async #findByClient(): Promise<string | undefined> {
     const client = this.args.name.replace(truncationPattern, '')
     const [first, ...others] = await connections.findByClient(this.client, client)
     if (others.length > 0)

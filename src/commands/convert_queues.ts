@@ -46,13 +46,13 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   static override limits = {idleMs: 0}
   static override effect = 'write' as const
 
-  private readonly planRunner = new PlanRunner(this, {
-    compare: () => this.compare(),
+  readonly #planRunner = new PlanRunner(this, {
+    compare: () => this.#compare(),
     getFlags: () => ({...this.flags, replace: true}),
     getTrustedChecksums: () => this.flags['trust-journal'] ?? [],
   })
 
-  private get selection(): Selection {
+  get #selection(): Selection {
     const {queue: names} = this.args
     const isMatch = parseMatchFlag(this.flags.match)
     const includesVhost = (name: string) => this.flags['all-vhosts'] || name === this.flags.vhost
@@ -80,8 +80,9 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
       : {purpose, features: ['quorumQueues'], tag: 'policymaker', needsStatistics: true}
   }
 
-  private async compare() {
-    const {client, flags, selection} = this
+  async #compare() {
+    const {client, flags} = this
+    const selection = this.#selection
     const vhostNames = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
     const {definitions, notes} = await planQuorumConversion(client, {
       vhosts: vhostNames,
@@ -102,19 +103,20 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   protected override reportInterruption() {}
 
   protected override preview() {
-    return this.flags.abort ? this.abort() : this.planRunner.preview()
+    return this.flags.abort ? this.#abort() : this.#planRunner.preview()
   }
 
   protected override progress() {
-    return this.planRunner.progress
+    return this.#planRunner.progress
   }
 
   protected override work() {
-    return this.flags.abort ? this.abort() : this.planRunner.apply()
+    return this.flags.abort ? this.#abort() : this.#planRunner.apply()
   }
 
-  private abort(): Promise<void> {
-    const {selection, flags, isDryRun} = this
+  #abort(): Promise<void> {
+    const {flags, isDryRun} = this
+    const selection = this.#selection
     return abortAndReport(this, {
       selection,
       vhost: flags.vhost,

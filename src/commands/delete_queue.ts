@@ -55,7 +55,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   static override defaultColumns = ['name', 'messages']
   static override wording = {one: 'queue', many: 'queues', verb: 'delete', done: 'deleted'}
 
-  private get conditions() {
+  get #conditions() {
     return (['if-empty', 'if-unused'] as const).filter((condition) => this.flags[condition])
   }
 
@@ -65,7 +65,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   protected override banner() {
-    const conditions = this.conditions.map((condition) => conditionTexts[condition].banner).join(' and ')
+    const conditions = this.#conditions.map((condition) => conditionTexts[condition].banner).join(' and ')
     return `Deleting queue '${this.args.queue_name}' on vhost '${this.flags.vhost}' ${conditions && `${conditions} `}...`
   }
 
@@ -74,19 +74,19 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     if (force) await this.preferVia('cannot force a deletion')
     try {
       const ready = await queues.countReady(this.client, vhost, this.args.queue_name)
-      await this.removeNamed()
+      await this.#removeNamed()
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
         this.io.alert('Note: the management API cannot force a deletion: set --via to do so.')
-      throw await this.toRabbitmqctlError(error)
+      throw await this.#toRabbitmqctlError(error)
     }
   }
 
-  private async removeNamed() {
+  async #removeNamed() {
     const {client, flags, args} = this
     try {
-      await queues.remove(client, flags.vhost, args.queue_name, this.conditions)
+      await queues.remove(client, flags.vhost, args.queue_name, this.#conditions)
     } catch (error) {
       // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
       if (error instanceof QueueNotFound && flags['if-exists'])
@@ -99,7 +99,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   /** Before 3.12.5, an unmet condition is a usage error. From 4.1 on, an unknown queue has a different message. */
-  private async toRabbitmqctlError(error: unknown) {
+  async #toRabbitmqctlError(error: unknown) {
     if (error instanceof DeleteConditionFailed && !(await nodeSupports(this.client, 'cliAmqpErrors')))
       return ToolError.block(conditionTexts[error.condition].error, 'usage')
     if (error instanceof QueueNotFound && (await nodeSupports(this.client, 'cliNoSuchQueue')))
@@ -108,21 +108,21 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   protected override impliedConditions() {
-    return this.conditions.map((condition) => conditionTexts[condition].filter)
+    return this.#conditions.map((condition) => conditionTexts[condition].filter)
   }
 
   protected get targets() {
     return {
       ...createQueueTargets(this.client, this.flags, this.selection),
-      remove: (queue: queues.Queue) => this.removeSelected(queue),
+      remove: (queue: queues.Queue) => this.#removeSelected(queue),
     }
   }
 
   /** Deletes a queue that --match or --where has selected. The broker can recheck only a classic queue. */
-  private async removeSelected({name, type}: queues.Queue) {
+  async #removeSelected({name, type}: queues.Queue) {
     const conditions: queues.DeleteCondition[] = []
-    if (this.selectsZeroIn('messages', 'messages_ready')) conditions.push('if-empty')
-    if (this.selectsZeroIn('consumers')) conditions.push('if-unused')
+    if (this.#selectsZeroIn('messages', 'messages_ready')) conditions.push('if-empty')
+    if (this.#selectsZeroIn('consumers')) conditions.push('if-unused')
     try {
       await queues.remove(this.client, this.flags.vhost, name, type === 'classic' ? conditions : [])
     } catch (error) {
@@ -133,7 +133,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     }
   }
 
-  private selectsZeroIn(...columns: string[]) {
+  #selectsZeroIn(...columns: string[]) {
     return this.selection?.conditions.some((condition) => columns.includes(condition.column) && requiresZero(condition))
   }
 }

@@ -23,14 +23,14 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
   static override defaultColumns = ['user', 'tags']
   static override wording = {one: 'user', many: 'users', verb: 'delete', done: 'deleted'}
 
-  private caller = ''
+  #caller = ''
 
   protected readonly targets = {
     list: async (fields: string[]) => {
-      this.caller = (await session.whoami(this.client)).name
+      this.#caller = (await session.whoami(this.client)).name
       return users.list(this.client, fields)
     },
-    isProtected: ({name}: users.User) => name === this.caller,
+    isProtected: ({name}: users.User) => name === this.#caller,
     remove: ({name}: users.User) => users.remove(this.client, name),
   }
 

@@ -61,7 +61,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
   }
 
   /** With --from, objects that exist only on the target cluster are shown too. */
-  private async compare(): Promise<Comparison> {
+  async #compare(): Promise<Comparison> {
     const {flags, client, explicitVhost} = this
     const {file: files = []} = this.args
     const options = {
@@ -91,7 +91,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
 
   protected override async work() {
     const {flags, client} = this
-    const comparison = await this.compare()
+    const comparison = await this.#compare()
     const {plan} = comparison
     for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
     const isForApply = flags.from === undefined && hasWrites(plan)

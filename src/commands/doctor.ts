@@ -68,16 +68,17 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   protected override async work() {
     const settings =
       this.scope.parent?.share(this.invocation.options).settings ?? (await resolveSettings(this.flags, this.context))
-    const checks = await this.checkConnectivity(settings)
+    const checks = await this.#checkConnectivity(settings)
     const failures = checks.filter(({status}) => status === 'failed')
     // An unreachable URL may belong to a node that is down, which the other nodes can tell.
     const targets = settings.targets.filter((target) => !failures.some(({endpoint}) => endpoint === toEndpoint(target)))
-    const report = targets.length > 0 ? await this.checkCluster({...settings, targets}) : undefined
+    const report = targets.length > 0 ? await this.#checkCluster({...settings, targets}) : undefined
     if (this.isNagios) return finishCheck(this.io, toDoctorStatus(checks, report))
     const {findings = [], hidden = []} = report ?? {}
     const results = checks.map(({isAccessDenied: _, ...result}) => result)
     await this.printResultAs({
-      text: describeChecks(this.io.stdout, checks, this.flags.verbose) + this.describe(findings, failures.length === 0),
+      text:
+        describeChecks(this.io.stdout, checks, this.flags.verbose) + this.#describe(findings, failures.length === 0),
       object: fromJson({checks: results, findings: findings.map(findingToJson), hidden}),
       rows: [...results.map(toCheckRow), ...findings.map(toFindingRow)].map((row) => Object.entries(row)),
     })
@@ -94,7 +95,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     if (errorCount > 0) throw new ToolError(`${pluralize(errorCount, 'error')} found.`, 'unavailable')
   }
 
-  private async checkConnectivity(settings: Settings): Promise<Check[]> {
+  async #checkConnectivity(settings: Settings): Promise<Check[]> {
     const fileFindings = await checkFilePermissions(await this.profiles({mayBeMissing: true}))
     const checks: Check[] = fileFindings.map(({summary, detail}) => ({
       endpoint: '',
@@ -108,7 +109,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   }
 
   /** Only --vhost selects a virtual host here. That of a profile is for commands that require one. */
-  private async checkCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
+  async #checkCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
     const client = connect(this.io, settings)
     try {
       const {vhost} = this.flags
@@ -138,7 +139,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     }
   }
 
-  private describe(findings: readonly Finding[], hasPassedChecks: boolean): string {
+  #describe(findings: readonly Finding[], hasPassedChecks: boolean): string {
     if (findings.length === 0) return hasPassedChecks ? 'No problems found.\n' : ''
     return formatFindingsBySeverity(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
   }

@@ -43,7 +43,7 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
       throw ToolError.block(isOldOption ? experimentalMessage : optInMessage, 'usage')
     }
     try {
-      await (name === 'all' ? this.enableAll() : features.enableFlag(this.client, name, hasOptedIn))
+      await (name === 'all' ? this.#enableAll() : features.enableFlag(this.client, name, hasOptedIn))
     } catch (error) {
       if (!(error instanceof FeatureFlagUnsupported)) throw error
       throw ToolError.block(`This feature flag is not supported by node ${await this.node()}`, 'usage')
@@ -51,7 +51,7 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
   }
 
   /** An old node does not know the flags of a new one, so it has none to enable. rabbitmqctl succeeds there too. */
-  private async enableAll() {
+  async #enableAll() {
     const enabled = await features.enableAllFlags(this.client)
     if (enabled.length > 0) return
     // A request that only serves a warning must not fail the command.

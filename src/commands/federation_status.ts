@@ -30,17 +30,17 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
     return this.flags.formatter === undefined && this.io.stdout.isInteractive ? 'aligned' : super.formatterName
   }
 
-  private get subject() {
+  get #subject() {
     const {node, 'only-down': onlyDown} = this.flags
     return `federation links ${onlyDown ? 'which are down ' : ''}on node ${node}`
   }
 
   protected override banner() {
-    return `Listing ${this.subject}...`
+    return `Listing ${this.#subject}...`
   }
 
   protected override emptyText() {
-    return `No ${this.subject}.`
+    return `No ${this.#subject}.`
   }
 
   protected override async work() {

@@ -59,9 +59,9 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override defaultFormatter = 'table' as const
   static override effect = 'write' as const
 
-  private readonly warnOfNulls = createNullHeaderWarner((warning) => this.warn(warning))
-  private printedCount = 0
-  private file: BackupFile | undefined
+  readonly #warnOfNulls = createNullHeaderWarner((warning) => this.warn(warning))
+  #printedCount = 0
+  #file: BackupFile | undefined
 
   protected override validate() {
     const {remove, reject, truncate} = this.flags
@@ -78,23 +78,23 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   protected override progress() {
-    if (this.file) return `${this.file.count} of ${this.flags.count} messages written`
-    return this.printedCount > 0 ? `${this.printedCount} of ${this.flags.count} messages printed` : ''
+    if (this.#file) return `${this.#file.count} of ${this.flags.count} messages written`
+    return this.#printedCount > 0 ? `${this.#printedCount} of ${this.flags.count} messages printed` : ''
   }
 
   protected override async work() {
     const path = this.flags['output-file']
-    if (path === undefined) return this.getMessages()
-    this.file = new BackupFile(path)
+    if (path === undefined) return this.#getMessages()
+    this.#file = new BackupFile(path)
     try {
-      await this.getMessages()
+      await this.#getMessages()
     } catch (error) {
-      this.file.abort()
+      this.#file.abort()
       throw error
     }
-    this.file.close()
+    this.#file.close()
     if (this.isQuiet) return
-    const {count, remainingCount} = this.file
+    const {count, remainingCount} = this.#file
     if (!this.hasFlag('formatter')) this.io.log(`Wrote ${pluralize(count, 'message')} to ${path}.`)
     if (remainingCount && count >= this.flags.count)
       this.warn(
@@ -102,7 +102,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       )
   }
 
-  private async getMessages(): Promise<void> {
+  async #getMessages(): Promise<void> {
     const {vhost, count, remove, reject, truncate} = this.flags
     const name = this.args.queue
     await queues.assertNodeRunning(this.client, vhost, name)
@@ -122,14 +122,14 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       )
     let received: messages.ReceivedMessage[] = []
     await withPeeks(this.client, this.context, plan, async (peek) => {
-      if (ackMode !== 'keep') return this.drain(queue, ackMode, peek)
+      if (ackMode !== 'keep') return this.#drain(queue, ackMode, peek)
       received = await peek(() => messages.get(this.client, queue, {count, ackMode, truncate}))
-      await this.printMessages(received)
+      await this.#printMessages(received)
     })
-    if (ackMode === 'keep') await this.warnOfDeliveryLimit(queue, received, plan)
+    if (ackMode === 'keep') await this.#warnOfDeliveryLimit(queue, received, plan)
   }
 
-  private async warnOfDeliveryLimit(
+  async #warnOfDeliveryLimit(
     queue: queues.Queue,
     received: messages.ReceivedMessage[],
     {dropReason}: DeliveryLimitPlan,
@@ -150,28 +150,28 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   /** `drain` reports what was removed. */
   protected override reportInterruption() {}
 
-  private async printMessages(received: readonly messages.ReceivedMessage[]): Promise<void> {
-    if (!this.flags.raw) this.warnOfNulls(received)
-    if (this.file) return this.file.append(received)
-    const separator = this.printedCount === 0 ? '' : '\n'
+  async #printMessages(received: readonly messages.ReceivedMessage[]): Promise<void> {
+    if (!this.flags.raw) this.#warnOfNulls(received)
+    if (this.#file) return this.#file.append(received)
+    const separator = this.#printedCount === 0 ? '' : '\n'
     if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), concatPayloads(received)]))
-    else if (this.isText && received.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
-    else if (this.isText) this.io.print(separator + received.map(formatMessage).join('\n'))
+    else if (this.#isText && received.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
+    else if (this.#isText) this.io.print(separator + received.map(formatMessage).join('\n'))
     else if (this.isObjectFormat) await this.printValue(fromJson(received))
     else await this.printRows(received.map(toMessageRow))
-    this.printedCount += received.length
+    this.#printedCount += received.length
     // Column names are printed once.
     this.flags = {...this.flags, 'table-headers': false}
   }
 
-  private get isText() {
+  get #isText() {
     return this.flags.formatter === undefined && this.io.stdout.isTTY
   }
 
   /** Removes messages, each of them after it was printed. */
-  private async drain(queue: queues.Queue, ackMode: 'remove' | 'reject', peek: Peek): Promise<void> {
+  async #drain(queue: queues.Queue, ackMode: 'remove' | 'reject', peek: Peek): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
-    const format = this.file ? 'json_stream' : raw || this.isText ? 'text' : this.formatterName
+    const format = this.#file ? 'json_stream' : raw || this.#isText ? 'text' : this.formatterName
     await backUpMessages(this.client, this.context, {
       vhost,
       name: this.args.queue,
@@ -181,9 +181,9 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       isBackup: ackMode === 'remove' && format.startsWith('json') && !isLossy,
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
       peek,
-      file: this.file,
-      print: (received) => this.printMessages(received),
+      file: this.#file,
+      print: (received) => this.#printMessages(received),
     })
-    if (this.printedCount === 0 && (this.isObjectFormat || this.isText)) await this.printMessages([])
+    if (this.#printedCount === 0 && (this.isObjectFormat || this.#isText)) await this.#printMessages([])
   }
 }

@@ -18,34 +18,34 @@ export default class Help extends BaseCommand<typeof Help> {
   static override flags = {'list-commands': Flags.boolean({summary: 'Print only the list of commands'})}
   static override effect = 'read' as const
 
-  private get lookup() {
+  get #lookup() {
     const {manifest, tool, topic} = this.invocation
     const args = this.args.command ?? []
     return lookUpCommand(manifest, topic === tool.topic ? tool : {...tool, topic, subtopics: []}, args)
   }
 
   /** `help options` names a page, not a command, and only rmqctl has it. */
-  private get isOptionsPage() {
+  get #isOptionsPage() {
     const {tool, topic} = this.invocation
     return !tool.isCompatibilityMode && topic === tool.topic && this.args.command?.join(' ') === 'options'
   }
 
-  private get pluginCommand() {
+  get #pluginCommand() {
     const {isCompatibilityMode} = this.invocation.tool
     return isCompatibilityMode ? undefined : findPluginCommand(this.config, this.args.command ?? [])
   }
 
   protected override validate() {
-    if (this.lookup.rest.length > 0 && !this.pluginCommand) throw UsageError.tooManyArguments()
+    if (this.#lookup.rest.length > 0 && !this.#pluginCommand) throw UsageError.tooManyArguments()
   }
 
   protected override async work() {
     const {manifest, tool} = this.invocation
-    const {topic, name, command, rest} = this.lookup
-    if (this.isOptionsPage)
+    const {topic, name, command, rest} = this.#lookup
+    if (this.#isOptionsPage)
       return this.io.print(`${(await import('../cli/help/rmqctl_pages.js')).formatGlobalFlagsPage(this.io.stdout)}\n`)
     if (command) return printHelp(this.io, {tool, command})
-    if (this.pluginCommand) return printPluginHelp(this.config, this.pluginCommand)
+    if (this.#pluginCommand) return printPluginHelp(this.config, this.#pluginCommand)
     const pages = await loadHelpPages(tool)
     if (name === '' && this.args.command?.[0] !== '') {
       const page = this.flags['list-commands'] ? pages.formatCommandList : pages.formatIndex

@@ -38,7 +38,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
   static override limits = {idleMs: 0}
   static override effect = 'write' as const
 
-  private size = 0
+  #size = 0
 
   protected override get toolReadsStdin() {
     return this.args.file_path === undefined
@@ -61,17 +61,17 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
 
   /** The broker does not report its progress. */
   protected override progress() {
-    return this.size > 0 ? `Importing ${this.size} definitions` : ''
+    return this.#size > 0 ? `Importing ${this.#size} definitions` : ''
   }
 
   protected override async work() {
     const text = await readDefinitionsText(this.io, this.args.file_path)
-    const selected = this.selectDefinitions(await parseDefinitions(text))
-    this.size = Object.values(selected).flat().length
+    const selected = this.#selectDefinitions(await parseDefinitions(text))
+    this.#size = Object.values(selected).flat().length
     const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.isAlreadyImported(this.client, selected))
     // The import may change the caller's password, so what the output needs is requested before it.
     await this.prefetchNode()
-    const message = isUnchanged || this.isObjectFormat || this.isQuiet ? undefined : await this.formatSuccessMessage()
+    const message = isUnchanged || this.isObjectFormat || this.isQuiet ? undefined : await this.#formatSuccessMessage()
     if (isUnchanged)
       this.io.warn('Note: nothing was imported, because the broker already has all of these definitions.')
     else await definitions.importAll(this.client, selected)
@@ -80,7 +80,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     else if (message) await this.printValue(message)
   }
 
-  private selectDefinitions(all: JsonObject): JsonObject {
+  #selectDefinitions(all: JsonObject): JsonObject {
     const {explicitVhost: name} = this
     if (name === undefined) return all
     const inVhost = definitions.selectVhost(all, name)
@@ -89,7 +89,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
   }
 
   /** The message of rabbitmqctl, although over HTTP the import has already finished. */
-  private async formatSuccessMessage() {
+  async #formatSuccessMessage() {
     const advice = (await nodeSupports(this.client, 'cliImportAdvice')) ? ' Watch target node logs for completion.' : ''
     return `Successfully started definition import. This process is asynchronous and can take some time.${advice}`
   }

@@ -25,7 +25,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   static override interactiveColumns = 'queue_name consumer_tag active client_address user_provided_name'.split(' ')
   static override key = ['queue.name', 'consumer_tag', 'channel_details.name']
 
-  private readonly byQueue = new Map<string, Row[]>()
+  readonly #byQueue = new Map<string, Row[]>()
 
   protected override listing() {
     return {subject: 'consumers', vhost: this.flags.vhost}
@@ -46,16 +46,16 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   protected override row(names: readonly string[], item: Consumer) {
     const ordered = Object.keys(consumerColumns).filter((name) => names.includes(name))
     const row = super.row(ordered, item)
-    const group = this.byQueue.get(item.queue.name) ?? []
+    const group = this.#byQueue.get(item.queue.name) ?? []
     group.push(row)
-    this.byQueue.set(item.queue.name, group)
+    this.#byQueue.set(item.queue.name, group)
     return row
   }
 
   /** rabbitmqctl streams one list of consumers per queue, which is visible with the erlang and string formatters. */
   override async printRows(rows: Iterable<Row>) {
     const all = [...rows]
-    const terms = [...this.byQueue.values()].map((group) => group.map(rowToTerm))
+    const terms = [...this.#byQueue.values()].map((group) => group.map(rowToTerm))
     if (this.formatterName === 'erlang') await this.printValue(terms)
     else if (this.formatterName === 'string') for (const term of terms) await this.printValue(term)
     else await super.printRows(all)

@@ -31,7 +31,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   static override columns = queueColumns
   static override defaultColumns = ['name', 'messages']
 
-  private printsEmptyPolicyAsList = false
+  #printsEmptyPolicyAsList = false
 
   protected override listing() {
     return {subject: 'queues', vhost: this.flags.vhost}
@@ -44,12 +44,12 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   }
 
   protected override async items(requiredFields: string[]) {
-    const listed = await this.listFiltered(requiredFields)
+    const listed = await this.#listFiltered(requiredFields)
     const warning = describeUnknownCounts(listed, this.flags.vhost)
     const hasCounts = requiredFields.some((field) => /^(message|consumer|memory)/.test(field))
     if (warning && hasCounts && !requiredFields.includes('state')) this.warn(warning)
     if (requiredFields.includes('effective_policy_definition') && !this.isObjectFormat)
-      this.printsEmptyPolicyAsList = await nodeSupports(this.client, 'cliEmptyPolicyList')
+      this.#printsEmptyPolicyAsList = await nodeSupports(this.client, 'cliEmptyPolicyList')
     return queues.withLeaders(this.client, listed, requiredFields)
   }
 
@@ -57,12 +57,12 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   protected override row(names: readonly string[], queue: queues.Queue): Row {
     let row = super.row(names, queue)
     // No other column is a map.
-    if (this.printsEmptyPolicyAsList) row = row.map(([name, value]) => [name, value instanceof TermMap ? [] : value])
+    if (this.#printsEmptyPolicyAsList) row = row.map(([name, value]) => [name, value instanceof TermMap ? [] : value])
     if (isAvailable(queue) || this.formatterName !== 'aligned' || names.includes('state')) return row
     return row.map(([name, value]) => [name, /^(messages|consumers)/.test(name) ? queue.state : value])
   }
 
-  private async listFiltered(requiredFields: string[]) {
+  async #listFiltered(requiredFields: string[]) {
     const {online, offline, local, vhost} = this.flags
     if (local) {
       const node = await this.node()

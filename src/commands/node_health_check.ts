@@ -19,15 +19,15 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
   static override effect = 'read' as const
   static override actsOnNode = true
 
-  private isNoOp = false
+  #isNoOp = false
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = await nodeSupports(this.client, 'cliNoNodeHealthCheck')
+    this.#isNoOp = await nodeSupports(this.client, 'cliNoNodeHealthCheck')
   }
 
   protected override banner() {
-    if (this.isNoOp)
+    if (this.#isNoOp)
       return `This command is DEPRECATED and is a no-op. It will be removed in a future version. \n${advice}`
     return [
       'This command is DEPRECATED and will be removed in a future version.',
@@ -40,7 +40,7 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
 
   protected override async work() {
     const {node = ''} = this.flags
-    if (!this.isNoOp) {
+    if (!this.#isNoOp) {
       const reason = await health.checkNode(this.client, this.settings.node?.name)
       if (reason !== undefined) throw ToolError.block(`Error: health check failed. Message: ${reason}`, 'software')
       await this.printValue('Health check passed')

@@ -25,7 +25,7 @@ export default class Ping extends ApiCommand<typeof Ping> {
   protected override async assertNode() {}
 
   protected override banner() {
-    return `Will ping ${this.flags.node}. This only checks if the OS process is running and registered with epmd. Timeout: ${this.timeoutMs} ms.`
+    return `Will ping ${this.flags.node}. This only checks if the OS process is running and registered with epmd. Timeout: ${this.#timeoutMs} ms.`
   }
 
   protected override async work() {
@@ -42,11 +42,11 @@ export default class Ping extends ApiCommand<typeof Ping> {
     if (error instanceof AlreadyReported || !isTransient(error)) throw error
     const detail = error instanceof NodeNotRunning ? '' : `\n${error.message}`
     const target = this.flags.node ?? this.client.url
-    const text = `Failed to connect and authenticate to ${target} in ${this.timeoutMs} ms${detail}`
+    const text = `Failed to connect and authenticate to ${target} in ${this.#timeoutMs} ms${detail}`
     throw new ToolError(text, 'unavailable', {layout: 'block', cause: error})
   }
 
-  private get timeoutMs() {
+  get #timeoutMs() {
     return (this.flags.timeout ?? 0) * 1000
   }
 }

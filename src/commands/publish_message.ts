@@ -29,9 +29,9 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   static override args = {payload: Args.string({description: 'Message payload, or - for standard input'})}
   static override flags = publishFlags
 
-  private publishedCount = 0
+  #publishedCount = 0
   /** With --from, the line number of the last published message. */
-  private lastLine: number | undefined
+  #lastLine: number | undefined
 
   protected override validate() {
     const {args, flags} = this
@@ -45,13 +45,13 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   }
 
   protected override progress() {
-    return this.publishedCount > 0 ? `${this.publishedCount} messages published` : ''
+    return this.#publishedCount > 0 ? `${this.#publishedCount} messages published` : ''
   }
 
   /** Such as `12 messages were published, up to line 24`. */
-  private get progressSummary(): string {
-    const text = `${pluralize(this.publishedCount, 'message')} ${this.publishedCount === 1 ? 'was' : 'were'} published`
-    return this.lastLine === undefined ? text : `${text}, up to line ${this.lastLine}`
+  get #progressSummary(): string {
+    const text = `${pluralize(this.#publishedCount, 'message')} ${this.#publishedCount === 1 ? 'was' : 'were'} published`
+    return this.#lastLine === undefined ? text : `${text}, up to line ${this.#lastLine}`
   }
 
   /** `perform` registers its own shutdown hook. */
@@ -62,7 +62,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
     const removeHook = this.context.shutdown.addHook(() => {
       const caveat = this.client.changes.inFlight.size > 0 ? ' The next one may have been published too.' : ''
-      this.io.error(`Interrupted: ${this.progressSummary}.${caveat}`)
+      this.io.error(`Interrupted: ${this.#progressSummary}.${caveat}`)
       return restorer.close()
     })
     let unroutableCount = 0
@@ -71,17 +71,17 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
         if (queue === undefined && line !== undefined) await restorer.assertReceiversHaveCapacity(message)
         if (queue !== undefined) await restorer.publish(queue, message)
         else if (!(await messages.publish(this.client, vhost, message))) unroutableCount++
-        this.publishedCount++
-        this.lastLine = line
+        this.#publishedCount++
+        this.#lastLine = line
       }
     } catch (error) {
-      if (this.publishedCount === 0 || !(error instanceof ToolError)) throw error
-      throw new ToolError(`${this.progressSummary}, then: ${error.message}`, 'partial', {cause: error})
+      if (this.#publishedCount === 0 || !(error instanceof ToolError)) throw error
+      throw new ToolError(`${this.#progressSummary}, then: ${error.message}`, 'partial', {cause: error})
     } finally {
       await restorer.close()
       removeHook()
     }
-    const {publishedCount} = this
+    const publishedCount = this.#publishedCount
     if (unroutableCount === 0)
       return publishedCount === 1 ? 'Message published' : `${publishedCount} messages published`
     const subject = publishedCount === 1 ? 'the message' : `${unroutableCount} of ${publishedCount} messages`

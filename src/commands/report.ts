@@ -26,7 +26,7 @@ export default class Report extends ApiCommand<typeof Report> {
   static override effect = 'read' as const
   static override actsOnNode = true
 
-  private failedCount = 0
+  #failedCount = 0
 
   protected override validate() {
     if (this.flags.formatter !== undefined) throw new UsageError('"Only report formatter is supported"')
@@ -49,14 +49,14 @@ export default class Report extends ApiCommand<typeof Report> {
     const {manifest} = this.invocation
     const nodeParts = filterAvailableParts(this.io, listNodeParts(version), manifest)
     const vhostParts = filterAvailableParts(this.io, listVhostParts(version), manifest)
-    for (const part of nodeParts) await this.runPart(part)
-    for (const vhost of names) for (const part of vhostParts) await this.runPart(part, vhost)
-    if (this.failedCount > 0)
-      throw new ToolError(`The report is incomplete. Failed sections: ${this.failedCount}.`, 'partial')
+    for (const part of nodeParts) await this.#runPart(part)
+    for (const vhost of names) for (const part of vhostParts) await this.#runPart(part, vhost)
+    if (this.#failedCount > 0)
+      throw new ToolError(`The report is incomplete. Failed sections: ${this.#failedCount}.`, 'partial')
   }
 
   /** The report continues when a part fails. */
-  private async runPart(part: ReportPart, vhost?: string) {
+  async #runPart(part: ReportPart, vhost?: string) {
     const {quiet, silent} = this.flags
     const argv = [...(vhost === undefined ? [] : ['-p', vhost]), ...(quiet ? ['-q'] : []), ...(silent ? ['-s'] : [])]
     this.io.print('\n')
@@ -67,7 +67,7 @@ export default class Report extends ApiCommand<typeof Report> {
     } catch (error) {
       const text = formatOmissionWarning(part, (error as Error).message, vhost)
       if (error instanceof MissingFromApi && !(error instanceof StatisticsDisabled)) return this.io.warn(text)
-      this.failedCount++
+      this.#failedCount++
       this.io.alert(text)
     }
   }

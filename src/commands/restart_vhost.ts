@@ -15,29 +15,32 @@ export default class RestartVhost extends ApiCommand<typeof RestartVhost> {
   static override effect = 'write' as const
   static override actsOnNode = true
 
-  private get target() {
+  get #target() {
     return `vhost '${this.flags.vhost}' on node '${this.flags.node}'`
   }
 
   protected override banner() {
-    return `Trying to restart ${this.target} ...`
+    return `Trying to restart ${this.#target} ...`
   }
 
   protected override async work() {
     const {node = '', vhost} = this.flags
     const wasRestarted = await vhosts.start(this.client, vhost, node).catch((error) => {
-      throw this.toStartError(error)
+      throw this.#toStartError(error)
     })
     await this.printValue(
-      wasRestarted ? `Successfully restarted ${this.target}` : `Vhost '${vhost}' is already running on node '${node}'`,
+      wasRestarted ? `Successfully restarted ${this.#target}` : `Vhost '${vhost}' is already running on node '${node}'`,
     )
   }
 
   /** rabbitmqctl prints no space before `Reason`. */
-  private toStartError(error: unknown): unknown {
+  #toStartError(error: unknown): unknown {
     const isAbsent = error instanceof VhostNotFound
     if (!isAbsent && !HttpError.is(error, 400)) return error
     const reason = isAbsent ? `{:no_such_vhost, ${JSON.stringify(error.subject)}}` : error.reason
-    return new ToolError(`Failed to start ${this.target}Reason: ${reason}`, 'software', {layout: 'block', cause: error})
+    return new ToolError(`Failed to start ${this.#target}Reason: ${reason}`, 'software', {
+      layout: 'block',
+      cause: error,
+    })
   }
 }

@@ -75,7 +75,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     partial: 'The restart stopped partway: run the same command again to resume',
   }
 
-  private options!: RestartOptions
+  #options!: RestartOptions
 
   protected override validate() {
     const {exec, 'upgrade-to': targetVersion, timeout = defaultTimeoutSeconds} = this.flags
@@ -91,7 +91,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       throw new UsageError('--enable-feature-flags needs --upgrade-to.')
     if (timeout === 0) throw new UsageError('--timeout must be at least 1 second.')
     const template = parseExecFlag(exec)
-    this.options = {
+    this.#options = {
       template,
       resolveCommands: (node) => resolveNodeCommands(this.context, this.flags, template, node),
       targetVersion,
@@ -116,62 +116,62 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   protected override reportInterruption() {}
 
   protected override async preview() {
-    await this.printReport('planned', await this.plan())
+    await this.#printReport('planned', await this.#plan())
   }
 
   protected override async work() {
     const {client, context, io} = this
-    const plan = await this.plan()
-    await this.assertConfirmed(plan)
+    const plan = await this.#plan()
+    await this.#assertConfirmed(plan)
     const stopDeferring = context.shutdown.defer(() =>
       io.warn('Stopping the rolling restart. Interrupt again to exit immediately, which may leave a node drained.'),
     )
-    const result = await new RestartRun(client, plan, this.options, {
+    const result = await new RestartRun(client, plan, this.#options, {
       io,
       signal: context.signal,
       onStep: (text) => this.isQuiet || io.warn(text),
       onRestarted: (node) =>
-        this.isText ? io.log(formatRestarted(node)) : this.isQuiet || io.warn(formatRestarted(node)),
+        this.#isText ? io.log(formatRestarted(node)) : this.isQuiet || io.warn(formatRestarted(node)),
     }).run()
     stopDeferring()
-    await this.conclude(plan, result)
+    await this.#conclude(plan, result)
   }
 
-  private get isText(): boolean {
+  get #isText(): boolean {
     return this.formatterName === 'string'
   }
 
   /** @throws NothingChanged (2), after printing the plan, if the restart is not safe */
-  private async plan(): Promise<RestartPlan> {
-    const plan = await planRestart(this.client, this.options).catch((error) => {
+  async #plan(): Promise<RestartPlan> {
+    const plan = await planRestart(this.client, this.#options).catch((error) => {
       if (error instanceof RivalRun) throw new NothingChanged(`${error.message}.`)
       if (error instanceof TimedOut) throw new NothingChanged(`a node may be frozen, because ${error.message}`)
       throw error
     })
     plan.upgradeBlockers = prependCommandFlags(plan.upgradeBlockers, toConnectionArgs(this.invocation.options))
-    const refusals = listRefusals(plan, this.options)
+    const refusals = listRefusals(plan, this.#options)
     if (refusals.length === 0) return plan
-    await this.printReport('refused', plan)
+    await this.#printReport('refused', plan)
     throw new NothingChanged(`${summarize(refusals)}.`)
   }
 
   /** Shows the plan, and asks unless --yes is given. @throws NothingChanged (2) */
-  private async assertConfirmed(plan: RestartPlan): Promise<void> {
+  async #assertConfirmed(plan: RestartPlan): Promise<void> {
     const {io, flags} = this
     if (!flags.yes && !io.canPrompt) {
-      await this.printReport('planned', plan)
+      await this.#printReport('planned', plan)
       throw new NothingChanged('add --yes to restart the nodes.')
     }
-    const text = `${formatPlan(plan, this.options)}\n`
-    if (!flags.yes && !(this.isText && io.stdout.isTTY)) io.notify(text)
-    else if (this.isText && !(flags.yes && this.isQuiet)) io.print(text)
+    const text = `${formatPlan(plan, this.#options)}\n`
+    if (!flags.yes && !(this.#isText && io.stdout.isTTY)) io.notify(text)
+    else if (this.#isText && !(flags.yes && this.isQuiet)) io.print(text)
     if (!flags.yes && !(await confirm(this.context, 'Restart these nodes?')))
       throw new NothingChanged('the restart was not confirmed.')
   }
 
-  private async conclude(plan: RestartPlan, result: RestartResult): Promise<void> {
+  async #conclude(plan: RestartPlan, result: RestartResult): Promise<void> {
     if (result.failure === undefined) {
-      await this.printReport(
+      await this.#printReport(
         'completed',
         plan,
         result,
@@ -179,7 +179,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       )
       return this.context.shutdown.reraise()
     }
-    await this.printReport(result.hasBegun ? 'failed' : 'refused', plan, result, '')
+    await this.#printReport(result.hasBegun ? 'failed' : 'refused', plan, result, '')
     const error = result.hasBegun
       ? new ToolError(formatFailure(plan, result), 'partial')
       : new ToolError(`no node was restarted: ${result.failure}.`, 'differs')
@@ -189,15 +189,15 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     throw new AlreadyReported(error.exitCode)
   }
 
-  private printReport(
+  #printReport(
     status: RestartStatus,
     plan: RestartPlan,
     result?: RestartResult,
-    text = formatPlan(plan, this.options),
+    text = formatPlan(plan, this.#options),
   ) {
     return this.printResultAs({
       text,
-      object: fromJson(reportToJson(status, plan, this.options, result, toConnectionArgs(this.invocation.options))),
+      object: fromJson(reportToJson(status, plan, this.#options, result, toConnectionArgs(this.invocation.options))),
       rows: plan.nodes
         .map(nodeToJson)
         .map(({seconds = '', reason = '', ...node}) => Object.entries({...node, seconds, reason})),

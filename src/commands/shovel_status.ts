@@ -29,7 +29,7 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
     // Before 3.13.2 rabbitmqctl lists only the shovels of the node itself.
     const isNodeLocal = all.length > 0 && !(await nodeSupports(this.client, 'cliClusterWideShovels'))
     const listed = isNodeLocal ? all.filter(({node}) => node === this.flags.node) : all
-    await this.warnOfHiddenShovels()
+    await this.#warnOfHiddenShovels()
     const {explicitVhost} = this
     const links = listed
       .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
@@ -37,7 +37,7 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
     await this.printRows(toLinkRows(links.map(toShovelRecord), this.formatterName))
   }
 
-  private async warnOfHiddenShovels() {
+  async #warnOfHiddenShovels() {
     const user = await session.whoami(this.client)
     const hidden = session.isAdministrator(user) ? await shovels.listInaccessibleVhosts(this.client) : undefined
     if (!hidden) return this.io.warn(formatPermissionNote(user.name, 'shovels'))

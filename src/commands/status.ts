@@ -32,14 +32,14 @@ export default class Status extends ApiCommand<typeof Status> {
   static override actsOnNode = true
 
   protected override validate() {
-    if (!isUnit(this.flags.unit)) throw this.createUnitError('bytes, mb, mib, gb, gib, tb, tib')
+    if (!isUnit(this.flags.unit)) throw this.#createUnitError('bytes, mb, mib, gb, gib, tb, tib')
   }
 
   /** Up to 3.12 rabbitmqctl names fewer units in this error; without a broker the newest text is used. */
   override async catch(error: Error) {
     const isUnknown = error instanceof UsageError && this.flags && !isUnit(this.flags.unit)
-    const hasBinaryUnits = !isUnknown || (await this.hasBinaryUnits().catch(() => true))
-    return super.catch(hasBinaryUnits ? error : this.createUnitError('bytes, mb, gb'))
+    const hasBinaryUnits = !isUnknown || (await this.#hasBinaryUnits().catch(() => true))
+    return super.catch(hasBinaryUnits ? error : this.#createUnitError('bytes, mb, gb'))
   }
 
   protected override banner() {
@@ -52,13 +52,13 @@ export default class Status extends ApiCommand<typeof Status> {
     await printReport(this, report)
   }
 
-  private async hasBinaryUnits() {
+  async #hasBinaryUnits() {
     await this.route()
     await this.prepare()
     return nodeSupports(this.client, 'cliBinaryUnits')
   }
 
-  private createUnitError(known: string) {
+  #createUnitError(known: string) {
     return new UsageError(`"unit '${this.flags.unit}' is not supported. Please use one of: ${known}"`)
   }
 }

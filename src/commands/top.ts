@@ -38,29 +38,29 @@ export default class Top extends ApiCommand<typeof Top> {
     const view = createViewState(this.explicitVhost)
     const {formatter, count} = this.flags
     if (!this.io.stdout.canRedraw || !this.io.stdin.isTTY || formatter !== undefined || count !== undefined)
-      return this.printFrames(view)
+      return this.#printFrames(view)
     const {stdin: input, stdout: output} = process
-    const first = await this.refresh(view, getScreenSize(output).rows - reservedRows)
+    const first = await this.#refresh(view, getScreenSize(output).rows - reservedRows)
     const options = {context: this.context, input, output}
-    await new TopApp(first, view, {...options, fetchSnapshot: (next, rows) => this.refresh(next, rows)}).run()
+    await new TopApp(first, view, {...options, fetchSnapshot: (next, rows) => this.#refresh(next, rows)}).run()
   }
 
   /** Each refresh has the full --timeout. */
-  private refresh(view: TopViewState, rows: number): Promise<TopSnapshot> {
+  #refresh(view: TopViewState, rows: number): Promise<TopSnapshot> {
     return fetchSnapshot(this.connection.withNewDeadline(this.io), view, rows)
   }
 
-  private async printFrames(view: TopViewState) {
+  async #printFrames(view: TopViewState) {
     const count = this.flags.count ?? 1
     for (let printed = 1; ; printed++) {
-      const snapshot = await this.refresh(view, frameQueueCount)
-      await this.printFrame(snapshot, view)
+      const snapshot = await this.#refresh(view, frameQueueCount)
+      await this.#printFrame(snapshot, view)
       if (printed === count) return
       await clock.sleep(getRefreshInterval(snapshot, view) * 1000)
     }
   }
 
-  private async printFrame(snapshot: TopSnapshot, view: TopViewState) {
+  async #printFrame(snapshot: TopSnapshot, view: TopViewState) {
     if (this.flags.formatter !== undefined) {
       return this.printRows(
         snapshot.queues.map((queue) => [

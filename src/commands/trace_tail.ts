@@ -108,7 +108,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const stopWatching = this.context.shutdown.addHook(close)
     try {
       await tap.open(source.exchange, source.keys)
-      await this.follow(tap, controller.signal, timeout)
+      await this.#follow(tap, controller.signal, timeout)
     } catch (error) {
       // The queue is gone because the command was interrupted.
       if (!closing) throw error
@@ -121,7 +121,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     }
   }
 
-  private async follow(tap: TapQueue, signal: AbortSignal, timeout = Number.POSITIVE_INFINITY) {
+  async #follow(tap: TapQueue, signal: AbortSignal, timeout = Number.POSITIVE_INFINITY) {
     const {count = Number.POSITIVE_INFINITY, exchange, formatter = 'string'} = this.flags
     const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
     const warnOfNulls = createNullHeaderWarner((warning) => this.warn(warning))

@@ -29,7 +29,7 @@ export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperat
   static override exits = planExits
   static override effect = 'write' as const
 
-  private readonly planRunner: PlanRunner = new PlanRunner(this, {
+  readonly #planRunner: PlanRunner = new PlanRunner(this, {
     compare: async () => planPolicyUpdate(this.client, operatorPolicy, await parsePolicyUpdate(this.args, this.flags)),
     getFlags: () => this.flags,
   })
@@ -47,11 +47,11 @@ export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperat
   }
 
   protected override async preview() {
-    await this.planRunner.preview()
+    await this.#planRunner.preview()
     await super.preview()
   }
 
   protected override work() {
-    return this.planRunner.apply()
+    return this.#planRunner.apply()
   }
 }

@@ -29,7 +29,7 @@ export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
   static override exits = planExits
   static override effect = 'write' as const
 
-  private readonly planRunner: PlanRunner = new PlanRunner(this, {
+  readonly #planRunner: PlanRunner = new PlanRunner(this, {
     compare: async () => planPolicyUpdate(this.client, policy, await parsePolicyUpdate(this.args, this.flags)),
     getFlags: () => this.flags,
   })
@@ -43,11 +43,11 @@ export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
   }
 
   protected override async preview() {
-    await this.planRunner.preview()
+    await this.#planRunner.preview()
     await super.preview()
   }
 
   protected override work() {
-    return this.planRunner.apply()
+    return this.#planRunner.apply()
   }
 }

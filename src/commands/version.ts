@@ -13,7 +13,7 @@ export default class Version extends ApiCommand<typeof Version> {
 
   protected override async work() {
     const {rabbitmq_version: version, node} = await overview.get(this.client)
-    await this.printVersions({...this.clientVersion, version}, node)
+    await this.#printVersions({...this.#clientVersion, version}, node)
   }
 
   /** If the broker cannot be reached, rmqctl still prints its own version. */
@@ -21,7 +21,7 @@ export default class Version extends ApiCommand<typeof Version> {
     const isUsage = error instanceof UsageError || !(error instanceof ToolError)
     if (isUsage || !this.avoidsVia) return super.catch(error)
     this.io.warn(`Note: the version of the broker is unknown: ${error.message}`)
-    await this.printVersions(this.clientVersion)
+    await this.#printVersions(this.#clientVersion)
   }
 
   protected override get avoidsVia() {
@@ -33,11 +33,11 @@ export default class Version extends ApiCommand<typeof Version> {
     return this.avoidsVia ? 'http' : route
   }
 
-  private get clientVersion(): {rmqctl?: string} {
+  get #clientVersion(): {rmqctl?: string} {
     return this.avoidsVia ? {rmqctl: this.config.version} : {}
   }
 
-  private async printVersions(versions: {rmqctl?: string; version?: string}, node?: string) {
+  async #printVersions(versions: {rmqctl?: string; version?: string}, node?: string) {
     const {rmqctl, version} = versions
     if (this.formatterName === 'csv') return this.printRows([Object.entries(versions)])
     if (this.isObjectFormat)

@@ -28,7 +28,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
   static override defaultTimeout = 300
   static override effect = 'read' as const
 
-  private readonly messages: string[] = []
+  readonly #messages: string[] = []
 
   protected override validate() {
     const {pidfile} = this.args
@@ -49,18 +49,19 @@ export default class Wait extends ApiCommand<typeof Wait> {
 
   protected override async work() {
     const {pidfile} = this.args
-    if (pidfile !== undefined) this.report(`Waiting for pid file '${pidfile}' to appear`)
-    const pid = pidfile === undefined ? await this.awaitProcess(Number(this.flags.pid)) : await this.awaitFile(pidfile)
+    if (pidfile !== undefined) this.#report(`Waiting for pid file '${pidfile}' to appear`)
+    const pid =
+      pidfile === undefined ? await this.#awaitProcess(Number(this.flags.pid)) : await this.#awaitFile(pidfile)
     const node = await this.node()
     if (pid === undefined) this.warn("the node's process was not found on this machine, so only its API was checked.")
-    else this.report(`Waiting for erlang distribution on node '${node}' while OS process '${pid}' is running`)
-    this.report(`Waiting for applications 'rabbit_and_plugins' to start on node '${node}'`)
-    this.report(`Applications 'rabbit_and_plugins' are running on node '${node}'`)
-    if (this.formatterName !== 'string') await this.printRows(this.messages.map((text) => [['message', text]]))
+    else this.#report(`Waiting for erlang distribution on node '${node}' while OS process '${pid}' is running`)
+    this.#report(`Waiting for applications 'rabbit_and_plugins' to start on node '${node}'`)
+    this.#report(`Applications 'rabbit_and_plugins' are running on node '${node}'`)
+    if (this.formatterName !== 'string') await this.printRows(this.#messages.map((text) => [['message', text]]))
   }
 
   /** Returns the PID if the process is local. One that is absent from the start may run on another machine. */
-  private async awaitProcess(pid: number): Promise<number | undefined> {
+  async #awaitProcess(pid: number): Promise<number | undefined> {
     const isLocal = isRunning(pid)
     await waitFor(this.io, () => {
       if (isLocal && !isRunning(pid)) throw ToolError.block('process_not_running', 'unavailable')
@@ -70,20 +71,20 @@ export default class Wait extends ApiCommand<typeof Wait> {
   }
 
   /** Returns the PID if the file is readable here. Until the node has started, it may be that of an earlier run. */
-  private async awaitFile(path: string): Promise<number | undefined> {
+  async #awaitFile(path: string): Promise<number | undefined> {
     await waitFor(this.io, () => startup.findBlocker(this.client, this.flags.node))
     const text = await readTextFile(path).catch(() => '')
     if (text === '') return undefined
     const pid = Number.parseInt(text, 10)
     if (Number.isNaN(pid)) throw ToolError.block(`{:garbage_in_pid_file, ${JSON.stringify(path)}}`, 'unavailable')
-    this.report(`pid is ${pid}`)
+    this.#report(`pid is ${pid}`)
     return isRunning(pid) ? pid : undefined
   }
 
   /** Like rabbitmqctl, prints the steps despite --silent. */
-  private report(message: string): void {
+  #report(message: string): void {
     if (this.flags.quiet) return
     if (this.formatterName === 'string') this.io.log(message)
-    else this.messages.push(message)
+    else this.#messages.push(message)
   }
 }

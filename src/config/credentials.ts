@@ -32,16 +32,19 @@ export interface SelectedCredentials {
 /** Resolves the credentials for each URL, prompting at most once per password. */
 export class CredentialResolver {
   readonly #logins = new Map<string, Login>()
+  readonly #context: Context
+  readonly #commandTimeout: number | undefined
+  readonly #isUnattended
 
   /**
    * @param commandTimeout the timeout of `password_command` and `token_command`, in seconds
    * @param isUnattended whether to use only stored secrets, without prompting or running a command
    */
-  constructor(
-    private readonly context: Context,
-    private readonly commandTimeout?: number,
-    private readonly isUnattended = false,
-  ) {}
+  constructor(context: Context, commandTimeout?: number, isUnattended = false) {
+    this.#context = context
+    this.#commandTimeout = commandTimeout
+    this.#isUnattended = isUnattended
+  }
 
   /**
    * Resolves the credentials for a URL.
@@ -93,10 +96,10 @@ export class CredentialResolver {
 
   #preparePrompt(username: string, {address}: UrlSource): Login {
     const {origin} = address.url
-    if (this.isUnattended || !this.context.io.canPrompt) throw missingPasswordError(username, origin)
+    if (this.#isUnattended || !this.#context.io.canPrompt) throw missingPasswordError(username, origin)
     return new Login(async () => {
       const {promptForSecret} = await import('../output/prompt.js')
-      const password = await promptForSecret(this.context, `Password for ${username} at ${origin}: `)
+      const password = await promptForSecret(this.#context, `Password for ${username} at ${origin}: `)
       if (password === undefined) throw missingPasswordError(username, origin)
       return {username, password}
     })
@@ -120,9 +123,9 @@ export class CredentialResolver {
     const isToken = key.startsWith('token')
     const source = layer.source(key)
     if (key === 'password_command' || key === 'token_command') {
-      if (this.isUnattended) throw new ConfigError(`The command of ${source} is not run during shell completion.`)
+      if (this.#isUnattended) throw new ConfigError(`The command of ${source} is not run during shell completion.`)
       const {prepareSecretCommand} = await import('./secret_commands.js')
-      const runCommand = await prepareSecretCommand(this.context, layer, key, this.commandTimeout)
+      const runCommand = await prepareSecretCommand(this.#context, layer, key, this.#commandTimeout)
       return {isToken, source, isCommand: true, getValue: runCommand}
     }
     const file = findSetting([layer], 'password_file')

@@ -21,13 +21,15 @@ export class Profiles {
   readonly tables: ReadonlyMap<string, unknown>
   /** The name of the profile selected with `config use`. */
   readonly current?: string
+  readonly #context: Context
 
   /** @param content the parsed TOML document */
   constructor(
     readonly file: string,
     content: TomlTable,
-    private readonly context: Context,
+    context: Context,
   ) {
+    this.#context = context
     const {[currentProfileKey]: current, ...tables} = content
     const hasCurrent = typeof current === 'string'
     this.tables = new Map(Object.entries(hasCurrent ? tables : content))
@@ -39,7 +41,7 @@ export class Profiles {
    * `default`.
    */
   get defaultProfile(): ExplicitValue | undefined {
-    if (this.context.env.RMQCTL_PROFILE) return {value: this.context.env.RMQCTL_PROFILE, source: 'RMQCTL_PROFILE'}
+    if (this.#context.env.RMQCTL_PROFILE) return {value: this.#context.env.RMQCTL_PROFILE, source: 'RMQCTL_PROFILE'}
     if (this.current !== undefined) return {value: this.current, source: currentProfileKey}
     // rabbitmqadmin's `default` profile is used only if it is selected explicitly.
     return this.tables.has('default') ? {value: 'default', source: 'built in'} : undefined
@@ -59,7 +61,7 @@ export class Profiles {
     if (!rabbitmqadminConfig.names.includes(value))
       throw new ConfigError(`${subject} is neither in ${this.file} nor in ${rabbitmqadminConfig.file}.`)
     const {layer, warnings} = rabbitmqadminConfig.convertProfile(value)
-    for (const warning of warnings) this.context.io.warnOnce(`Warning: ${warning}`)
+    for (const warning of warnings) this.#context.io.warnOnce(`Warning: ${warning}`)
     return layer
   }
 
@@ -69,7 +71,7 @@ export class Profiles {
    */
   async loadRabbitmqadminConfig(): Promise<RabbitmqadminConfig | undefined> {
     const {readRabbitmqadminConfig} = await import('./rabbitmqadmin/file.js')
-    return readRabbitmqadminConfig(this.context.env)
+    return readRabbitmqadminConfig(this.#context.env)
   }
 
   #findNative(name: string): SettingsLayer | undefined {

@@ -39,12 +39,11 @@ export class PatternSet {
   readonly #patterns: (RegExp | undefined)[]
   readonly #results = new Map<string, Uint8Array>()
   readonly #stepsByLength = new Map<number, number>()
+  readonly #budget
 
   /** @param patterns `undefined` stands for a pattern that could not be compiled */
-  constructor(
-    patterns: readonly (RegExp | undefined)[],
-    private readonly budget = new MatchBudget(),
-  ) {
+  constructor(patterns: readonly (RegExp | undefined)[], budget = new MatchBudget()) {
+    this.#budget = budget
     this.#patterns = patterns.map((pattern) => (pattern && isSafeToCompile(pattern) ? pattern : undefined))
   }
 
@@ -62,9 +61,9 @@ export class PatternSet {
     const resume = () => {
       for (; index < patterns.length; index++) results[index] = outcomes.indexOf(tryTest(patterns[index], name))
     }
-    while (index < patterns.length && !this.budget.isExhausted) {
+    while (index < patterns.length && !this.#budget.isExhausted) {
       const start = index
-      const usedMs = this.budget.charge(name, () => (this.#needsTimeout(name) ? runWithTimeout(resume) : resume()))
+      const usedMs = this.#budget.charge(name, () => (this.#needsTimeout(name) ? runWithTimeout(resume) : resume()))
       // On a busy machine, the timeout can expire although the pattern has hardly run.
       if (index > start || usedMs < matchTimeoutMs / 5) continue
       patterns[index] = undefined

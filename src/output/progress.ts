@@ -28,8 +28,11 @@ export class ProgressLine {
   #isLineOpen = false
   /** Whether another program reads stdout. It may write to the same terminal at any time. */
   #isPiped = false
+  readonly #stream: {readonly columns?: number | undefined; write(text: string): unknown}
 
-  constructor(private readonly stream: {readonly columns?: number | undefined; write(text: string): unknown}) {}
+  constructor(stream: {readonly columns?: number | undefined; write(text: string): unknown}) {
+    this.#stream = stream
+  }
 
   async track<T>(activity: Activity, task: () => Promise<T>): Promise<T> {
     this.#activities.set(activity, clock.now())
@@ -64,9 +67,9 @@ export class ProgressLine {
       process.on('exit', this.#clear)
     }
     this.#isVisible = true
-    const line = escapeLineForTerminal(text).slice(0, (this.stream.columns || 80) - 1)
+    const line = escapeLineForTerminal(text).slice(0, (this.#stream.columns || 80) - 1)
     // The terminal must not wrap the line, even if it has wide characters.
-    this.stream.write(`\r\u001b[K\u001b[?7l${line}\u001b[?7h`)
+    this.#stream.write(`\r\u001b[K\u001b[?7l${line}\u001b[?7h`)
   }
 
   readonly #clear = (): void => {
@@ -74,7 +77,7 @@ export class ProgressLine {
     this.#isVisible = false
     for (const signal of terminationSignals) process.off(signal, this.#onSignal)
     process.off('exit', this.#clear)
-    this.stream.write('\r\u001b[K')
+    this.#stream.write('\r\u001b[K')
   }
 
   /** Only the oldest is shown, because the commands of a batch are activities too. */

@@ -13,17 +13,20 @@ const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 're
 export class Redactor {
   /** Indexed by the first `minSecretLength` characters of each secret. */
   readonly #secrets = new Map<string, {text: string; placeholder: string}[]>()
+  readonly #parent: Redactor | undefined
 
   /**
    * @param parent the redactor of the command that runs this one. It receives the secrets too, since it reports on this
    *   command.
    */
-  constructor(private readonly parent?: Redactor) {}
+  constructor(parent?: Redactor) {
+    this.#parent = parent
+  }
 
   /** Registers a secret, in every encoding in which it may appear. Secrets shorter than four characters are ignored. */
   add(secret: string, placeholder = '****'): void {
     if (secret.length < minSecretLength) return
-    this.parent?.add(secret, placeholder)
+    this.#parent?.add(secret, placeholder)
     for (const text of listEncodings(secret)) {
       const prefix = text.slice(0, minSecretLength)
       const entries = this.#secrets.get(prefix) ?? []

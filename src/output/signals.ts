@@ -24,9 +24,12 @@ export class Shutdown {
   readonly signal = this.#controller.signal
   /** Prints why stdout cannot be written. The context sets it. */
   reportError = (_message: string) => {}
+  readonly #parent: Shutdown | undefined
 
   /** @param parent holds the hooks. A nested command has its own `signal`, so that a line of a batch runs to its end. */
-  constructor(private readonly parent?: Shutdown) {}
+  constructor(parent?: Shutdown) {
+    this.#parent = parent
+  }
 
   /**
    * Registers a shutdown hook, which runs before the process terminates early. If it returns a promise, the process
@@ -35,7 +38,7 @@ export class Shutdown {
    * @returns a function that removes the hook
    */
   addHook(hook: ShutdownHook): () => void {
-    if (this.parent) return this.parent.addHook(hook)
+    if (this.#parent) return this.#parent.addHook(hook)
     if (this.#hooks.size === 0) for (const name of terminationSignals) process.on(name, this.#onSignal)
     this.#hooks.add(hook)
     return () => {

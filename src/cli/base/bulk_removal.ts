@@ -35,11 +35,15 @@ interface BulkRemovalOptions<R> {
 
 /** Lists or removes the objects that --match and --where select. */
 export class BulkRemoval<R> {
-  constructor(private readonly options: BulkRemovalOptions<R>) {}
+  readonly #options: BulkRemovalOptions<R>
+
+  constructor(options: BulkRemovalOptions<R>) {
+    this.#options = options
+  }
 
   /** Prints the matching objects. */
   async list(): Promise<void> {
-    await this.printMatches(await this.takeSnapshot(this.options.defaultColumns))
+    await this.#printMatches(await this.#takeSnapshot(this.#options.defaultColumns))
   }
 
   /**
@@ -48,24 +52,24 @@ export class BulkRemoval<R> {
    * @throws ToolError (2) if nothing was removed, because `isAllowed` is false or a flag is missing
    */
   async remove(isAllowed: boolean): Promise<void> {
-    const {client, targets, wording} = this.options
-    const snapshot = await this.takeSnapshot(this.options.defaultColumns)
+    const {client, targets, wording} = this.#options
+    const snapshot = await this.#takeSnapshot(this.#options.defaultColumns)
     const items = [...snapshot.selected.values()]
     const blocker = items.length > 0 ? targets.findBlocker?.(items) : undefined
     if (items.length === 0 || !isAllowed || blocker !== undefined) {
-      await this.printMatches(snapshot)
-      if (items.length > 0) throw ToolError.bare(await this.describeRefusal(items, blocker, isAllowed), 'differs')
+      await this.#printMatches(snapshot)
+      if (items.length > 0) throw ToolError.bare(await this.#describeRefusal(items, blocker, isAllowed), 'differs')
       return
     }
     client.changes.expectedCount = items.length
-    const outcomes = await removeWithRevalidation(snapshot, targets, () => this.takeSnapshot([]))
-    await this.printOutcomes(outcomes)
+    const outcomes = await removeWithRevalidation(snapshot, targets, () => this.#takeSnapshot([]))
+    await this.#printOutcomes(outcomes)
     const failed = outcomes.filter(({error}) => error)
     if (failed.length > 0) throw createFailureError(failed, outcomes.length, wording)
   }
 
-  private async describeRefusal(items: readonly R[], blocker: string | undefined, isAllowed: boolean) {
-    const {targets, wording} = this.options
+  async #describeRefusal(items: readonly R[], blocker: string | undefined, isAllowed: boolean) {
+    const {targets, wording} = this.#options
     const {many, verb, done} = wording
     const sentences = [
       // The first line of a long list has scrolled off the screen.
@@ -78,33 +82,33 @@ export class BulkRemoval<R> {
     return sentences.filter(Boolean).join(' ')
   }
 
-  private async takeSnapshot(columnNames: readonly string[]): Promise<SelectionSnapshot<R>> {
-    const {client, columns, selection, targets, vhost} = this.options
-    const fields = [this.nameColumn, ...columnNames].flatMap((name) => columns[name]?.requiredFields ?? [])
+  async #takeSnapshot(columnNames: readonly string[]): Promise<SelectionSnapshot<R>> {
+    const {client, columns, selection, targets, vhost} = this.#options
+    const fields = [this.#nameColumn, ...columnNames].flatMap((name) => columns[name]?.requiredFields ?? [])
     const all = await targets.list([...new Set([...fields, ...selection.requiredFields])])
     // An unknown virtual host has no objects, which would look like success.
     if (all.length === 0 && vhost !== undefined && !(await vhosts.exists(client, vhost)))
       throw await vhosts.explainNotFound(client, vhost)
     const matching = all.filter((item) => selection.includes(item))
-    const isProtected = (item: R) => isReserved(this.nameOf(item)) || targets.isProtected?.(item) === true
+    const isProtected = (item: R) => isReserved(this.#nameOf(item)) || targets.isProtected?.(item) === true
     const selected = matching.filter((item) => !isProtected(item))
     return {
-      names: new Set(all.map((item) => this.nameOf(item))),
-      selected: new Map(selected.map((item) => [this.nameOf(item), item])),
+      names: new Set(all.map((item) => this.#nameOf(item))),
+      selected: new Map(selected.map((item) => [this.#nameOf(item), item])),
       protectedCount: matching.length - selected.length,
     }
   }
 
-  private get nameColumn(): string {
-    return this.options.defaultColumns[0] ?? 'name'
+  get #nameColumn(): string {
+    return this.#options.defaultColumns[0] ?? 'name'
   }
 
-  private nameOf(item: R): string {
-    return String(readCell(this.options.columns[this.nameColumn], item) ?? '')
+  #nameOf(item: R): string {
+    return String(readCell(this.#options.columns[this.#nameColumn], item) ?? '')
   }
 
-  private async printMatches({selected, protectedCount}: SelectionSnapshot<R>): Promise<void> {
-    const {columns, defaultColumns, selection, wording} = this.options
+  async #printMatches({selected, protectedCount}: SelectionSnapshot<R>): Promise<void> {
+    const {columns, defaultColumns, selection, wording} = this.#options
     const names = [...new Set([...defaultColumns, ...selection.conditions.map(({column}) => column)])]
     const rows = [...selected]
       .sort(([one], [other]) => (one < other ? -1 : 1))
@@ -112,16 +116,16 @@ export class BulkRemoval<R> {
     const {one, many} = wording
     const number = selected.size === 0 ? 'No' : formatCount(selected.size)
     const heading = `${number} ${selected.size === 1 ? `${one} matches` : `${many} match`}${rows.length > 0 ? ':' : '.'}\n`
-    const table = rows.length > 0 ? await this.options.formatTable(rows) : ''
+    const table = rows.length > 0 ? await this.#options.formatTable(rows) : ''
     const note =
       protectedCount > 0
         ? `Excluded: ${formatCount(protectedCount)} protected (built-in, exclusive, or used by rmqctl or your login).\n`
         : ''
-    await this.print(heading + table + note, rows)
+    await this.#print(heading + table + note, rows)
   }
 
-  private async printOutcomes(outcomes: readonly RemovalOutcome[]): Promise<void> {
-    const {one, many, done} = this.options.wording
+  async #printOutcomes(outcomes: readonly RemovalOutcome[]): Promise<void> {
+    const {one, many, done} = this.#options.wording
     const removed = outcomes.filter(({result}) => result === 'done').length
     const subject = removed === 1 ? `${one} was` : `${many} were`
     const lines = [`${removed === 0 ? 'No' : formatCount(removed)} ${subject} ${done}.`]
@@ -131,12 +135,12 @@ export class BulkRemoval<R> {
       lines.push(`Not ${done} (${reason}):`, ...remaining.map(({name}) => `  ${name}`))
     }
     const rows = outcomes.map(({name, result, reason = ''}): Row => Object.entries({name, result, reason}))
-    await this.print(lines.map((line) => `${line}\n`).join(''), rows)
+    await this.#print(lines.map((line) => `${line}\n`).join(''), rows)
   }
 
   /** Prints the text or the rows, depending on the formatter. */
-  private print(text: string, rows: Row[]): Promise<void> {
-    return this.options.print({text, object: rows.map((row) => new TermMap(row)), rows})
+  #print(text: string, rows: Row[]): Promise<void> {
+    return this.#options.print({text, object: rows.map((row) => new TermMap(row)), rows})
   }
 }
 

@@ -11,12 +11,15 @@ import type {Options} from '../parser/tokenize.js'
 export class Connection {
   client!: HttpClient
   #removeHook = () => {}
+  readonly #sharedClient: HttpClient | undefined
 
   /** @param sharedClient the client of the parent command */
   constructor(
     public settings: Settings,
-    private readonly sharedClient?: HttpClient,
-  ) {}
+    sharedClient?: HttpClient,
+  ) {
+    this.#sharedClient = sharedClient
+  }
 
   /** A connection for a nested command, whose flags may name another virtual host, node or timeout. */
   share(flags: Options): Connection {
@@ -34,7 +37,7 @@ export class Connection {
   }
 
   get isShared(): boolean {
-    return this.sharedClient !== undefined
+    return this.#sharedClient !== undefined
   }
 
   /** Such as `prod (https://mq.example:15671)`. */
@@ -53,8 +56,8 @@ export class Connection {
     const {timeout: _, ...withoutTimeout} = this.settings
     const settings = timeout ? {...withoutTimeout, timeout} : withoutTimeout
     this.client =
-      this.sharedClient && Object.keys(limits).length === 0
-        ? this.sharedClient.withOptions({...settings, hooks: createHooks(io, settings)})
+      this.#sharedClient && Object.keys(limits).length === 0
+        ? this.#sharedClient.withOptions({...settings, hooks: createHooks(io, settings)})
         : connect(io, settings, limits)
   }
 

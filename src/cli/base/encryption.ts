@@ -75,14 +75,20 @@ type CipherArgs = Record<'value' | 'passphrase', string | undefined>
 
 /** Encryption or decryption of one value of a configuration file. */
 class CipherOperation {
+  readonly #messages: CipherMessages
+  readonly #convert: (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>
+
   constructor(
-    private readonly messages: CipherMessages,
-    private readonly convert: (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>,
-  ) {}
+    messages: CipherMessages,
+    convert: (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>,
+  ) {
+    this.#messages = messages
+    this.#convert = convert
+  }
 
   /** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
   validate({value}: CipherArgs, method: EncryptionMethod): void {
-    const {messages} = this
+    const messages = this.#messages
     if (messages.missingValue !== undefined && value === undefined) throw new UsageError(messages.missingValue)
     if (!isCipher(method.cipher)) throw UsageError.badArgument(messages.cipher)
     if (!isHash(method.hash)) throw UsageError.badArgument(messages.hash)
@@ -97,8 +103,8 @@ class CipherOperation {
     const entered = prompts.length === 0 ? [] : await readSecrets(command.context, prompts, command.isQuiet)
     if (!entered) throw ToolError.block('not_enough_args', 'unavailable')
     const [value = '', passphrase = ''] = [...provided, ...entered]
-    return this.convert(value, passphrase, method).catch((error: Error) => {
-      throw new ToolError(this.messages.value, 'unavailable', {layout: 'block', cause: error})
+    return this.#convert(value, passphrase, method).catch((error: Error) => {
+      throw new ToolError(this.#messages.value, 'unavailable', {layout: 'block', cause: error})
     })
   }
 }

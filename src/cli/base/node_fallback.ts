@@ -10,12 +10,14 @@ export class NodeFallback {
   isAvailable = true
   /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
+  readonly #io: Io
+  readonly #planCall: (reason: string) => Promise<ViaCall>
 
   /** @param planCall builds the tool's command line, and throws a ToolError if the tool cannot run the command */
-  constructor(
-    private readonly io: Io,
-    private readonly planCall: (reason: string) => Promise<ViaCall>,
-  ) {}
+  constructor(io: Io, planCall: (reason: string) => Promise<ViaCall>) {
+    this.#io = io
+    this.#planCall = planCall
+  }
 
   /**
    * Sends one request before the command prints, reads or changes anything, after which it could not be handed over.
@@ -35,10 +37,10 @@ export class NodeFallback {
   async plan(reason: string, client?: HttpClient): Promise<ViaCall | undefined> {
     if (!this.isAvailable || client?.changes.hasStarted) return undefined
     try {
-      return await this.planCall(reason)
+      return await this.#planCall(reason)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
-      this.io.warn(`Note: the node's CLI tool cannot be used: ${error.message}`)
+      this.#io.warn(`Note: the node's CLI tool cannot be used: ${error.message}`)
       this.isAvailable = false
       return undefined
     }
@@ -51,8 +53,8 @@ export class NodeFallback {
     const call = reason === undefined ? undefined : await this.plan(reason, client)
     if (!call) return undefined
     // The tool prints its own banner.
-    this.io.deferLine(undefined)
-    if (!isMissing) this.io.warn(`Note: ${reason}, so the node's CLI tool is used.`)
+    this.#io.deferLine(undefined)
+    if (!isMissing) this.#io.warn(`Note: ${reason}, so the node's CLI tool is used.`)
     return call
   }
 }

@@ -75,11 +75,13 @@ function formatOutageAdvice({plan: {changes, losses}}: Comparison): string | und
 export class PlanRunner {
   #comparison: Comparison | undefined
   readonly #progress = new PlanProgress()
+  readonly #command: ApiCommand<typeof Command>
+  readonly #steps: PlanSteps
 
-  constructor(
-    private readonly command: ApiCommand<typeof Command>,
-    private readonly steps: PlanSteps,
-  ) {}
+  constructor(command: ApiCommand<typeof Command>, steps: PlanSteps) {
+    this.#command = command
+    this.#steps = steps
+  }
 
   /** Such as `3 of 7 changes done, now queue "orders"`. */
   get progress(): string {
@@ -89,19 +91,19 @@ export class PlanRunner {
   /** Prints the plan and changes nothing. @throws NothingChanged if the broker could not carry it out */
   async preview(): Promise<void> {
     const comparison = await this.plan()
-    const failure = await predictFailure(this.command.client, comparison.plan, this.command.io.redactor)
+    const failure = await predictFailure(this.#command.client, comparison.plan, this.#command.io.redactor)
     await this.print(comparison)
     this.#assertTrusted(comparison)
     if (failure) throw failure
     const advice = formatOutageAdvice(comparison)
-    if (advice) this.command.io.warn(`Note: ${advice}`)
+    if (advice) this.#command.io.warn(`Note: ${advice}`)
   }
 
   /** Computes the plan, prints the notes that are new, and changes nothing. */
   async plan(): Promise<Comparison> {
     const printedNotes = new Set(this.#comparison?.notes)
-    this.#comparison = await this.steps.compare()
-    for (const note of this.#comparison.notes) if (!printedNotes.has(note)) this.command.io.warn(`Note: ${note}.`)
+    this.#comparison = await this.#steps.compare()
+    for (const note of this.#comparison.notes) if (!printedNotes.has(note)) this.#command.io.warn(`Note: ${note}.`)
     return this.#comparison
   }
 
@@ -110,17 +112,17 @@ export class PlanRunner {
     const comparison = await this.plan()
     const {recoveries} = comparison.plan
     for (const {run} of recoveries)
-      await waitForLeaseRelease(this.command.client, {vhost: run.leaseVhost, name: run.name})
+      await waitForLeaseRelease(this.#command.client, {vhost: run.leaseVhost, name: run.name})
     return recoveries.length > 0 ? this.plan() : comparison
   }
 
   /** @throws ToolError (2) if nothing was changed, (3) if only some changes were made */
   async apply(): Promise<void> {
-    const {client, io, context} = this.command
+    const {client, io, context} = this.#command
     const initial = await this.#planAfterOtherRuns()
     if (!hasWrites(initial.plan)) return this.print(initial)
     await this.#assertAllowed(initial)
-    const {expect} = this.steps.getFlags()
+    const {expect} = this.#steps.getFlags()
     if (expect !== undefined) await assertExpectedPlan(await readDefinitionsText(io, expect), initial)
     await preflightPlan(client, initial.plan)
     const needsRecovery = initial.plan.recoveries.length > 0
@@ -135,7 +137,7 @@ export class PlanRunner {
       await applyChanges(client, changes, {
         username: user.name,
         isAdministrator: session.isAdministrator(user),
-        allowsLoss: this.steps.getFlags()['allow-data-loss'] === true,
+        allowsLoss: this.#steps.getFlags()['allow-data-loss'] === true,
         signal: AbortSignal.any([context.signal, expiry]),
         io,
       })
@@ -151,12 +153,12 @@ export class PlanRunner {
   }
 
   print(comparison: Comparison): Promise<void> {
-    const {io, isQuiet} = this.command
-    return this.command.printResultAs(renderPlan(io.stdout, comparison, this.#listMissingFlags(comparison), isQuiet))
+    const {io, isQuiet} = this.#command
+    return this.#command.printResultAs(renderPlan(io.stdout, comparison, this.#listMissingFlags(comparison), isQuiet))
   }
 
   #listMissingFlags({plan}: Comparison): RequiredFlag[] {
-    return listRequiredFlags(plan).filter((name) => !this.steps.getFlags()[name])
+    return listRequiredFlags(plan).filter((name) => !this.#steps.getFlags()[name])
   }
 
   /**
@@ -165,8 +167,8 @@ export class PlanRunner {
    * @throws ToolError (3) if that fails, or if the new plan exceeds what the command line allows
    */
   async #recover({plan: initial}: Comparison): Promise<Comparison> {
-    const {client, io} = this.command
-    const flags = this.steps.getFlags()
+    const {client, io} = this.#command
+    const flags = this.#steps.getFlags()
     for (const recovery of initial.recoveries)
       await applyRecovery(client, recovery, {io, allowsLoss: flags['allow-data-loss'] === true}).catch((error) => {
         if (!(error instanceof ToolError) || client.changes.effectiveCount === 0) throw error
@@ -180,7 +182,7 @@ export class PlanRunner {
   }
 
   #findTrustProblem = ({plan}: Comparison): string | undefined =>
-    plan.recoveries.map(({run}) => findTrustProblem(run, this.steps.getTrustedChecksums?.())).find(Boolean)
+    plan.recoveries.map(({run}) => findTrustProblem(run, this.#steps.getTrustedChecksums?.())).find(Boolean)
 
   #assertTrusted(comparison: Comparison): void {
     const problem = this.#findTrustProblem(comparison)
@@ -189,17 +191,17 @@ export class PlanRunner {
 
   /** An existing file is never replaced: it may be the only rollback for an earlier run. */
   async #writeUndoFile(changes: readonly Change[]): Promise<void> {
-    const file = this.steps.getFlags()['undo-file']
+    const file = this.#steps.getFlags()['undo-file']
     if (file === undefined) return
     if (existsSync(file))
       throw new NothingChanged(
         `${file} already exists and may be needed to roll back an earlier run: delete it or choose another file.`,
         'dataError',
       )
-    const definitions = await buildUndoDefinitions(this.command.client, changes)
-    warnOfUnwritable(this.command.client, definitions)
+    const definitions = await buildUndoDefinitions(this.#command.client, changes)
+    warnOfUnwritable(this.#command.client, definitions)
     const text = await serializeDefinitions(definitions, /\.json$/i.test(file))
-    await writeDefinitionsText(this.command.context, file, text)
+    await writeDefinitionsText(this.#command.context, file, text)
   }
 
   /** @throws ToolError (2) before anything is changed */
@@ -211,7 +213,7 @@ export class PlanRunner {
     await this.print(comparison)
     this.#assertTrusted(comparison)
     // No flag would help if the broker cannot do it.
-    await preflightPlan(this.command.client, comparison.plan)
+    await preflightPlan(this.#command.client, comparison.plan)
     const reason = objection ?? `it needs ${missingFlags.join(' and ')}`
     const advice = formatOutageAdvice(comparison)
     throw new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
@@ -220,16 +222,16 @@ export class PlanRunner {
   #assertDone(changes: readonly Change[], isTokenExpiring: boolean): void {
     const pending = changes.filter(({result}) => result !== 'done')
     if (pending.length === 0) return
-    const {completedCount, effectiveCount} = this.command.client.changes
+    const {completedCount, effectiveCount} = this.#command.client.changes
     const rollback = completedCount > 0 ? ' and were rolled back' : ''
     if (isTokenExpiring)
       throw new ToolError(
-        `${pending.length} of ${changes.length} changes were not made. The token is about to expire: ${tokenAdvice}, then run ${this.command.id} again.`,
+        `${pending.length} of ${changes.length} changes were not made. The token is about to expire: ${tokenAdvice}, then run ${this.#command.id} again.`,
         effectiveCount === 0 ? 'noPermission' : 'partial',
       )
     if (effectiveCount === 0) throw new NothingChanged(`the first changes failed${rollback}, for the reasons above.`)
     throw new ToolError(
-      `${pending.length} of ${changes.length} changes were not made. Fix the errors above, then run ${this.command.id} again.`,
+      `${pending.length} of ${changes.length} changes were not made. Fix the errors above, then run ${this.#command.id} again.`,
       'partial',
     )
   }

@@ -27,10 +27,13 @@ const maxResponses = 50
 
 /** Caches the names of one kind of object on the broker, in a file that only the user can read. */
 export class NameCache {
-  private constructor(
-    private readonly file: string | undefined,
-    private readonly entry: CacheEntry,
-  ) {}
+  readonly #file: string | undefined
+  readonly #entry: CacheEntry
+
+  private constructor(file: string | undefined, entry: CacheEntry) {
+    this.#file = file
+    this.#entry = entry
+  }
 
   /** @param cacheKey everything that the responses depend on, except the prefix; only its hash is stored */
   static async open(env: NodeJS.ProcessEnv, cacheKey: string): Promise<NameCache> {
@@ -48,7 +51,7 @@ export class NameCache {
    * Returns the cached names that begin with a prefix, if necessary from the responses for shorter or longer prefixes.
    */
   getNames(prefix: string): readonly string[] {
-    const {responses} = this.entry
+    const {responses} = this.#entry
     const names = Object.entries(responses)
       .filter(([cachedPrefix]) => prefix.startsWith(cachedPrefix) || cachedPrefix.startsWith(prefix))
       .flatMap(([, response]) => response.names.filter((name) => name.startsWith(prefix)))
@@ -58,22 +61,22 @@ export class NameCache {
   /** Whether to skip the request: the cached names are recent, or a request has just failed. */
   isFresh(prefix: string): boolean {
     return (
-      isWithin(ttlMs, this.entry.responses[prefix]?.fetchedAt ?? 0) || isWithin(failureBackoffMs, this.entry.failedAt)
+      isWithin(ttlMs, this.#entry.responses[prefix]?.fetchedAt ?? 0) || isWithin(failureBackoffMs, this.#entry.failedAt)
     )
   }
 
   store(prefix: string, names: readonly string[]): Promise<void> {
-    const otherResponses = Object.entries(this.entry.responses).filter(([cachedPrefix]) => cachedPrefix !== prefix)
+    const otherResponses = Object.entries(this.#entry.responses).filter(([cachedPrefix]) => cachedPrefix !== prefix)
     const responses = Object.fromEntries(
       [...otherResponses, [prefix, {names, fetchedAt: Date.now()}]].slice(-maxResponses),
     )
     return this.#write({responses, failedAt: 0})
   }
 
-  recordFailure = (): Promise<void> => this.#write({...this.entry, failedAt: Date.now()})
+  recordFailure = (): Promise<void> => this.#write({...this.#entry, failedAt: Date.now()})
 
   async #write(entry: CacheEntry): Promise<void> {
-    const {file} = this
+    const file = this.#file
     if (file === undefined) return
     const temporaryFile = `${file}.${process.pid}`
     try {

@@ -13,27 +13,27 @@ import {rmqctlPages} from './rmqctl_pages.js'
  * @see https://oclif.io/docs/help_classes
  */
 export default class RmqctlHelp extends Help {
-  private readonly io = createContext().io
-  private readonly tool = identifyTool('rmqctl')
-  private readonly manifest = readManifest(this.config as Config, this.tool)
+  readonly #io = createContext().io
+  readonly #tool = identifyTool('rmqctl')
+  readonly #manifest = readManifest(this.config as Config, this.#tool)
 
   override async showCommandHelp(loadable: Command.Loadable) {
-    const {command, rest} = lookUpCommand(this.manifest, this.tool, loadable.id.split(':'))
+    const {command, rest} = lookUpCommand(this.#manifest, this.#tool, loadable.id.split(':'))
     if (!command || rest.length > 0) return super.showCommandHelp(loadable)
-    this.io.print(`${rmqctlPages.formatCommand(this.tool, command, this.io.stdout)}\n`)
+    this.#io.print(`${rmqctlPages.formatCommand(this.#tool, command, this.#io.stdout)}\n`)
   }
 
   protected override async showRootHelp() {
-    this.printIndex('')
+    this.#printIndex('')
   }
 
   protected override async showTopicHelp(topic: Topic) {
-    if (this.tool.subtopics.includes(topic.name)) this.printIndex(topic.name)
+    if (this.#tool.subtopics.includes(topic.name)) this.#printIndex(topic.name)
     else await super.showTopicHelp(topic)
   }
 
-  private printIndex(topic: string) {
-    const {io, manifest, tool} = this
-    io.print(`${rmqctlPages.formatIndex({manifest, tool, topic}, io.stdout)}\n`)
+  #printIndex(topic: string) {
+    const page = rmqctlPages.formatIndex({manifest: this.#manifest, tool: this.#tool, topic}, this.#io.stdout)
+    this.#io.print(`${page}\n`)
   }
 }

@@ -4,15 +4,17 @@ export class JsonSource {
   text: string
   /** The file, `-` for standard input, or `undefined` if the argument itself is the JSON. */
   readonly path: string | undefined
+  readonly #argument: string
 
-  constructor(private readonly argument: string) {
+  constructor(argument: string) {
+    this.#argument = argument
     this.text = argument
     this.path = argument.startsWith('@') ? argument.slice(1) : undefined
   }
 
   /** The argument as it was typed, so that a banner cannot print the secrets of a file. */
   toString(): string {
-    return this.argument
+    return this.#argument
   }
 }
 

@@ -27,12 +27,16 @@ function parseDepth(text = '1'): number {
 
 /** A connection to a broker, with the settings and the error reporting of rabbitmqadmin. */
 export class AdminSession {
+  readonly #requestTimeout: number
+
   private constructor(
     readonly context: Context,
     readonly client: HttpClient,
     readonly settings: CommandSettings,
-    private readonly requestTimeout: number,
-  ) {}
+    requestTimeout: number,
+  ) {
+    this.#requestTimeout = requestTimeout
+  }
 
   static async connect(configuration: AdminConfiguration, context: Context): Promise<AdminSession> {
     const {client, vhost, requestTimeout} = await openConnection(configuration, context)
@@ -71,7 +75,7 @@ export class AdminSession {
       return await sendRequests(this.client)
     } catch (error) {
       const {pathname} = new URL(this.client.url)
-      throw translateError(error, `${pathname.replace(/\/$/, '')}/api${apiPath}`, this.requestTimeout)
+      throw translateError(error, `${pathname.replace(/\/$/, '')}/api${apiPath}`, this.#requestTimeout)
     } finally {
       removeHook()
     }

@@ -23,12 +23,14 @@ export class TopApp implements ScreenListener {
   #isStale = false
   #quit = () => {}
   #fail = (_error: Error) => {}
+  #snapshot: TopSnapshot
+  #viewState: TopViewState
+  readonly #options: TopAppOptions
 
-  constructor(
-    private snapshot: TopSnapshot,
-    private viewState: TopViewState,
-    private readonly options: TopAppOptions,
-  ) {
+  constructor(snapshot: TopSnapshot, viewState: TopViewState, options: TopAppOptions) {
+    this.#snapshot = snapshot
+    this.#viewState = viewState
+    this.#options = options
     this.#session = new ScreenSession(options.context, options.input, options.output, this)
   }
 
@@ -50,16 +52,16 @@ export class TopApp implements ScreenListener {
   }
 
   onKey(key: string): void {
-    const nextState = applyKey(this.viewState, key, this.snapshot)
+    const nextState = applyKey(this.#viewState, key, this.#snapshot)
     if (!nextState) {
       this.#quit()
       return
     }
     const hasQueryChanged = (['vhost', 'filter', 'sort', 'isReversed', 'view'] as const).some(
-      (field) => nextState[field] !== this.viewState[field],
+      (field) => nextState[field] !== this.#viewState[field],
     )
-    const isResumed = this.viewState.isPaused && !nextState.isPaused
-    this.viewState = nextState
+    const isResumed = this.#viewState.isPaused && !nextState.isPaused
+    this.#viewState = nextState
     this.redraw()
     if (hasQueryChanged || isResumed) void this.#refresh()
     else if (!this.#isFetching) this.#scheduleRefresh()
@@ -70,18 +72,18 @@ export class TopApp implements ScreenListener {
   }
 
   redraw(): void {
-    const viewport = {...this.#session.size, isAscii: this.options.context.io.options.isAscii}
+    const viewport = {...this.#session.size, isAscii: this.#options.context.io.options.isAscii}
     const refreshStatus = {...this.#refreshStatus, seconds: this.#interval}
-    this.#session.draw(drawScreen(this.snapshot, this.viewState, refreshStatus, viewport))
+    this.#session.draw(drawScreen(this.#snapshot, this.#viewState, refreshStatus, viewport))
   }
 
   get #interval(): number {
-    return getRefreshInterval(this.snapshot, this.viewState)
+    return getRefreshInterval(this.#snapshot, this.#viewState)
   }
 
   #scheduleRefresh(): void {
     clearTimeout(this.#timer)
-    if (!this.viewState.isPaused) this.#timer = setTimeout(() => void this.#refresh(), this.#interval * 1000)
+    if (!this.#viewState.isPaused) this.#timer = setTimeout(() => void this.#refresh(), this.#interval * 1000)
   }
 
   /** At most one refresh is in flight at a time. */
@@ -91,7 +93,7 @@ export class TopApp implements ScreenListener {
     if (this.#isFetching) return
     this.#isFetching = true
     try {
-      this.snapshot = await this.options.fetchSnapshot(this.viewState, this.#session.size.rows - reservedRows)
+      this.#snapshot = await this.#options.fetchSnapshot(this.#viewState, this.#session.size.rows - reservedRows)
       const {outage} = this.#refreshStatus
       if (outage) this.#refreshStatus = {lastOutage: {from: outage.since, to: new Date()}}
       this.#followSelection()
@@ -108,8 +110,8 @@ export class TopApp implements ScreenListener {
 
   /** Keeps the cursor on the same queue when the order changes. */
   #followSelection(): void {
-    if (this.viewState.view === 'vhosts') return
-    const index = this.snapshot.queues.findIndex((queue) => isSelected(queue, this.viewState))
-    if (index !== -1) this.viewState = {...this.viewState, cursor: index}
+    if (this.#viewState.view === 'vhosts') return
+    const index = this.#snapshot.queues.findIndex((queue) => isSelected(queue, this.#viewState))
+    if (index !== -1) this.#viewState = {...this.#viewState, cursor: index}
   }
 }

@@ -17,8 +17,10 @@ export class ClusterReport {
   readonly #nodeNames: Record<'disc' | 'ram' | 'running', string[]>
   readonly #reportsCpuCores: boolean
   readonly #hasStatistics: boolean
+  readonly #status: ClusterStatus
 
-  constructor(private readonly status: ClusterStatus) {
+  constructor(status: ClusterStatus) {
+    this.#status = status
     const nodes = status.nodes.toSorted((a, b) => compareBytes(a.name, b.name))
     this.#runningNodes = nodes.filter(({running}) => running).map((node) => toRunningNode(node, status))
     this.#nodeNames = {
@@ -39,14 +41,14 @@ export class ClusterReport {
     return [
       ...(withoutErlang.length > 0 ? [`the Erlang version of ${withoutErlang.join(', ')}`] : []),
       ...(withoutStatus.length > 0 ? [`whether ${withoutStatus.join(', ')} ${verb} under maintenance`] : []),
-      ...(this.status.feature_flags ? [] : ['the feature flags']),
+      ...(this.#status.feature_flags ? [] : ['the feature flags']),
       ...(this.#hasStatistics ? [] : [`network partitions and listeners (${statisticsDisabledReason})`]),
       ...(silentNodes.length > 0 ? [`the network partitions of ${silentNodes.join(', ')}`] : []),
     ]
   }
 
   get sections(): Section[] {
-    const {cluster_name, cluster_tags, feature_flags = []} = this.status
+    const {cluster_name, cluster_tags, feature_flags = []} = this.#status
     const {disc, ram, running} = this.#nodeNames
     const nodes = this.#runningNodes
     const totalCores = nodes.reduce((sum, {processors}) => sum + Number(processors), 0)
@@ -88,7 +90,7 @@ export class ClusterReport {
 
   /** For JSON and YAML. The keys depend on the RabbitMQ version. */
   get object(): Term {
-    const {cluster_name, cluster_tags, feature_flags = [], rabbitmq_version} = this.status
+    const {cluster_name, cluster_tags, feature_flags = [], rabbitmq_version} = this.#status
     const mapNodes = (getValue: (node: RunningNode) => Term) =>
       new TermMap(this.#runningNodes.map((node) => [node.name, getValue(node)]))
     return toSortedMap({
@@ -109,7 +111,7 @@ export class ClusterReport {
 
   /** For the `erlang` formatter. */
   get term(): Term {
-    const {cluster_name, cluster_tags, feature_flags = []} = this.status
+    const {cluster_name, cluster_tags, feature_flags = []} = this.#status
     const {disc, ram, running} = this.#nodeNames
     const mapNodes = (getValue: (node: RunningNode) => Term) =>
       atomPairs(this.#runningNodes.map((node) => [node.name, getValue(node)]))

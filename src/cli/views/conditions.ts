@@ -140,20 +140,24 @@ export const requiresZero = ({findViolation}: Condition): boolean =>
 
 /** The filter that `--match` and `--where` apply to a table. */
 export class Selection {
+  readonly #columns: Columns<never>
+
   constructor(
     readonly conditions: readonly Condition[],
-    private readonly columns: Columns<never>,
-  ) {}
+    columns: Columns<never>,
+  ) {
+    this.#columns = columns
+  }
 
   /** The response fields that the conditions read. */
   get requiredFields(): string[] {
-    return this.conditions.flatMap(({column}) => this.columns[column]?.requiredFields ?? [])
+    return this.conditions.flatMap(({column}) => this.#columns[column]?.requiredFields ?? [])
   }
 
   /** Returns an explanation for each condition that the item violates. */
   listViolations(item: unknown): string[] {
     return this.conditions.flatMap(
-      ({column, findViolation}) => findViolation(readCell(this.columns[column], item)) ?? [],
+      ({column, findViolation}) => findViolation(readCell(this.#columns[column], item)) ?? [],
     )
   }
 

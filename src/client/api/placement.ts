@@ -17,12 +17,22 @@ const locatorSettings = ['queue-leader-locator', 'queue-master-locator']
  * @see https://www.rabbitmq.com/docs/clustering#replica-placement
  */
 export class Placement {
+  readonly #nodeNames: readonly string[]
+  readonly #rules: PolicyRules | undefined
+  readonly #vhostCounts
+  readonly #clusterCounts
+
   private constructor(
-    private readonly nodeNames: readonly string[],
-    private readonly rules: PolicyRules | undefined,
-    private readonly vhostCounts = new Map<string | undefined, number>(),
-    private readonly clusterCounts = new Map<string | undefined, number>(),
-  ) {}
+    nodeNames: readonly string[],
+    rules: PolicyRules | undefined,
+    vhostCounts = new Map<string | undefined, number>(),
+    clusterCounts = new Map<string | undefined, number>(),
+  ) {
+    this.#nodeNames = nodeNames
+    this.#rules = rules
+    this.#vhostCounts = vhostCounts
+    this.#clusterCounts = clusterCounts
+  }
 
   /**
    * Reads the nodes that are running and not drained (`GET /api/nodes`), and on a cluster the leaders that they have
@@ -51,14 +61,14 @@ export class Placement {
    */
   choose(queue: Pick<Queue, 'name' | 'type' | 'arguments'>, previousNode?: string): string | undefined {
     const target = {queue: queue.name, type: queue.type}
-    if (!this.rules || findUnknownPolicy(target, this.rules)) return undefined
-    const {definition} = resolveEffectivePolicy(target, this.rules)
+    if (!this.#rules || findUnknownPolicy(target, this.#rules)) return undefined
+    const {definition} = resolveEffectivePolicy(target, this.#rules)
     if (locatorSettings.some((setting) => setting in definition || `x-${setting}` in queue.arguments)) return undefined
-    if (queue.type === 'classic') return this.nodeNames.find((name) => name === previousNode)
-    const allCounts = [this.vhostCounts, this.clusterCounts]
+    if (queue.type === 'classic') return this.#nodeNames.find((name) => name === previousNode)
+    const allCounts = [this.#vhostCounts, this.#clusterCounts]
     const compareLoad = (a: string, b: string) =>
       allCounts.reduce((order, counts) => order || (counts.get(a) ?? 0) - (counts.get(b) ?? 0), 0)
-    const [node] = this.nodeNames.toSorted(compareLoad)
+    const [node] = this.#nodeNames.toSorted(compareLoad)
     for (const counts of allCounts) counts.set(node, (counts.get(node) ?? 0) + 1)
     return node
   }

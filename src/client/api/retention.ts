@@ -14,21 +14,25 @@ export type RetentionLimit = (typeof retentionLimits)[number]
 
 /** The effective retention settings of a queue, from its policies and arguments. */
 export class Retention {
-  constructor(
-    private readonly queue: Pick<Queue, 'type' | 'arguments'>,
-    private readonly policy: Pick<EffectivePolicy, 'definition'>,
-    private readonly version: string,
-  ) {}
+  readonly #queue: Pick<Queue, 'type' | 'arguments'>
+  readonly #policy: Pick<EffectivePolicy, 'definition'>
+  readonly #version: string
+
+  constructor(queue: Pick<Queue, 'type' | 'arguments'>, policy: Pick<EffectivePolicy, 'definition'>, version: string) {
+    this.#queue = queue
+    this.#policy = policy
+    this.#version = version
+  }
 
   /**
    * Returns the effective raw value of a setting, or `undefined`. The name is the policy key: `max-length`, not
    * `x-max-length`.
    */
   get(name: RetentionLimit | 'overflow' | `dead-letter-${'exchange' | 'routing-key' | 'strategy'}`): Json | undefined {
-    const {type, arguments: args} = this.queue
-    const [policyValue, argumentValue] = [this.policy.definition[name], args[`x-${name}`]]
+    const {type, arguments: args} = this.#queue
+    const [policyValue, argumentValue] = [this.#policy.definition[name], args[`x-${name}`]]
     if (policyValue === undefined || argumentValue === undefined) return policyValue ?? argumentValue
-    if (name === 'expires' && type === 'quorum' && !supports(this.version, 'lowerQuorumExpiry')) return policyValue
+    if (name === 'expires' && type === 'quorum' && !supports(this.#version, 'lowerQuorumExpiry')) return policyValue
     if ((retentionLimits as readonly string[]).includes(name))
       return toNumber(policyValue) < toNumber(argumentValue) ? policyValue : argumentValue
     return name === 'overflow' && type !== 'classic' ? policyValue : argumentValue
@@ -38,15 +42,15 @@ export class Retention {
   limit(name: RetentionLimit): number {
     const value = this.get(name)
     const hasDefault =
-      name === 'delivery-limit' && this.queue.type === 'quorum' && supports(this.version, 'defaultDeliveryLimit')
+      name === 'delivery-limit' && this.#queue.type === 'quorum' && supports(this.#version, 'defaultDeliveryLimit')
     return value === undefined && hasDefault ? 20 : toNumber(value)
   }
 
   /** Whether a full queue drops its oldest messages instead of rejecting publishes. */
   get dropsOldest(): boolean {
-    const overflow = supports(this.version, 'rejectPublish') ? this.get('overflow') : undefined
+    const overflow = supports(this.#version, 'rejectPublish') ? this.get('overflow') : undefined
     // A quorum queue accepts reject-publish-dlx, and ignores it.
-    return overflow !== 'reject-publish' && (overflow !== 'reject-publish-dlx' || this.queue.type !== 'classic')
+    return overflow !== 'reject-publish' && (overflow !== 'reject-publish-dlx' || this.#queue.type !== 'classic')
   }
 
   /** Whether the queue has a length limit at which it rejects publishes. */
@@ -56,7 +60,7 @@ export class Retention {
 
   /** Whether the queue holds dead-lettered messages until a target confirms them. It discards them when this ends. */
   get deadLettersAtLeastOnce(): boolean {
-    const isRequested = this.queue.type === 'quorum' && this.get('dead-letter-strategy') === 'at-least-once'
+    const isRequested = this.#queue.type === 'quorum' && this.get('dead-letter-strategy') === 'at-least-once'
     return isRequested && !this.dropsOldest && this.get('dead-letter-exchange') !== undefined
   }
 

@@ -40,15 +40,17 @@ export class Login {
   /** The recovery from the latest failed login. All requests wait for it. */
   #recovery: Promise<void> | undefined
   #refusal: LoginRefused | undefined
+  readonly #fetchCredentials: () => Promise<Credentials>
+  readonly #isRenewable
 
   /**
    * @param fetchCredentials called before the first request. May run a command or prompt for a password.
    * @param isRenewable whether calling it again returns a new token
    */
-  constructor(
-    private readonly fetchCredentials: () => Promise<Credentials>,
-    private readonly isRenewable = false,
-  ) {}
+  constructor(fetchCredentials: () => Promise<Credentials>, isRenewable = false) {
+    this.#fetchCredentials = fetchCredentials
+    this.#isRenewable = isRenewable
+  }
 
   /** Whether the broker has refused the credentials, so that no more requests are sent. */
   get isRefused(): boolean {
@@ -59,7 +61,7 @@ export class Login {
   getCredentials(): Promise<Credentials> {
     // The old token is still valid, so a failure can wait for the next attempt.
     if (Date.now() >= this.#renewAt) this.#renew().catch(() => {})
-    this.#credentials ??= this.fetchCredentials().then(this.#scheduleRenewal, (error) => {
+    this.#credentials ??= this.#fetchCredentials().then(this.#scheduleRenewal, (error) => {
       // A command that has timed out runs again for the next request.
       if (isTransient(error)) this.#credentials = undefined
       throw error
@@ -69,7 +71,7 @@ export class Login {
 
   /** Returns the milliseconds until a token that cannot be renewed expires, or Infinity if no expiry is known. */
   async getRemainingMs(): Promise<number> {
-    return this.isRenewable ? Number.POSITIVE_INFINITY : readExpiry(await this.getCredentials()) - Date.now()
+    return this.#isRenewable ? Number.POSITIVE_INFINITY : readExpiry(await this.getCredentials()) - Date.now()
   }
 
   /**
@@ -133,8 +135,8 @@ export class Login {
   async #recover(probe: Send, message: Explanation): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)
     if (hasWorked) await clock.sleep(confirmationDelayMs)
-    if (this.isRenewable) await this.#renew().catch((error) => this.#failRenewal(error))
-    if (this.isRenewable || hasWorked) {
+    if (this.#isRenewable) await this.#renew().catch((error) => this.#failRenewal(error))
+    if (this.#isRenewable || hasWorked) {
       const {response} = await probe(await this.getCredentials())
       if (!response || !isFailedLogin(response)) return
     }
@@ -151,7 +153,7 @@ export class Login {
   /** Keeps the previous token if there is no new one. */
   async #renew(): Promise<void> {
     const previous = this.#credentials as Promise<Credentials>
-    const next = this.fetchCredentials()
+    const next = this.#fetchCredentials()
     this.#renewAt = Number.POSITIVE_INFINITY
     this.#credentials = next.catch(() => previous).then(this.#scheduleRenewal)
     await next
@@ -161,7 +163,7 @@ export class Login {
     const expiresAt = readExpiry(credentials)
     const remainingMs = expiresAt - Date.now()
     // If a new token seems to have expired, the local clock may be wrong, so the broker decides.
-    if (this.isRenewable && remainingMs > 0) this.#renewAt = expiresAt - toMarginMs(remainingMs)
+    if (this.#isRenewable && remainingMs > 0) this.#renewAt = expiresAt - toMarginMs(remainingMs)
     return credentials
   }
 }

@@ -21,11 +21,11 @@ export default class Add extends ConfigCommand<typeof Add> {
   static override flags = settingFlags
   static override effect = 'write' as const
 
-  private changes: ProfileChanges = new Map()
+  #changes: ProfileChanges = new Map()
 
   protected override validate() {
     super.validate()
-    this.changes = parseSettings(this.args.setting, this.flags)
+    this.#changes = parseSettings(this.args.setting, this.flags)
   }
 
   protected override async prepare() {
@@ -36,8 +36,8 @@ export default class Add extends ConfigCommand<typeof Add> {
       if (tables.has(profile)) throw new ToolError(message, 'dataError')
     })
     if (prompt !== undefined && !isDryRun)
-      this.changes = await promptAndAddSecret(this.context, this.changes, prompt, profile)
-    const warnings = await validateSettings(this.context, this.changes, {}, profile, this.file)
+      this.#changes = await promptAndAddSecret(this.context, this.#changes, prompt, profile)
+    const warnings = await validateSettings(this.context, this.#changes, {}, profile, this.file)
     if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }
 
@@ -47,6 +47,6 @@ export default class Add extends ConfigCommand<typeof Add> {
 
   protected override work() {
     const {profile} = this.args
-    return this.saveEdit(profile, (text, location) => upsertProfile(text, profile, this.changes, location))
+    return this.saveEdit(profile, (text, location) => upsertProfile(text, profile, this.#changes, location))
   }
 }

@@ -24,11 +24,11 @@ export default class Edit extends ConfigCommand<typeof Edit> {
   }
   static override effect = 'write' as const
 
-  private changes: ProfileChanges = new Map()
+  #changes: ProfileChanges = new Map()
 
   protected override validate() {
     super.validate()
-    this.changes = parseSettings(this.args.setting, this.flags, this.flags.unset)
+    this.#changes = parseSettings(this.args.setting, this.flags, this.flags.unset)
   }
 
   protected override async prepare() {
@@ -38,9 +38,15 @@ export default class Edit extends ConfigCommand<typeof Edit> {
       if (!tables.has(profile)) throw new NoProfile(profile, file)
     })
     if (prompt !== undefined && !isDryRun)
-      this.changes = await promptAndAddSecret(this.context, this.changes, prompt, profile)
+      this.#changes = await promptAndAddSecret(this.context, this.#changes, prompt, profile)
     const table = (await this.profiles()).tables.get(profile)
-    const warnings = await validateSettings(this.context, this.changes, isTable(table) ? table : {}, profile, this.file)
+    const warnings = await validateSettings(
+      this.context,
+      this.#changes,
+      isTable(table) ? table : {},
+      profile,
+      this.file,
+    )
     if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }
 
@@ -50,6 +56,6 @@ export default class Edit extends ConfigCommand<typeof Edit> {
 
   protected override work() {
     const {profile} = this.args
-    return this.saveEdit(profile, (text, location) => upsertProfile(text, profile, this.changes, location))
+    return this.saveEdit(profile, (text, location) => upsertProfile(text, profile, this.#changes, location))
   }
 }

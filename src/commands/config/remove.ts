@@ -20,14 +20,14 @@ export default class Remove extends ConfigCommand<typeof Remove> {
   }
 
   protected override prepare() {
-    return this.prepareEdit((profiles) => this.assertRemovable(profiles))
+    return this.prepareEdit((profiles) => this.#assertRemovable(profiles))
   }
 
   protected override banner() {
     return `Removing profile ${JSON.stringify(this.args.profile)} from ${this.file} ...`
   }
 
-  private assertRemovable({file, tables, current}: Profiles) {
+  #assertRemovable({file, tables, current}: Profiles) {
     const {profile} = this.args
     if (!tables.has(profile)) throw new NoProfile(profile, file)
     if (profile === current)

@@ -13,7 +13,7 @@ export default class Use extends ConfigCommand<typeof Use> {
   static override effect = 'write' as const
 
   protected override async prepare() {
-    await this.prepareEdit((profiles) => this.assertProfileExists(profiles))
+    await this.prepareEdit((profiles) => this.#assertProfileExists(profiles))
     for (const name of ['RMQCTL_PROFILE', 'RMQCTL_URL'])
       if (this.context.env[name]) this.io.warn(`Warning: ${name} is set and takes precedence over the current profile.`)
   }
@@ -23,7 +23,7 @@ export default class Use extends ConfigCommand<typeof Use> {
   }
 
   /** `default` need not exist: it clears the selection. */
-  private async assertProfileExists(profiles: Profiles) {
+  async #assertProfileExists(profiles: Profiles) {
     const {profile} = this.args
     if (profile === 'default' || profiles.tables.has(profile)) return
     if (!(await profiles.loadRabbitmqadminConfig())?.names.includes(profile))

@@ -22,7 +22,7 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
     }),
   }
 
-  private subject = ''
+  #scope = ''
 
   protected override validate() {
     const {unit} = this.flags
@@ -32,11 +32,11 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
 
   protected override async prepare() {
     await super.prepare()
-    if (await nodeSupports(this.client, 'cliAllCertificates')) this.subject = ' for all certificates'
+    if (await nodeSupports(this.client, 'cliAllCertificates')) this.#scope = ' for all certificates'
   }
 
   protected override banner() {
-    return `Checking certificate expiration${this.subject} on node ${this.flags.node} ...`
+    return `Checking certificate expiration${this.#scope} on node ${this.flags.node} ...`
   }
 
   protected override async probe() {

@@ -15,20 +15,20 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
   static override access = 'the management tag'
   static override flags = timeout
 
-  private isNoOp = false
+  #isNoOp = false
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = !(await nodeSupports(this.client, 'mirroring'))
+    this.#isNoOp = !(await nodeSupports(this.client, 'mirroring'))
   }
 
   protected override banner() {
-    if (this.isNoOp) return 'This command is DEPRECATED and is a no-op. It will be removed in a future version.'
+    if (this.#isNoOp) return 'This command is DEPRECATED and is a no-op. It will be removed in a future version.'
     return `Checking if node ${this.flags.node} is critical for data safety of any classic mirrored queues ...`
   }
 
   protected override async probe() {
-    if (this.isNoOp) return {passed: true, message: 'ok', silent: 'ok'}
+    if (this.#isNoOp) return {passed: true, message: 'ok', silent: 'ok'}
     await this.assertServingNode('the synchronised mirrors')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkMirrors(this.client)

@@ -13,15 +13,15 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   static override access = 'the management tag'
   static override flags = timeout
 
-  private hasStreams = false
+  #hasStreams = false
 
   protected override async prepare() {
     await super.prepare()
-    this.hasStreams = await nodeSupports(this.client, 'cliChecksStreams')
+    this.#hasStreams = await nodeSupports(this.client, 'cliChecksStreams')
   }
 
   protected override banner() {
-    const subject = this.hasStreams ? 'queues/streams' : 'quorum queues'
+    const subject = this.#hasStreams ? 'queues/streams' : 'quorum queues'
     return `Checking if node ${this.flags.node} is critical for quorum of any ${subject} ...`
   }
 
@@ -31,9 +31,9 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
     const {passed, queues, reason} = await health.checkQuorum(this.client)
     this.metrics.push({label: 'critical_queues', value: passed ? 0 : queues.length})
     if (passed && reason) return createSingleNodeResult(node)
-    const subject = this.hasStreams ? 'queues/streams' : 'quorum queues'
+    const subject = this.#hasStreams ? 'queues/streams' : 'quorum queues'
     if (passed) return {passed, message: `Node ${node} reported no ${subject} with minimum quorum`}
-    const consequence = this.hasStreams
+    const consequence = this.#hasStreams
       ? `will become unavailable if node ${node} stops`
       : `would lose quorum if node ${node} is stopped`
     const object = toCriticalQueuesObject(queues, `Node ${node} reported local queues with minimum online quorum`)

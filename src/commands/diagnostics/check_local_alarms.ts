@@ -14,22 +14,22 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
   static override access = 'the management tag'
   static override flags = timeout
 
-  private isNoOp = false
+  #isNoOp = false
 
   protected override async prepare() {
     await super.prepare()
     // A monitoring system must not get an OK that nothing has checked.
-    this.isNoOp = !this.isNagios && (await nodeSupports(this.client, 'cliNoLocalAlarms'))
+    this.#isNoOp = !this.isNagios && (await nodeSupports(this.client, 'cliNoLocalAlarms'))
   }
 
   protected override banner() {
-    if (this.isNoOp) return 'This command is DEPRECATED and is a no-op. It will be removed in a future version.'
+    if (this.#isNoOp) return 'This command is DEPRECATED and is a no-op. It will be removed in a future version.'
     return `Asking node ${this.flags.node} to report any local resource alarms ...`
   }
 
   protected override async probe() {
     const {node} = this.flags
-    const alarms = this.isNoOp ? [] : await this.alarms()
+    const alarms = this.#isNoOp ? [] : await this.#alarms()
     this.metrics.push({label: 'alarms', value: alarms.length})
     if (alarms.length === 0) return {passed: true, message: `Node ${node} reported no local alarms`}
     const {local = []} = toAlarmsObject(alarms, node)
@@ -37,7 +37,7 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
     return {passed: false, message: `Error:\n${formatAlarms(alarms)}`, object: {result: 'error', local, message}}
   }
 
-  private async alarms() {
+  async #alarms() {
     const {node} = this.flags
     if (await this.isServingNode()) return health.listLocalAlarms(this.client, node)
     return (await health.listAlarms(this.client)).filter((alarm) => alarm.node === node)

@@ -26,34 +26,34 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   static override defaultTimeout = 30
 
   /** Up to 3.11 rabbitmqctl prints fewer details. */
-  private isTerse = false
+  #isTerse = false
 
   protected override async prepare() {
     await super.prepare()
-    this.isTerse = !this.flags.address && !(await nodeSupports(this.client, 'cliNamesAddress'))
+    this.#isTerse = !this.flags.address && !(await nodeSupports(this.client, 'cliNamesAddress'))
   }
 
   protected override banner() {
     const {address, node} = this.flags
     const method = address ? ` using ${address} for node IP address` : ' using hostname resolution'
-    return `Testing TCP connections to all active listeners on node ${node}${this.isTerse ? '' : method} ...`
+    return `Testing TCP connections to all active listeners on node ${node}${this.#isTerse ? '' : method} ...`
   }
 
   protected override async probe() {
     const {node = '', address, timeout = 30} = this.flags
     const host = address ?? node.slice(node.indexOf('@') + 1)
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
-    const failures = await findUnreachableListeners(host, listeners, timeout * 1000, (line) => this.logAttempt(line))
+    const failures = await findUnreachableListeners(host, listeners, timeout * 1000, (line) => this.#logAttempt(line))
     this.metrics.push({label: 'unreachable_listeners', value: failures.length})
     if (failures.length > 0) return createUnreachableResult(node, failures)
     const method = address ? `using ${address} for target IP address` : 'using node hostname resolution'
-    return createReachableResult(node, listeners, this.isTerse ? undefined : method)
+    return createReachableResult(node, listeners, this.#isTerse ? undefined : method)
   }
 
   /**
    * rabbitmqctl prints these lines even with -q. They are omitted from machine-readable output, which they would break.
    */
-  private logAttempt(line: string): void {
-    if (!this.isTerse && !machineReadableFormatters.has(this.formatterName)) this.io.log(line)
+  #logAttempt(line: string): void {
+    if (!this.#isTerse && !machineReadableFormatters.has(this.formatterName)) this.io.log(line)
   }
 }

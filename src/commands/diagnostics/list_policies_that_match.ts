@@ -39,7 +39,7 @@ export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPolicie
   }
 
   protected override async work() {
-    const policies = await this.policies().catch(ignoreError(QueueNotFound))
+    const policies = await this.#policies().catch(ignoreError(QueueNotFound))
     if (!policies) {
       if (!this.isObjectFormat) throw objectNotFoundError()
       return this.printValue(termMap({message: 'object (queue, exchange) not found', policies: [], result: 'error'}))
@@ -51,7 +51,7 @@ export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPolicie
     else await this.printValue([])
   }
 
-  private policies() {
+  #policies() {
     const {vhost, 'object-type': type} = this.flags
     if (type === 'queue') return matching.listForQueue(this.client, vhost, this.args.name)
     if (type === 'exchange') return matching.listForExchange(this.client, vhost, this.args.name)

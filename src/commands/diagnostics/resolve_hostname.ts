@@ -33,17 +33,17 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
       throw UsageError.badArgument(`unsupported IP address family ${family}. Valid values are: ipv4, ipv6`)
   }
 
-  private call: ViaCall | undefined
+  #call: ViaCall | undefined
 
   /** With --via the node resolves the name, otherwise this machine does. */
   protected override async route() {
     if (!this.flags.offline)
-      this.call = await this.planVia('the management API cannot resolve a host name on a node').catch(() => undefined)
-    return this.call ? 'via' : 'local'
+      this.#call = await this.planVia('the management API cannot resolve a host name on a node').catch(() => undefined)
+    return this.#call ? 'via' : 'local'
   }
 
   protected override runVia() {
-    return super.runVia(this.call)
+    return super.runVia(this.#call)
   }
 
   protected override banner() {

@@ -39,7 +39,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
       throw createRefusalError(
         `vhost '${foreignVhost}' has migration exchanges only on ${old.name}: check --to, select another virtual host with --vhost, or run migrate start again`,
       )
-    await this.assertNoClients()
+    await this.#assertNoClients()
     const nonEmpty = await findNonEmptyQueue(old.client, explicitVhost)
     if (nonEmpty) {
       const messages = countOf(nonEmpty)
@@ -50,7 +50,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
       )
     }
     // Counting takes seconds, during which a client may have connected.
-    await this.assertNoClients()
+    await this.#assertNoClients()
     await removeLinks(clients, this.stored, explicitVhost)
     const refilled = await findNonEmptyQueue(old.client, explicitVhost)
     if (refilled)
@@ -64,7 +64,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     this.printConclusion(`Migration finished${scope}. ${old.name} has no messages and no clients${scope && ' there'}.`)
   }
 
-  private async assertNoClients() {
+  async #assertNoClients() {
     const [client] = await listConnectedApplications(this.old.client, this.explicitVhost)
     if (client) throw createRefusalError(`${formatApplication(client)} is still connected to ${this.old.name}`)
   }

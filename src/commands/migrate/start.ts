@@ -42,7 +42,7 @@ export default class Start extends MigrationCommand<typeof Start> {
   static override effect = 'write' as const
 
   /** Where the new cluster reaches the old one. */
-  private address!: URL
+  #address!: URL
 
   protected override validate() {
     super.validate()
@@ -63,10 +63,10 @@ export default class Start extends MigrationCommand<typeof Start> {
     await super.preflight()
     const {'create-user': createsUser, 'from-amqp': url} = this.flags
     if (!createsUser) await preflightOwnCredentials(this.old, this.explicitVhost)
-    this.address = new URL(url ?? (await this.old.fetchAmqpAddress(createsUser)))
+    this.#address = new URL(url ?? (await this.old.fetchAmqpAddress(createsUser)))
     // A stored address is untrusted, but replacing it could send the password and the messages without TLS.
     const tlsLink = this.stored.links.find(
-      ({oldUri}) => oldUri.protocol === 'amqps:' && (this.address.protocol !== 'amqps:' || oldUri.search !== ''),
+      ({oldUri}) => oldUri.protocol === 'amqps:' && (this.#address.protocol !== 'amqps:' || oldUri.search !== ''),
     )
     if (tlsLink && url === undefined)
       throw new ToolError(
@@ -83,20 +83,20 @@ export default class Start extends MigrationCommand<typeof Start> {
   protected override async work() {
     const failure: unknown = await this.planRunner.apply().catch((error) => error)
     if (failure && !isPartialFailure(failure)) throw failure
-    await this.connectQueues()
+    await this.#connectQueues()
     if (failure) throw failure
   }
 
-  private async connectQueues() {
+  async #connectQueues() {
     const {old, client} = this
     // Copying the definitions takes time, during which a queue may have been switched.
     const {links} = await fetchLinks(old, client, this.explicitVhost)
     const linked = new Set(links.map(keyOf))
     const queues: QueuePair[] = []
     const blockers: string[] = []
-    for (const queue of await this.listQueues()) {
+    for (const queue of await this.#listQueues()) {
       const name = `'${queue.name}' in vhost '${queue.vhost}'`
-      const blocker = this.findBlocker(queue)
+      const blocker = this.#findBlocker(queue)
       if (linked.has(keyOf(queue))) queues.push(queue)
       else if (isExpiringDelayQueue(queue))
         this.io.warn(`Note: ${name} is not connected, because it is an expiring delay queue.`)
@@ -105,7 +105,7 @@ export default class Start extends MigrationCommand<typeof Start> {
     }
     for (const vhost of new Set(queues.map((queue) => queue.vhost))) {
       const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
-      await this.connectVhost(vhost, queues.filter(isInVhost), links.filter(isInVhost))
+      await this.#connectVhost(vhost, queues.filter(isInVhost), links.filter(isInVhost))
     }
     const current = await fetchLinks(old, client, this.explicitVhost)
     const [stuck] = await waitForLinks({old: old.client, new: client}, current.links)
@@ -120,8 +120,9 @@ export default class Start extends MigrationCommand<typeof Start> {
     if (blockers.length > 0) throw new ProblemList(blockers, 'partial')
   }
 
-  private async connectVhost(vhost: string, queues: readonly QueuePair[], links: readonly MigrationLink[]) {
-    const {old, client, flags, address} = this
+  async #connectVhost(vhost: string, queues: readonly QueuePair[], links: readonly MigrationLink[]) {
+    const {old, client, flags} = this
+    const address = this.#address
     const passwords = links.map(({oldUri}) => oldUri.password)
     const credentials = await (flags['create-user']
       ? ensureShovelUser(old.client, vhost, passwords)
@@ -131,7 +132,7 @@ export default class Start extends MigrationCommand<typeof Start> {
     await removeShovelUsers(old.client, vhost, credentials.username)
   }
 
-  private async listQueues(): Promise<QueuePair[]> {
+  async #listQueues(): Promise<QueuePair[]> {
     const {old, client, explicitVhost} = this
     const oldVhosts =
       explicitVhost === undefined ? (await vhosts.list(old.client, ['name'])).map(({name}) => name) : [explicitVhost]
@@ -140,7 +141,7 @@ export default class Start extends MigrationCommand<typeof Start> {
     return (await Promise.all(shared.map((name) => listQueuePairs({old: old.client, new: client}, name)))).flat()
   }
 
-  private findBlocker(queue: QueuePair): string | undefined {
+  #findBlocker(queue: QueuePair): string | undefined {
     if (queue.new.outage)
       return `was not connected: on the new cluster, ${queue.new.outage}. When it is running, run migrate start again.`
     if (queue.old.isDown)

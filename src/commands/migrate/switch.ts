@@ -58,7 +58,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   protected override async work() {
     const {client, flags} = this
     const active = flags.rollback ? 'old' : 'new'
-    const selected = this.selectLinks(this.stored.links)
+    const selected = this.#selectLinks(this.stored.links)
     if (selected.length === 0) return this.printConclusion('No queues match.')
     const isStarted = await fetchStartedPredicate(client)
     const pending = selected.filter(
@@ -68,7 +68,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     const {client: old} = this.old
     const pairs = pending.length > 0 ? await listQueuePairs({old, new: client}, flags.vhost) : []
     if (flags.gradual) assertConsumersMayOverlap(pairs.filter(({name}) => pending.some((link) => link.name === name)))
-    if (!flags['allow-data-loss']) this.assertNoLoss(reversed, pairs)
+    if (!flags['allow-data-loss']) this.#assertNoLoss(reversed, pairs)
     if (pending.length > 0)
       await awaitAll([old, client].map((cluster) => disableDefaultDeliveryLimit(cluster, [flags.vhost])))
     if (pending.length > 0) await switchLinks(client, pending, active, flags.gradual)
@@ -88,7 +88,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /** @throws ToolError (2) if the other cluster would lose messages of one of these queues */
-  private assertNoLoss(links: readonly MigrationLink[], pairs: readonly QueuePair[]) {
+  #assertNoLoss(links: readonly MigrationLink[], pairs: readonly QueuePair[]) {
     const {rollback, gradual} = this.flags
     const to = rollback ? 'old' : 'new'
     for (const {name, active} of links) {
@@ -104,7 +104,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /** @throws ToolError (65) for a queue that is not connected, or a virtual host without any */
-  private selectLinks(links: readonly MigrationLink[]): MigrationLink[] {
+  #selectLinks(links: readonly MigrationLink[]): MigrationLink[] {
     const {queue: names = []} = this.args
     const {match, vhost} = this.flags
     const isMatch = parseMatchFlag(match)

@@ -33,7 +33,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   static override effect = 'write' as const
 
   /** Up to 4.2 the banner of rabbitmq-queues says "quorum queues". */
-  private supportsAllRaftTypes = true
+  #supportsAllRaftTypes = true
 
   protected override validate() {
     super.validate()
@@ -44,11 +44,11 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   protected override async prepare() {
     await super.prepare()
     await replicas.assertRunningMember(this.client, this.args.node)
-    this.supportsAllRaftTypes = await replicas.supportsAllRaftTypes(this.client)
+    this.#supportsAllRaftTypes = await replicas.supportsAllRaftTypes(this.client)
   }
 
   protected override banner() {
-    const queues = this.supportsAllRaftTypes ? 'queues' : 'quorum queues'
+    const queues = this.#supportsAllRaftTypes ? 'queues' : 'quorum queues'
     return `Growing ${this.args.strategy} ${queues} on ${this.args.node}...`
   }
 

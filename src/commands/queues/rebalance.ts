@@ -48,13 +48,13 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
     return `Re-balancing leaders of ${this.args.type} queues...`
   }
 
-  private async rebalance() {
+  async #rebalance() {
     return toLeaderRows(await leaders.rebalance(this.client, this.args.type))
   }
 
   protected override async work() {
-    if (!this.isObjectFormat) return printSummary(this, await this.rebalance())
+    if (!this.isObjectFormat) return printSummary(this, await this.#rebalance())
     const {rabbitmq_version: version} = await overview.get(this.client)
-    await this.printValue(await this.withNode(toLeaderTerms(await this.rebalance(), version)))
+    await this.printValue(await this.withNode(toLeaderTerms(await this.#rebalance(), version)))
   }
 }

@@ -41,7 +41,7 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
   }
   static override errorTexts = superStreamErrorTexts
 
-  private isExperimental = false
+  #isExperimental = false
 
   protected override validate() {
     assertValidPartitionOptions(this.flags)
@@ -50,11 +50,11 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
 
   protected override async prepare() {
     await super.prepare()
-    this.isExperimental = !(await nodeSupports(this.client, 'cliStableSuperStreams'))
+    this.#isExperimental = !(await nodeSupports(this.client, 'cliStableSuperStreams'))
   }
 
   protected override banner() {
-    return `Adding a super stream${this.isExperimental ? ' (experimental feature)' : ''}...`
+    return `Adding a super stream${this.#isExperimental ? ' (experimental feature)' : ''}...`
   }
 
   protected override async perform() {

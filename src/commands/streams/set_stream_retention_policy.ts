@@ -37,13 +37,13 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     const {name, policy: age} = this.args
     const desiredMs = parseMaxAgeMs(age)
     if (desiredMs === undefined) throw ToolError.block('invalid_max_age', 'unavailable')
-    const {ageMs, policy} = await this.fetchRetention()
+    const {ageMs, policy} = await this.#fetchRetention()
     if (ageMs === desiredMs) return
     await this.preferVia('can set the retention of a stream only through a policy')
     throw new ToolError(formatRetentionAdvice({vhost: this.flags.vhost, name, age}, policy), 'unavailable')
   }
 
-  private async fetchRetention() {
+  async #fetchRetention() {
     try {
       return await streams.getRetention(this.client, this.flags.vhost, this.args.name)
     } catch (error) {

@@ -13,20 +13,20 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
   static override defaultTimeout = 120
 
   /** Up to 3.10 the messages of rabbitmq-upgrade mention only quorum queues. */
-  private isQuorumOnly = false
+  #isQuorumOnly = false
 
   protected override async prepare() {
     await super.prepare()
-    this.isQuorumOnly = !(await nodeSupports(this.client, 'cliWaitsForStreams'))
+    this.#isQuorumOnly = !(await nodeSupports(this.client, 'cliWaitsForStreams'))
   }
 
   protected override banner() {
-    const queues = this.isQuorumOnly ? 'quorum queues' : 'quorum queues and streams'
+    const queues = this.#isQuorumOnly ? 'quorum queues' : 'quorum queues and streams'
     return `Will wait for a quorum + 1 of nodes to be online for all ${queues} for ${this.flags.timeout} seconds...`
   }
 
   protected override get timeoutMessage() {
-    const queues = this.isQuorumOnly ? 'quorum queues' : 'quorum queues or streams'
+    const queues = this.#isQuorumOnly ? 'quorum queues' : 'quorum queues or streams'
     return `time is up, no quorum + 1 online replicas came online for at least some ${queues}`
   }
 

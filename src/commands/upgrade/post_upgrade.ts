@@ -19,13 +19,13 @@ export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
     return 'Executing post upgrade tasks...\nRebalancing queue masters...'
   }
 
-  private async rebalance() {
+  async #rebalance() {
     return toLeaderRows(await leaders.rebalance(this.client, 'all'))
   }
 
   protected override async work() {
-    if (!this.isObjectFormat) return printSummary(this, await this.rebalance())
+    if (!this.isObjectFormat) return printSummary(this, await this.#rebalance())
     const {rabbitmq_version: version} = await overview.get(this.client)
-    await this.printValue(await this.withNode(toLeaderTerms(await this.rebalance(), version)))
+    await this.printValue(await this.withNode(toLeaderTerms(await this.#rebalance(), version)))
   }
 }

@@ -51,47 +51,51 @@ const isShort = (node: LayoutNode): boolean =>
   node.kind === 'text' || (node.kind === 'pair' && isShort(node.key) && isShort(node.value))
 
 class WrappingRenderer {
+  readonly #indentStep: number | undefined
+
   /** @param indentStep the indent of a tagged tuple's elements; by default the width of its tag */
-  constructor(private readonly indentStep: number | undefined) {}
+  constructor(indentStep: number | undefined) {
+    this.#indentStep = indentStep
+  }
 
   renderNode(node: LayoutNode, column: number, closerCount: number): string {
     if (node.kind === 'text' || fits(node.width, column, closerCount)) return renderFlat(node)
     if (node.kind === 'bytes') return `<<${renderBytes(node.parts, column + 2, closerCount)}>>`
     if (node.kind === 'pair') {
-      const valueColumn = column + (this.indentStep ?? 4)
+      const valueColumn = column + (this.#indentStep ?? 4)
       return `${this.renderNode(node.key, column, closerCount)} =>${newlineWithIndent(valueColumn)}${this.renderNode(node.value, valueColumn, closerCount)}`
     }
     const items = node.isTagged
-      ? this.renderTagged(node.items, column, closerCount)
-      : this.renderItems(node.items, column + node.open.length, closerCount)
+      ? this.#renderTagged(node.items, column, closerCount)
+      : this.#renderItems(node.items, column + node.open.length, closerCount)
     return node.open + items + node.close
   }
 
-  private renderTagged([tag, ...rest]: LayoutNode[], column: number, closerCount: number): string {
+  #renderTagged([tag, ...rest]: LayoutNode[], column: number, closerCount: number): string {
     if (!tag) return ''
     const tagIndent = tag.width + 2
     const columnAfterTag = column + tagIndent
-    if (this.indentStep !== undefined && this.indentStep < tagIndent) {
-      if (this.indentStep > 1 && column + this.indentStep >= lineWidth / 2) throw new TooDeep()
-      return renderFlat(tag) + this.renderRemainingItems(rest, column + this.indentStep, columnAfterTag, closerCount)
+    if (this.#indentStep !== undefined && this.#indentStep < tagIndent) {
+      if (this.#indentStep > 1 && column + this.#indentStep >= lineWidth / 2) throw new TooDeep()
+      return renderFlat(tag) + this.#renderRemainingItems(rest, column + this.#indentStep, columnAfterTag, closerCount)
     }
     if (columnAfterTag + 1 >= lineWidth / 2) throw new TooDeep()
-    return `${renderFlat(tag)},${this.renderItems(rest, columnAfterTag, closerCount)}`
+    return `${renderFlat(tag)},${this.#renderItems(rest, columnAfterTag, closerCount)}`
   }
 
-  private renderItems([first, ...rest]: LayoutNode[], column: number, closerCount: number): string {
+  #renderItems([first, ...rest]: LayoutNode[], column: number, closerCount: number): string {
     if (!first) return ''
     const itemCloserCount = rest.length === 0 ? closerCount + 1 : 0
     const endColumn = isShort(first) && fits(first.width, column, itemCloserCount) ? column + first.width : endOfLine
     return (
-      this.renderNode(first, column, itemCloserCount) + this.renderRemainingItems(rest, column, endColumn, closerCount)
+      this.renderNode(first, column, itemCloserCount) + this.#renderRemainingItems(rest, column, endColumn, closerCount)
     )
   }
 
   /**
    * Renders the items after the first: on the same line if they are short and fit, otherwise on a new line at `column`.
    */
-  private renderRemainingItems(items: LayoutNode[], column: number, startColumn: number, closerCount: number): string {
+  #renderRemainingItems(items: LayoutNode[], column: number, startColumn: number, closerCount: number): string {
     let endColumn = startColumn
     let result = ''
     items.forEach((item, index) => {

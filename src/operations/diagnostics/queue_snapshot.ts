@@ -39,34 +39,35 @@ class PartialSnapshotReader {
   readonly #requestedQueues = new Set<string>()
   /** The exchanges whose bindings have been requested. */
   readonly #requestedSources = new Set([''])
+  readonly #client: HttpClient
+  readonly #queue: QueueDetails
 
-  constructor(
-    private readonly client: HttpClient,
-    private readonly queue: QueueDetails,
-  ) {
+  constructor(client: HttpClient, queue: QueueDetails) {
+    this.#client = client
+    this.#queue = queue
     this.#list = createSnapshotLists(client, queue.vhost, this.#hidden)
     this.#requestedQueues.add(queue.name)
   }
 
   async read(): Promise<Snapshot> {
     const topology = await this.#readBase()
-    this.#addQueue(topology, this.queue)
+    this.#addQueue(topology, this.#queue)
     // Iterating over an array also visits the elements added during the iteration.
     for (const queue of topology.queues) await this.#addDeadLetterRoute(topology, queue)
-    const snapshot = await addHistories(this.client, topology, this.queue.name)
+    const snapshot = await addHistories(this.#client, topology, this.#queue.name)
     await this.#addClients(snapshot)
     // A backlog is only a warning in a dead-letter queue, and any other queue may make it one.
     const findings = noConsumerRule.find(new ClusterView(snapshot, snapshot.queues.slice(0, 1)))
-    if (findings.some(({severity}) => severity === 'error') && !(await overview.hasManyQueues(this.client)))
+    if (findings.some(({severity}) => severity === 'error') && !(await overview.hasManyQueues(this.#client)))
       throw new NeedsFullSnapshot()
     return {...snapshot, hidden: [...new Set(this.#hidden)].sort()}
   }
 
   async #readBase(): Promise<Snapshot> {
     const [{rabbitmq_version: version}, caller, hasStats, nodes, policies, operatorPolicies] = await Promise.all([
-      overview.get(this.client),
-      session.whoami(this.client),
-      hasStatistics(this.client),
+      overview.get(this.#client),
+      session.whoami(this.#client),
+      hasStatistics(this.#client),
       this.#list.nodes(),
       this.#list.policies(),
       this.#list.operatorPolicies(),
@@ -104,7 +105,7 @@ class PartialSnapshotReader {
 
   async #addQueues(snapshot: Snapshot, names: readonly string[]): Promise<void> {
     const requests = markRequested(this.#requestedQueues, names).map((name) =>
-      findDetails(this.client, this.queue.vhost, name),
+      findDetails(this.#client, this.#queue.vhost, name),
     )
     for (const queue of await Promise.all(requests)) if (queue) this.#addQueue(snapshot, queue)
   }
@@ -124,7 +125,7 @@ class PartialSnapshotReader {
 
   /** Adds the bindings of an exchange, and of the exchanges that it leads to. */
   async #addBindings(snapshot: Snapshot, exchange: string): Promise<void> {
-    const {vhost} = this.queue
+    const {vhost} = this.#queue
     const reachable = new ClusterView(snapshot).routing(vhost).findReachableExchanges(exchange)
     const names = markRequested(this.#requestedSources, reachable)
     if (names.length === 0) return
@@ -137,17 +138,17 @@ class PartialSnapshotReader {
   async #addClients(snapshot: Snapshot): Promise<void> {
     if (!snapshot.queues.some((queue) => queue.consumers || countPolls(queue) > 0)) return
     const [channels, connections] = await Promise.all([this.#list.channels(), this.#list.connections()])
-    const consuming = new Set(this.queue.consumer_details?.map(({channel_details: {name}}) => name))
+    const consuming = new Set(this.#queue.consumer_details?.map(({channel_details: {name}}) => name))
     const stalled = channels.filter((channel) => consuming.has(channel.name) && isStalled(channel))
     const stalledNames = new Set(stalled.map(({name}) => name))
     const others = channels.filter(({name}) => !stalledNames.has(name))
     snapshot.connections = connections
-    snapshot.channels = [...(await addChannelHistories(this.client, stalled)), ...others]
+    snapshot.channels = [...(await addChannelHistories(this.#client, stalled)), ...others]
     if (stalled.length === 0) return
     // A stuck channel is judged by all the queues that it consumes from.
     const consumers = await this.#list.consumers()
     const stalledConsumers = consumers.filter(({channel_details: {name}}) => stalledNames.has(name))
-    if (!this.queue.messages_ready)
+    if (!this.#queue.messages_ready)
       await this.#addQueues(
         snapshot,
         stalledConsumers.map(({queue}) => queue.name),

@@ -22,12 +22,16 @@ export type PasswordCredentials = Extract<Credentials, {password: string}>
 
 /** The cluster that is being migrated from, and how the new cluster reaches it. */
 export class OldCluster {
+  readonly #settings: Settings
+
   private constructor(
     readonly client: HttpClient,
     /** The profile name, such as `blue`, or the URL. */
     readonly name: string,
-    private readonly settings: Settings,
-  ) {}
+    settings: Settings,
+  ) {
+    this.#settings = settings
+  }
 
   /** @param name a profile name or a URL */
   static async connect(context: Context, name: string, flags: ConnectionFlags): Promise<OldCluster> {
@@ -38,7 +42,7 @@ export class OldCluster {
 
   /** Returns the credentials of this command, for the shovels. @throws ToolError (78) if they are a token */
   async getCredentials(): Promise<PasswordCredentials> {
-    const credentials = (await this.settings.targets[0]?.login.getCredentials()) as Credentials
+    const credentials = (await this.#settings.targets[0]?.login.getCredentials()) as Credentials
     if (!('token' in credentials)) return credentials
     throw new ToolError(
       `shovels need a user with a password on ${this.name}, but you authenticated with a token: omit --no-create-user.`,

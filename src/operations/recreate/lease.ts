@@ -40,12 +40,14 @@ export class Lease {
   #isLost = false
   #renewal: Promise<void> | undefined
   #timer: NodeJS.Timeout | undefined
+  readonly #client: HttpClient
+  readonly #ref: ResourceRef
+  readonly #findOwner: FindOwner
 
-  private constructor(
-    private readonly client: HttpClient,
-    private readonly ref: ResourceRef,
-    private readonly findOwner: FindOwner,
-  ) {
+  private constructor(client: HttpClient, ref: ResourceRef, findOwner: FindOwner) {
+    this.#client = client
+    this.#ref = ref
+    this.#findOwner = findOwner
     this.#queueName = ref.name
   }
 
@@ -84,16 +86,16 @@ export class Lease {
     const sentAt = Date.now()
     const isHeld = await this.#declareOrMove(renewalTimeouts.first)
     const mayHaveExpired = Date.now() - this.#renewedAt > leaseTtlMs
-    this.#isLost = !isHeld || (mayHaveExpired && ((await this.findOwner()) !== this.owner || (await this.#hasRival())))
+    this.#isLost = !isHeld || (mayHaveExpired && ((await this.#findOwner()) !== this.owner || (await this.#hasRival())))
     this.#renewedAt = sentAt
   }
 
   /** Moves the lease if its node is down. Otherwise retries with twice the timeout if there was no response. */
   async #declareOrMove(timeout: number): Promise<boolean> {
     try {
-      return await this.#declare(this.client.withTimeout(timeout))
+      return await this.#declare(this.#client.withTimeout(timeout))
     } catch (error) {
-      const leaseQueues = await listQueues(this.client, this.ref)
+      const leaseQueues = await listQueues(this.#client, this.#ref)
       if (leaseQueues.some((queue) => queue.name === this.#queueName && !isAvailable(queue)))
         return this.#claim(leaseQueues)
       const isRetryable = isTimeoutOrRateLimit(error) || error instanceof UnknownOutcome
@@ -105,7 +107,7 @@ export class Lease {
   /** Declares the first queue that is not down. Two runs that see different nodes down notice each other afterwards. */
   async #claim(leaseQueues: readonly queues.Queue[]): Promise<boolean> {
     const isDown = (name: string) => leaseQueues.some((queue) => queue.name === name && !isAvailable(queue))
-    for (let suffix = 1; isDown(this.#queueName); suffix++) this.#queueName = `${this.ref.name}-${suffix}`
+    for (let suffix = 1; isDown(this.#queueName); suffix++) this.#queueName = `${this.#ref.name}-${suffix}`
     if (!(await this.#declare())) return false
     if (!(await this.#hasRival())) return true
     await this.#removeQueue()
@@ -113,14 +115,14 @@ export class Lease {
   }
 
   #hasRival = async (): Promise<boolean> =>
-    (await listQueues(this.client, this.ref)).some((queue) => queue.name !== this.#queueName && isAvailable(queue))
+    (await listQueues(this.#client, this.#ref)).some((queue) => queue.name !== this.#queueName && isAvailable(queue))
 
   /** @returns false if the queue belongs to another run */
-  async #declare(client = this.client): Promise<boolean> {
+  async #declare(client = this.#client): Promise<boolean> {
     const queueArguments = {'x-queue-type': 'classic', 'x-expires': leaseTtlMs, 'x-max-length': this.owner}
     const declaration = {durable: true, auto_delete: false, arguments: queueArguments}
     try {
-      await queues.declare(client, this.ref.vhost, this.#queueName, declaration)
+      await queues.declare(client, this.#ref.vhost, this.#queueName, declaration)
       return true
     } catch (error) {
       if (HttpError.is(error, 400) && error.brokerCause === 'inequivalentArgument') return false
@@ -128,7 +130,7 @@ export class Lease {
     }
   }
 
-  #removeQueue = () => ignoreNotFound(queues.remove(this.client, this.ref.vhost, this.#queueName, []))
+  #removeQueue = () => ignoreNotFound(queues.remove(this.#client, this.#ref.vhost, this.#queueName, []))
 
   /** Idempotent: a second call does nothing, because it could delete another run's lease. */
   async release(): Promise<void> {

@@ -35,14 +35,16 @@ export class ReplacementRun {
   readonly #checksums: ChecksumWriter
   #lastWrite: Promise<unknown> = Promise.resolve()
   #isWriteQueued = false
+  readonly #lease: Lease
 
   private constructor(
     client: HttpClient,
     readonly name: string,
-    private readonly lease: Lease,
+    lease: Lease,
     readonly journal: Journal,
     recoveredChecksum?: string,
   ) {
+    this.#lease = lease
     this.client = client.withGuard(lease.assertHeld)
     this.isRecovered = recoveredChecksum !== undefined
     this.#checksums = new ChecksumWriter(recoveredChecksum)
@@ -127,7 +129,7 @@ export class ReplacementRun {
   #write = (journal: Journal) =>
     parameters.setGlobal(this.client, {
       name: this.name,
-      value: omitUndefined({...journal, owner: this.lease.owner}),
+      value: omitUndefined({...journal, owner: this.#lease.owner}),
     })
 
   /** An empty journal needs no checksum, and lets the next run find the checksum store if this one is killed. */
@@ -144,7 +146,7 @@ export class ReplacementRun {
       if (!this.keepsJournal) await this.#deleteJournal()
       return result
     } finally {
-      await this.lease.release()
+      await this.#lease.release()
     }
   }
 

@@ -134,16 +134,21 @@ export class RestartJournal {
   #isLost = false
   #timer: NodeJS.Timeout | undefined
   #pendingWrite: Promise<void> | undefined
+  readonly #client: HttpClient
+  readonly #predecessors: readonly StoredJournal[]
 
   /**
    * @param progress changes to it are stored by the next heartbeat
    * @param predecessors the result of `listInterrupted`
    */
   constructor(
-    private readonly client: HttpClient,
+    client: HttpClient,
     readonly progress: Progress,
-    private readonly predecessors: readonly StoredJournal[],
-  ) {}
+    predecessors: readonly StoredJournal[],
+  ) {
+    this.#client = client
+    this.#predecessors = predecessors
+  }
 
   /** Whether another run has taken over. */
   get isLost(): boolean {
@@ -154,8 +159,8 @@ export class RestartJournal {
   async open(): Promise<void> {
     await this.save()
     // With a checksum store that has lost its journal, a policymaker could pose as another run.
-    const stores = (await users.list(this.client, ['name'])).filter(({name}) => name.startsWith(prefix))
-    for (const name of new Set([...this.predecessors, ...stores].map(({name}) => name)))
+    const stores = (await users.list(this.#client, ['name'])).filter(({name}) => name.startsWith(prefix))
+    for (const name of new Set([...this.#predecessors, ...stores].map(({name}) => name)))
       if (name !== this.name) await this.#delete(name)
     this.#timer = setInterval(() => {
       // While a node restarts, the API may be unreachable.
@@ -181,7 +186,7 @@ export class RestartJournal {
   }
 
   async #write(heartbeat: number | null): Promise<void> {
-    const client = this.client.withTimeout(leaseTtlMs / 1000)
+    const client = this.#client.withTimeout(leaseTtlMs / 1000)
     await this.#assertOnlyRun(client)
     const sentAt = Date.now()
     const value = {...structuredClone(this.progress), heartbeat}
@@ -199,7 +204,7 @@ export class RestartJournal {
     const isReplaced =
       others.length === journals.length && this.#timer !== undefined && Date.now() - this.#writtenAt > leaseTtlMs
     const isKnown = ({name, value}: StoredJournal) =>
-      this.predecessors.some((journal) => journal.name === name && journal.value.heartbeat === value.heartbeat)
+      this.#predecessors.some((journal) => journal.name === name && journal.value.heartbeat === value.heartbeat)
     // A forged journal must not stop a run that has a node out of service.
     for (const {name} of others.filter((other) => !isKnown(other)))
       if ((await createUserStore(client, name).read()).length > 0) this.#isLost = true
@@ -208,7 +213,7 @@ export class RestartJournal {
   }
 
   async #delete(name: string): Promise<void> {
-    const client = this.client.withTimeout(leaseTtlMs / 1000)
+    const client = this.#client.withTimeout(leaseTtlMs / 1000)
     await parameters.clearGlobal(client, name).catch(ignoreError(ParameterNotFound))
     await createUserStore(client, name).remove()
   }

@@ -95,14 +95,17 @@ export class NodeReturn {
   readonly #replicas: ReplicaMonitor
   /** Since when the old process has been seen without interruption. */
   #unchangedSince: number | undefined
+  readonly #name: string
+  readonly #before: NodeProcess
+  readonly #options: RestartOptions
+  readonly #startedAt: number
 
   /** @param startedAt when the command was started, by `clock.now` */
-  constructor(
-    private readonly name: string,
-    private readonly before: NodeProcess,
-    private readonly options: RestartOptions,
-    private readonly startedAt: number,
-  ) {
+  constructor(name: string, before: NodeProcess, options: RestartOptions, startedAt: number) {
+    this.#name = name
+    this.#before = before
+    this.#options = options
+    this.#startedAt = startedAt
     this.#replicas = new ReplicaMonitor((node) => node === name)
   }
 
@@ -111,22 +114,22 @@ export class NodeReturn {
     const unchangedSince = this.#unchangedSince ?? clock.now()
     this.#unchangedSince = undefined
     const states = await fetchNodeStates(client)
-    const state = findState(states, this.name)
-    if (state.process && !hasRestarted(this.before, state.process, clock.now() - this.startedAt)) {
+    const state = findState(states, this.#name)
+    if (state.process && !hasRestarted(this.#before, state.process, clock.now() - this.#startedAt)) {
       this.#unchangedSince = unchangedSince
-      if (clock.now() - unchangedSince < stopGraceMs) return [`the command has not restarted node ${this.name}`]
+      if (clock.now() - unchangedSince < stopGraceMs) return [`the command has not restarted node ${this.#name}`]
       throw new StepFailed(
-        `the command has not restarted node ${this.name}, which was still running ${formatDuration(stopGraceMs)} later`,
+        `the command has not restarted node ${this.#name}, which was still running ${formatDuration(stopGraceMs)} later`,
       )
     }
     if (state.process) this.#assertVersion(state.process.version)
     const outage = describeOutOfService(state)
     if (outage) return [outage]
-    const downVhosts = await vhosts.listDownOn(client, this.name)
-    if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${this.name}`)
+    const downVhosts = await vhosts.listDownOn(client, this.#name)
+    if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${this.#name}`)
     const queues = await fetchQueueStates(client)
     const unrecovered = queues.filter(
-      (queue) => queue.type === 'classic' && queue.node === this.name && !isAvailable(queue),
+      (queue) => queue.type === 'classic' && queue.node === this.#name && !isAvailable(queue),
     )
     if (unrecovered.length > 0) return unrecovered.map(describeOutage)
     const lagging = await this.#replicas.listLagging(client, states, queues)
@@ -136,11 +139,11 @@ export class NodeReturn {
 
   #assertVersion(version: string): void {
     this.version = version
-    const {targetVersion} = this.options
-    if (matchesTarget(version, targetVersion ?? this.before.version)) return
+    const {targetVersion} = this.#options
+    if (matchesTarget(version, targetVersion ?? this.#before.version)) return
     const advice = targetVersion === undefined ? ': an upgrade needs --upgrade-to' : ''
     throw new StepFailed(
-      `node ${this.name} runs RabbitMQ ${version} instead of ${targetVersion ?? this.before.version}${advice}`,
+      `node ${this.#name} runs RabbitMQ ${version} instead of ${targetVersion ?? this.#before.version}${advice}`,
     )
   }
 }

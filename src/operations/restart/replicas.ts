@@ -41,9 +41,12 @@ export class ReplicaMonitor {
   readonly #targets = new Map<string, number>()
   readonly #caughtUp = new Set<string>()
   readonly #syncRequestedAt = new Map<string, number>()
+  readonly #isRelevant: (node: string) => boolean
 
   /** @param isRelevant whether to wait for the replicas on a node */
-  constructor(private readonly isRelevant: (node: string) => boolean) {}
+  constructor(isRelevant: (node: string) => boolean) {
+    this.#isRelevant = isRelevant
+  }
 
   /**
    * Lists the replicas that are not ready, as clauses. From 3.13.7 on, it requests the status of each quorum queue until
@@ -55,7 +58,7 @@ export class ReplicaMonitor {
     allQueues: readonly QueueState[],
   ): Promise<string[]> {
     const queues = allQueues.filter(
-      ({members}) => !Array.isArray(members) || members.length === 0 || members.some(this.isRelevant),
+      ({members}) => !Array.isArray(members) || members.length === 0 || members.some(this.#isRelevant),
     )
     const nodeNames = nodes.map(({name}) => name)
     await this.#synchronise(client, queues)
@@ -75,7 +78,7 @@ export class ReplicaMonitor {
   }
 
   #listUnsynchronised = ({slave_nodes: all = [], synchronised_slave_nodes: synchronised = []}: QueueState) =>
-    all.filter((node) => this.isRelevant(node) && !synchronised.includes(node))
+    all.filter((node) => this.#isRelevant(node) && !synchronised.includes(node))
 
   /** A queue is blocked while it synchronises, and holds a batch of messages in memory, so only a few do so at once. */
   async #synchronise(client: HttpClient, queues: readonly QueueState[]): Promise<void> {
@@ -93,7 +96,7 @@ export class ReplicaMonitor {
   #findMissingCopy(queue: QueueState, nodeNames: readonly string[]): string | undefined {
     const {node = '', slave_nodes: existing = []} = queue
     // A broken queue without mirrors has nothing to catch up on, and the restart of its node may repair it.
-    if (!isAvailable(queue)) return existing.length > 0 && this.isRelevant(node) ? describeOutage(queue) : undefined
+    if (!isAvailable(queue)) return existing.length > 0 && this.#isRelevant(node) ? describeOutage(queue) : undefined
     if (hasSingleCopy(queue, nodeNames)) return undefined
     const unsynchronised = this.#listUnsynchronised(queue)
     if (unsynchronised.length > 0)
@@ -109,7 +112,7 @@ export class ReplicaMonitor {
     if (!Array.isArray(members) || !Array.isArray(online) || members.length === 0)
       return `${describeQueue(queue)} does not report its members`
     const offline = members.filter(
-      (node) => nodeNames.includes(node) && this.isRelevant(node) && !online.includes(node),
+      (node) => nodeNames.includes(node) && this.#isRelevant(node) && !online.includes(node),
     )
     if (offline.length > 0) return `${describeQueue(queue)} has no running member on ${formatList(offline)}`
     return isAvailable(queue) ? undefined : `${describeQueue(queue)} ${describeState(queue)}`
@@ -125,7 +128,7 @@ export class ReplicaMonitor {
     this.#targets.set(toQueueKey(queue), target)
     for (const {'Node Name': name, 'Raft State': state, 'Last Written': written, Membership: membership} of replicas) {
       const node = String(name)
-      if (!nodeNames.includes(node) || !this.isRelevant(node)) continue
+      if (!nodeNames.includes(node) || !this.#isRelevant(node)) continue
       const member = `the member of ${describeQueue(queue)} on ${node}`
       if (state !== 'leader' && state !== 'follower') return `${member} is in state ${state}`
       if (!(Number(written) >= target)) return `${member} has written ${written} of ${target} log entries`

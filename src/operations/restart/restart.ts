@@ -40,13 +40,16 @@ export class RestartRun {
   readonly #journal: RestartJournal
   readonly #waiter: Waiter
   readonly #result: RestartResult
+  readonly #client: HttpClient
+  readonly #plan: RestartPlan
+  readonly #options: RestartOptions
+  readonly #context: RunContext
 
-  constructor(
-    private readonly client: HttpClient,
-    private readonly plan: RestartPlan,
-    private readonly options: RestartOptions,
-    private readonly context: RunContext,
-  ) {
+  constructor(client: HttpClient, plan: RestartPlan, options: RestartOptions, context: RunContext) {
+    this.#client = client
+    this.#plan = plan
+    this.#options = options
+    this.#context = context
     const {done, current} = plan.progress
     this.#journal = new RestartJournal(client, {...plan.progress}, plan.interrupted)
     this.#waiter = new Waiter(client, context.io, context.signal, options.timeoutMs)
@@ -59,7 +62,7 @@ export class RestartRun {
     let node: PlannedNode | undefined
     try {
       await this.#journal.open()
-      for (node of this.plan.nodes) if (node.status === 'pending') await this.#restart(node)
+      for (node of this.#plan.nodes) if (node.status === 'pending') await this.#restart(node)
       node = undefined
       await this.#finish()
     } catch (error) {
@@ -74,20 +77,20 @@ export class RestartRun {
 
   async #restart(node: PlannedNode): Promise<void> {
     const {progress} = this.#journal
-    this.#waiter.label = `${node.name} (${this.plan.nodes.indexOf(node) + 1} of ${this.plan.nodes.length})`
+    this.#waiter.label = `${node.name} (${this.#plan.nodes.indexOf(node) + 1} of ${this.#plan.nodes.length})`
     const current = progress.current?.isExecuted ? progress.current : await this.#takeOutOfService(node)
     const startedAt = clock.now()
     if (!current.isExecuted) await this.#run(node.commands.restart)
     current.isExecuted = true
     // A package may restart the node at once, and the reboot that the command has scheduled a second time.
     this.#waiter.notSettledBefore = clock.now() + stopGraceMs
-    const nodeReturn = new NodeReturn(node.name, current.before, this.options, startedAt)
+    const nodeReturn = new NodeReturn(node.name, current.before, this.#options, startedAt)
     await this.#waiter.until('it is back', this.#whileOnlyRun(nodeReturn.check), startedAt).finally(() => {
       node.version = nodeReturn.version ?? node.version
     })
     Object.assign(node, {status: 'restarted', durationMs: clock.now() - startedAt})
     Object.assign(progress, {done: [...progress.done, node.name], current: null})
-    this.context.onRestarted(node)
+    this.#context.onRestarted(node)
   }
 
   /** Waits until the node can be stopped, records that in the journal, and drains it if it can. */
@@ -111,20 +114,20 @@ export class RestartRun {
       return []
     }
     const goal = 'it is safe to stop'
-    await this.#waiter.untilSettled(goal, () => this.#whileOnlyRun(canStop(name, this.options, resumed)), record)
+    await this.#waiter.untilSettled(goal, () => this.#whileOnlyRun(canStop(name, this.#options, resumed)), record)
     const current = progress.current as CurrentNode
     this.#result.hasBegun = true
     if (!commands.drain || !needsDrain) return current
     await this.#run(commands.drain)
     // A drain can take minutes. It also closes the node's management port, which may be the only one.
-    if (name !== this.plan.apiNode || (await this.#findState(name)))
-      await this.#waiter.until(goal, this.#whileOnlyRun(canStop(name, this.options, current)))
+    if (name !== this.#plan.apiNode || (await this.#findState(name)))
+      await this.#waiter.until(goal, this.#whileOnlyRun(canStop(name, this.#options, current)))
     this.#waiter.assertNotInterrupted()
     return current
   }
 
-  async #run(command: NodeCommand, timeoutMs = this.options.timeoutMs): Promise<void> {
-    this.context.onStep(`${this.#waiter.label}: running ${command.text}`)
+  async #run(command: NodeCommand, timeoutMs = this.#options.timeoutMs): Promise<void> {
+    this.#context.onStep(`${this.#waiter.label}: running ${command.text}`)
     const failure = await command.run(timeoutMs)
     if (failure) throw new StepFailed(`the command ${command.text} ${failure}`)
   }
@@ -135,9 +138,10 @@ export class RestartRun {
       this.#journal.isLost ? Promise.reject(new RivalRun()) : check(client)
 
   async #finish(): Promise<void> {
-    const {client, options, context} = this
+    const client = this.#client
+    const options = this.#options
     const result = this.#result
-    this.#waiter.label = this.plan.cluster
+    this.#waiter.label = this.#plan.cluster
     const record: Check = () => this.#journal.save().then(() => [])
     await this.#waiter.untilSettled(
       'all replicas have caught up',
@@ -146,12 +150,12 @@ export class RestartRun {
     )
     result.hasBegun = true
     if (options.enablesFeatureFlags) {
-      context.onStep(`${this.plan.cluster}: enabling feature flags`)
+      this.#context.onStep(`${this.#plan.cluster}: enabling feature flags`)
       result.enabledFeatureFlags = await features.enableAllFlags(client.withTimeout(options.timeoutMs / 1000))
     }
     if (options.targetVersion !== undefined)
       result.pendingFeatureFlags = (await features.listPendingFlags(client)).map(({name}) => name)
-    context.onStep(`${this.plan.cluster}: rebalancing queue leaders`)
+    this.#context.onStep(`${this.#plan.cluster}: rebalancing queue leaders`)
     // The original client remembers the version that the serving node had before.
     await leaders.rebalance(client.withTimeout(Math.max(options.timeoutMs, cleanupTimeoutMs) / 1000), 'all')
   }
@@ -162,7 +166,7 @@ export class RestartRun {
     if (!current || this.#journal.isLost) return
     Object.assign(node, {status: 'failed', reason})
     // After a signal the node may yet return. After a failure, the next run must repeat the command.
-    current.isExecuted &&= this.context.signal.aborted
+    current.isExecuted &&= this.#context.signal.aborted
     const state = await this.#findState(node.name)
     const mayBeDrained = current.isDrained && state?.isRunning !== false && state?.isDrained !== false
     const isRevived = mayBeDrained && (await this.#revive(node))
@@ -177,7 +181,7 @@ export class RestartRun {
 
   /** @returns `undefined` if the API does not tell */
   #findState = (name: string): Promise<NodeState | undefined> =>
-    fetchNodeStates(this.client.withTimeout(cleanupTimeoutMs / 1000))
+    fetchNodeStates(this.#client.withTimeout(cleanupTimeoutMs / 1000))
       .then((states) => findState(states, name))
       .catch(ignoreError(ToolError))
 

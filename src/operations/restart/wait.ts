@@ -35,13 +35,17 @@ export class Waiter {
   label = ''
   /** The earliest end of the next settling time, by `clock.now`. */
   notSettledBefore = Number.NEGATIVE_INFINITY
+  readonly #client: HttpClient
+  readonly #io: Io
+  readonly #signal: AbortSignal
+  readonly #timeoutMs: number
 
-  constructor(
-    private readonly client: HttpClient,
-    private readonly io: Io,
-    private readonly signal: AbortSignal,
-    private readonly timeoutMs: number,
-  ) {}
+  constructor(client: HttpClient, io: Io, signal: AbortSignal, timeoutMs: number) {
+    this.#client = client
+    this.#io = io
+    this.#signal = signal
+    this.#timeoutMs = timeoutMs
+  }
 
   /**
    * Repeats a check until nothing is in the way.
@@ -52,11 +56,11 @@ export class Waiter {
    * @throws ToolError (77) if the broker keeps refusing the credentials
    */
   async until(goal: string, check: Check, startedAt = clock.now()): Promise<void> {
-    const remainingMs = () => startedAt + this.timeoutMs - clock.now()
+    const remainingMs = () => startedAt + this.#timeoutMs - clock.now()
     let blockers: string[] = []
     let deniedAt: number | undefined
     const attempt = async () => {
-      const client = this.client.withTimeout(Math.ceil(Math.max(remainingMs(), minCheckTimeoutMs) / 1000))
+      const client = this.#client.withTimeout(Math.ceil(Math.max(remainingMs(), minCheckTimeoutMs) / 1000))
       const previouslyDeniedAt = deniedAt
       deniedAt = undefined
       blockers = await check(client).catch((error) => {
@@ -68,12 +72,12 @@ export class Waiter {
     }
     const describe = () =>
       `${this.label}: waiting until ${goal}${blockers.length > 0 ? `: ${summarize(blockers)}` : ''}`
-    const options = {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: remainingMs(), signal: this.signal}
-    const isReached = await this.io.withProgress({kind: 'wait', describe}, () => poll(attempt, options))
+    const options = {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: remainingMs(), signal: this.#signal}
+    const isReached = await this.#io.withProgress({kind: 'wait', describe}, () => poll(attempt, options))
     this.assertNotInterrupted()
     if (!isReached)
       throw new StepFailed(
-        `timed out after ${formatDuration(this.timeoutMs)} while waiting until ${goal}: ${summarize(blockers)}`,
+        `timed out after ${formatDuration(this.#timeoutMs)} while waiting until ${goal}: ${summarize(blockers)}`,
       )
   }
 
@@ -87,8 +91,8 @@ export class Waiter {
     await this.until(goal, createCheck(), startedAt)
     const pauseMs = Math.max(settlingTimeMs, this.notSettledBefore - clock.now())
     const describe = () => `${this.label}: waiting for the cluster to settle`
-    const options = {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: pauseMs, signal: this.signal}
-    await this.io.withProgress({kind: 'wait', describe}, () => poll(async () => false, options))
+    const options = {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: pauseMs, signal: this.#signal}
+    await this.#io.withProgress({kind: 'wait', describe}, () => poll(async () => false, options))
     const check = createCheck()
     const checkAndCommit: Check = async (client) => {
       const blockers = await check(client)
@@ -99,7 +103,7 @@ export class Waiter {
 
   /** @throws StepFailed after SIGINT or SIGTERM */
   assertNotInterrupted(): void {
-    if (this.signal.aborted) throw new StepFailed(`it was interrupted by ${this.signal.reason}`)
+    if (this.#signal.aborted) throw new StepFailed(`it was interrupted by ${this.#signal.reason}`)
   }
 }
 

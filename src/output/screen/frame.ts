@@ -14,12 +14,15 @@ export const getScreenSize = ({columns, rows}: Partial<ScreenSize>): ScreenSize 
 /** Tracks the contents of the screen, so that only changed rows are redrawn. */
 export class Frame {
   #rows: string[] = []
+  readonly #hasColor: boolean
 
-  constructor(private readonly hasColor: boolean) {}
+  constructor(hasColor: boolean) {
+    this.#hasColor = hasColor
+  }
 
   /** Returns the output that updates the screen to these lines. Lines below the last row are omitted. */
   draw(lines: readonly ScreenLine[], {columns, rows}: ScreenSize): string {
-    const nextRows = Array.from({length: rows}, (_, row) => renderLine(lines[row] ?? [], columns, this.hasColor))
+    const nextRows = Array.from({length: rows}, (_, row) => renderLine(lines[row] ?? [], columns, this.#hasColor))
     const updates = nextRows.flatMap((text, row) =>
       text === this.#rows[row] ? [] : [`\u001b[${row + 1};1H${text}\u001b[K`],
     )

@@ -30,43 +30,46 @@ export class ScreenSession implements LiveView {
   readonly #frame: Frame
   #isOpen = false
   #removeHook = () => {}
+  readonly #context: Context
+  readonly #input: ReadStream
+  readonly #output: WriteStream
+  readonly #listener: ScreenListener
 
-  constructor(
-    private readonly context: Context,
-    private readonly input: ReadStream,
-    private readonly output: WriteStream,
-    private readonly listener: ScreenListener,
-  ) {
+  constructor(context: Context, input: ReadStream, output: WriteStream, listener: ScreenListener) {
+    this.#context = context
+    this.#input = input
+    this.#output = output
+    this.#listener = listener
     this.#frame = new Frame(context.io.stdout.hasColor)
   }
 
   open(): void {
-    this.context.io.options.showsProgress = false
-    this.context.io.root.liveView = this
+    this.#context.io.options.showsProgress = false
+    this.#context.io.root.liveView = this
     this.#enterScreen()
-    this.#removeHook = this.context.shutdown.addHook(this.#restore)
+    this.#removeHook = this.#context.shutdown.addHook(this.#restore)
     // A crash also emits `exit`.
     process.on('exit', this.#restore).on('SIGCONT', this.#onContinue)
-    this.output.on('resize', this.#repaint)
-    emitKeypressEvents(this.input, {escapeCodeTimeout: 50} as never)
-    this.input.on('keypress', this.#onKeypress).on('end', this.#onHangUp).on('error', this.#onHangUp).resume()
+    this.#output.on('resize', this.#repaint)
+    emitKeypressEvents(this.#input, {escapeCodeTimeout: 50} as never)
+    this.#input.on('keypress', this.#onKeypress).on('end', this.#onHangUp).on('error', this.#onHangUp).resume()
   }
 
   close(): void {
-    this.context.io.root.liveView = undefined
+    this.#context.io.root.liveView = undefined
     this.#restore()
     this.#removeHook()
     process.off('exit', this.#restore).off('SIGCONT', this.#onContinue)
-    this.output.off('resize', this.#repaint)
-    this.input.off('keypress', this.#onKeypress).off('end', this.#onHangUp).off('error', this.#onHangUp).pause()
+    this.#output.off('resize', this.#repaint)
+    this.#input.off('keypress', this.#onKeypress).off('end', this.#onHangUp).off('error', this.#onHangUp).pause()
   }
 
   get size(): ScreenSize {
-    return getScreenSize(this.output)
+    return getScreenSize(this.#output)
   }
 
   draw(lines: readonly ScreenLine[]): void {
-    if (this.#isOpen) this.output.write(this.#frame.draw(lines, this.size))
+    if (this.#isOpen) this.#output.write(this.#frame.draw(lines, this.size))
   }
 
   shareTerminal<T>(task: () => Promise<T>): Promise<T> {
@@ -75,28 +78,28 @@ export class ScreenSession implements LiveView {
 
   #enterScreen(): void {
     this.#isOpen = true
-    if (this.input.isTTY) this.input.setRawMode(true)
-    this.output.write(enterAlternateScreen + this.#frame.clear())
+    if (this.#input.isTTY) this.#input.setRawMode(true)
+    this.#output.write(enterAlternateScreen + this.#frame.clear())
   }
 
   readonly #restore = (): void => {
     if (!this.#isOpen) return
     this.#isOpen = false
-    if (this.input.isTTY) this.input.setRawMode(false)
-    this.output.write(leaveAlternateScreen)
+    if (this.#input.isTTY) this.#input.setRawMode(false)
+    this.#output.write(leaveAlternateScreen)
   }
 
   readonly #onContinue = (): void => {
     if (!this.#isOpen) this.#enterScreen()
-    this.listener.redraw()
+    this.#listener.redraw()
   }
 
   readonly #repaint = (): void => {
-    if (this.#isOpen) this.output.write(this.#frame.clear())
-    this.listener.redraw()
+    if (this.#isOpen) this.#output.write(this.#frame.clear())
+    this.#listener.redraw()
   }
 
-  readonly #onHangUp = (): void => this.listener.onHangUp()
+  readonly #onHangUp = (): void => this.#listener.onHangUp()
 
   readonly #onKeypress = (text: string | undefined, {name = '', ctrl, sequence}: Key): void => {
     if (ctrl && name === 'c') {
@@ -108,7 +111,7 @@ export class ScreenSession implements LiveView {
       process.kill(0, 'SIGTSTP')
     } else if (!ctrl) {
       const isCharacter = text !== undefined && text === sequence && /^[^\p{Cc}]$/u.test(text)
-      this.listener.onKey(isCharacter ? text : name)
+      this.#listener.onKey(isCharacter ? text : name)
     }
   }
 }

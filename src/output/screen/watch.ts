@@ -49,8 +49,11 @@ class LiveRegion implements LiveView {
   #previousLines: string[] = []
   #visibleLines: readonly ScreenLine[] = []
   #failingSince: Date | undefined
+  readonly #io: Io
 
-  constructor(private readonly io: Io) {}
+  constructor(io: Io) {
+    this.#io = io
+  }
 
   /** @param text `undefined` keeps the previous output, after an error */
   update(text: string | undefined, errorMessage: string): void {
@@ -65,7 +68,7 @@ class LiveRegion implements LiveView {
       lines.push([{text: `${outputLines.length - maxLines} more lines do not fit`, style: 'dim'}])
     if (this.#failingSince)
       lines.push([{text: `no response since ${formatTime(this.#failingSince)}: ${errorMessage}`, style: 'red'}])
-    this.io.flushDeferredLine()
+    this.#io.flushDeferredLine()
     this.#draw(lines)
     this.#previousLines = outputLines
   }
@@ -88,7 +91,7 @@ class LiveRegion implements LiveView {
       ...lines.map((line) => renderLine(line, columns, true)),
       ...Array<string>(staleLineCount).fill(''),
     ]
-    this.io.stdout.write(
+    this.#io.stdout.write(
       cursorUp(height) + renderedLines.map((text) => `${text}\u001b[K\n`).join('') + cursorUp(staleLineCount),
     )
     this.#visibleLines = lines

@@ -37,26 +37,30 @@ export class BatchJob {
   readonly capture: Capture
   /** `undefined` until the command has ended. */
   exitCode: number | undefined
+  readonly #scope: Scope
+  readonly #start: (scope: Scope) => Promise<void>
 
   constructor(
     readonly line: number,
     public access: ResourceAccess,
     /** Whether it makes a change, so that its output is only a confirmation. */
     readonly isChange: boolean,
-    private readonly scope: Scope,
-    private readonly start: (scope: Scope) => Promise<void>,
+    scope: Scope,
+    start: (scope: Scope) => Promise<void>,
   ) {
+    this.#scope = scope
+    this.#start = start
     this.capture = new Capture(scope.context)
   }
 
   get redactedArgv(): readonly string[] {
-    const {argv, command, nameLength} = this.scope.invocation
+    const {argv, command, nameLength} = this.#scope.invocation
     return redactCommandLine(argv, command, nameLength)
   }
 
   async run(): Promise<void> {
-    const scope = {...this.scope, context: this.capture.context}
-    this.exitCode = await runNested(scope, () => this.start(scope))
+    const scope = {...this.#scope, context: this.capture.context}
+    this.exitCode = await runNested(scope, () => this.#start(scope))
   }
 }
 

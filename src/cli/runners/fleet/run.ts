@@ -52,12 +52,14 @@ class ClusterRun {
   exitCode: number | undefined
   /** The items of a list command. */
   items: object[] = []
+  readonly #invocation: CommandInvocation
 
   constructor(
     readonly profile: string,
     readonly capture: Capture,
-    private readonly invocation: CommandInvocation,
+    invocation: CommandInvocation,
   ) {
+    this.#invocation = invocation
     this.command = createCommand({invocation, context: capture.context})
     if (this.command instanceof ListCommand)
       this.command.collect = (items) => {
@@ -66,7 +68,8 @@ class ClusterRun {
   }
 
   async run(): Promise<void> {
-    const {invocation, capture} = this
+    const {capture} = this
+    const invocation = this.#invocation
     this.exitCode = await runNested({invocation, context: capture.context}, async () => {
       await assertOwnUrl(this.profile, lastValue(invocation.options, 'config'), capture.context)
       await this.command.start()

@@ -31,16 +31,15 @@ export class Access {
   /** Those of them whose files may also be referenced. */
   readonly #referenceRoots: string[]
   #referencedBytes = 0
+  readonly #options: AccessOptions
 
   /**
    * @param paths the files and directories on the command line
    * @throws ToolError (65) if one of them leaves the working directory through a symbolic link, which a pull request may
    *   have put in its place
    */
-  constructor(
-    paths: readonly string[],
-    private readonly options: AccessOptions,
-  ) {
+  constructor(paths: readonly string[], options: AccessOptions) {
+    this.#options = options
     const allowed = (options.directories ?? []).map(toRealPath)
     const cwd = process.cwd()
     const realCwd = toRealPath(cwd)
@@ -69,7 +68,7 @@ export class Access {
 
   /** Creates the checks for the references in a document. */
   async createGuard(document: JsonObject): Promise<ReferenceGuard> {
-    const {variables = ['*'], getOwnCredentials} = this.options
+    const {variables = ['*'], getOwnCredentials} = this.#options
     const {files, secrets, usernames} = await getOwnCredentials()
     const isOwnPassword = (path: DocumentPath) => {
       const user = path[0] === 'users' && path[2] === 'password' && valueAt(document, path.slice(0, 2))

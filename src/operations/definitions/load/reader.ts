@@ -111,12 +111,15 @@ class DesiredStateBuilder {
   #layer = 0
   /** The settings shared by all base files that have items without a virtual host. Override files inherit them. */
   #commonSettings: FileSettings | undefined
+  readonly #options: Omit<LoadOptions, 'access'>
+  readonly #access: Access
+  readonly #fileNames: readonly string[]
 
-  constructor(
-    private readonly options: Omit<LoadOptions, 'access'>,
-    private readonly access: Access,
-    private readonly fileNames: readonly string[],
-  ) {}
+  constructor(options: Omit<LoadOptions, 'access'>, access: Access, fileNames: readonly string[]) {
+    this.#options = options
+    this.#access = access
+    this.#fileNames = fileNames
+  }
 
   /** Documents added after this call override the earlier ones. */
   beginLayer(): void {
@@ -131,7 +134,7 @@ class DesiredStateBuilder {
       ? {value: normalizeExport(document.value), replaced: [], unresolved: []}
       : await this.#interpolate(document)
     const definitions = value as JsonObject
-    const secretReferences = selectSecretReferences(definitions, replaced, this.fileNames)
+    const secretReferences = selectSecretReferences(definitions, replaced, this.#fileNames)
     const redacted = restoreReferences(definitions, document.value, secretReferences)
     for (const reference of secretReferences) {
       const problem = describeMisplacedReference(reference)
@@ -140,7 +143,7 @@ class DesiredStateBuilder {
     for (const {path, message, isInvalid} of unresolved) {
       const hint = path[0] === 'users' ? '. Set it, or omit the password to keep the current one' : ''
       if (isInvalid) await this.#addProblem(document, path, message)
-      else if (!this.options.isValidationOnly) await this.#addProblem(document, path, `${message}${hint}`)
+      else if (!this.#options.isValidationOnly) await this.#addProblem(document, path, `${message}${hint}`)
       else this.#desired.notes.push(`${await formatLocation(document, path)}: ${message}`)
     }
     if (isExport) await this.#rejectReferences(document)
@@ -151,9 +154,9 @@ class DesiredStateBuilder {
     for (const {path, message} of violations)
       await this.#addProblem(document, path, `${describeField(redacted, path)} ${message}`)
     if (violations.length > 0) return
-    registerSecrets(this.options.context.io, definitions, secretReferences)
+    registerSecrets(this.#options.context.io, definitions, secretReferences)
     const {named, owns} = await this.#readSettings(document, definitions, isExport)
-    const vhost = named ?? this.options.defaultVhost
+    const vhost = named ?? this.#options.defaultVhost
     for (const {text} of replaced) this.#desired.secrets.add(text)
     const addIgnoredNote = async (path: DocumentPath, hint = '') =>
       this.#desired.notes.push(
@@ -167,7 +170,7 @@ class DesiredStateBuilder {
     const coveredVhosts = covers_vhosts
       ? ((definitions.vhosts ?? []) as JsonObject[]).map(({name}) => String(name))
       : []
-    if (this.options.vhost !== undefined && coveredVhosts.some((name) => name !== this.options.vhost))
+    if (this.#options.vhost !== undefined && coveredVhosts.some((name) => name !== this.#options.vhost))
       return this.#addProblem(
         document,
         ['rmqctl', 'covers_vhosts'],
@@ -207,7 +210,7 @@ class DesiredStateBuilder {
   async #interpolate({value, file}: DefinitionsDocument) {
     // The guard needs rmqctl's credentials, for which it may have to prompt.
     if (!toCanonicalJson(value).includes('${')) return {value, replaced: [], unresolved: []}
-    return interpolate(this.options.context.env, value, file, expectsString, await this.access.createGuard(value))
+    return interpolate(this.#options.context.env, value, file, expectsString, await this.#access.createGuard(value))
   }
 
   /** @returns the document's virtual host (`named`), if one is specified, and the pattern of the names that it owns */
@@ -227,9 +230,9 @@ class DesiredStateBuilder {
     if (this.#layer === 0 && cluster !== undefined && desired.cluster !== undefined && cluster !== desired.cluster)
       await addProblem(['rmqctl', 'cluster'], `another file is for the cluster ${quote(desired.cluster)}`)
     if (cluster !== undefined) desired.cluster = cluster
-    const named = this.options.vhost ?? fromFile
+    const named = this.#options.vhost ?? fromFile
     // Otherwise, an export of one virtual host could be applied to a different one.
-    if (isExport && isSingleVhost && named === undefined && !this.options.isValidationOnly)
+    if (isExport && isSingleVhost && named === undefined && !this.#options.isValidationOnly)
       await addProblem([], 'this is an export of one virtual host: specify the target with --vhost')
     return {named, owns: await this.#readOwns(document)}
   }

@@ -14,20 +14,25 @@ import {LiveState} from './live_state.js'
 
 /** Resolves dependencies against the objects that are in the files, or on the broker and not marked as absent. */
 export class DependencyResolver {
-  constructor(
-    private readonly desired: DesiredState,
-    private readonly live: LiveState,
-  ) {}
+  readonly #desired: DesiredState
+  readonly #live: LiveState
+
+  constructor(desired: DesiredState, live: LiveState) {
+    this.#desired = desired
+    this.#live = live
+  }
 
   has(kind: Kind, item: JsonObject): boolean {
     // Every virtual host has the built-in exchanges. A queue with such a name, however, lives only as long as its
     // client.
     if (kind === exchange && exchange.isBuiltIn?.(item)) return true
     const key = keyOf(kind, item)
-    return this.desired.present.has(key) || (!this.desired.absent.has(key) && this.live.find(kind, item) !== undefined)
+    return (
+      this.#desired.present.has(key) || (!this.#desired.absent.has(key) && this.#live.find(kind, item) !== undefined)
+    )
   }
 
-  isAbsent = (kind: Kind, item: JsonObject): boolean => this.desired.absent.has(keyOf(kind, item))
+  isAbsent = (kind: Kind, item: JsonObject): boolean => this.#desired.absent.has(keyOf(kind, item))
 
   /** Returns the first dependency of an item that does not exist, or `undefined`. */
   findMissingDependency({kind, item}: DesiredItem): DefinitionItem | undefined {

@@ -8,18 +8,22 @@ import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'
 
 /** The objects on a broker, for some kinds and virtual hosts, indexed by kind and key. */
 export class LiveState {
+  readonly #objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>
+
   constructor(
-    private readonly objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>,
+    objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>,
     /** The queues of rmqctl, which `objects` omits. */
     readonly internalQueues: readonly ResourceRef[] = [],
-  ) {}
+  ) {
+    this.#objects = objects
+  }
 
   /** @param item an item with at least its identity fields */
-  find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.objects.get(kind)?.get(keyOf(kind, item))
+  find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(keyOf(kind, item))
 
   /** Lists the fetched objects, in the order of their kinds. */
   list = (): DefinitionItem[] =>
-    kinds.flatMap((kind) => Array.from(this.objects.get(kind)?.values() ?? [], (item) => ({kind, item})))
+    kinds.flatMap((kind) => Array.from(this.#objects.get(kind)?.values() ?? [], (item) => ({kind, item})))
 }
 
 const listDependencyKinds = (kind: Kind): Kind[] =>

@@ -49,11 +49,13 @@ export class Drain {
   /** The most recent request that removes messages. */
   #removalRequest: Promise<Received[]> | undefined
   #isStopped = false
+  readonly #client: HttpClient
+  readonly #options: DrainOptions
 
-  constructor(
-    private readonly client: HttpClient,
-    private readonly options: DrainOptions,
-  ) {}
+  constructor(client: HttpClient, options: DrainOptions) {
+    this.#client = client
+    this.#options = options
+  }
 
   /** The number of messages that were saved but then taken by another consumer. */
   get missedCount(): number {
@@ -71,7 +73,7 @@ export class Drain {
 
   /** @throws ToolError whose message states how many messages were removed, or may have been */
   async run(): Promise<void> {
-    const {count, isChunked} = this.options
+    const {count, isChunked} = this.#options
     let chunkSize = isChunked ? 1 : count
     while (this.removed < count) {
       const peeked = await this.#peek(Math.min(chunkSize, count - this.removed))
@@ -92,9 +94,9 @@ export class Drain {
 
   /** Fetches and requeues messages. */
   async #peek(count: number): Promise<PeekResult | 'too large'> {
-    const {isChunked, findBlocker, peek} = this.options
+    const {isChunked, findBlocker, peek} = this.#options
     try {
-      const peeked = await peek(() => messages.get(this.client, this.options, {count, ackMode: 'keep'}))
+      const peeked = await peek(() => messages.get(this.#client, this.#options, {count, ackMode: 'keep'}))
       for (const [index, message] of peeked.entries()) {
         const blocker = await findBlocker(message)
         if (blocker) return {chunk: peeked.slice(0, index), blocker}
@@ -112,14 +114,14 @@ export class Drain {
   async #save(chunk: readonly Received[]): Promise<void> {
     const alreadySaved = new Map(this.#pendingRemoval)
     const unsaved = chunk.filter((message) => !decrement(alreadySaved, fingerprintMessage(message)))
-    if (unsaved.length > 0) await this.options.save(unsaved)
+    if (unsaved.length > 0) await this.#options.save(unsaved)
     for (const message of unsaved) increment(this.#pendingRemoval, fingerprintMessage(message))
   }
 
   /** @returns the number of messages removed */
   async #remove(count: number): Promise<number> {
-    const {name, ackMode} = this.options
-    this.#removalRequest = messages.get(this.client, this.options, {count, ackMode})
+    const {name, ackMode} = this.#options
+    this.#removalRequest = messages.get(this.#client, this.#options, {count, ackMode})
     const removedMessages = await this.#removalRequest.catch((error) => {
       const isOutcomeUnknown = UnknownOutcome.findInCauses(error) || (error instanceof HttpError && error.status >= 500)
       if (!isOutcomeUnknown) throw this.#addProgressToError(error)
@@ -132,8 +134,8 @@ export class Drain {
     this.removed += removedMessages.length
     this.recoveryBuffer.add(removedMessages)
     const unsaved = removedMessages.filter((message) => !decrement(this.#pendingRemoval, fingerprintMessage(message)))
-    if (unsaved.length > 0) await this.options.save(unsaved)
-    if (this.options.savesToFile) this.recoveryBuffer.clear()
+    if (unsaved.length > 0) await this.#options.save(unsaved)
+    if (this.#options.savesToFile) this.recoveryBuffer.clear()
     else this.recoveryBuffer.trim()
     return removedMessages.length
   }

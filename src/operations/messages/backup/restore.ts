@@ -22,27 +22,30 @@ export class MessageRestorer {
   readonly #capacityChecks = new Map<string, Promise<CapacityCheck>>()
   #routing: Promise<Routing> | undefined
   #closing: Promise<void> | undefined
+  readonly #client: HttpClient
+  readonly #vhost: string
+  readonly #isLossAllowed: boolean
 
   /** @param isLossAllowed whether a full queue may drop its oldest messages to accept restored ones */
-  constructor(
-    private readonly client: HttpClient,
-    private readonly vhost: string,
-    private readonly isLossAllowed: boolean,
-  ) {}
+  constructor(client: HttpClient, vhost: string, isLossAllowed: boolean) {
+    this.#client = client
+    this.#vhost = vhost
+    this.#isLossAllowed = isLossAllowed
+  }
 
   /**
    * @throws ToolError as `messages.publish` does, (65) if the queue does not exist, (2) if it would drop another
    *   message
    */
   async publish(queue: string, message: messages.Message): Promise<void> {
-    if (!this.isLossAllowed) await this.#assertCapacity(queue, message)
+    if (!this.#isLossAllowed) await this.#assertCapacity(queue, message)
     const {exchange, routing_key: key} = message
     const isSentToQueue = exchange === '' && key === queue && !('CC' in (getProperties(message).headers ?? {}))
     if (await this.#send(message, isSentToQueue ? '' : await this.#resolveExchange(exchange, queue))) return
     // Unroutable: the exchange, the binding or the queue has been deleted.
     const temporaryExchange = this.#openTemporaryRoute(queue)
     this.#exchangesByOrigin.set(originKey(exchange, queue), temporaryExchange)
-    if (!(await this.#send(message, await temporaryExchange))) throw queues.notFoundError(this.vhost, queue)
+    if (!(await this.#send(message, await temporaryExchange))) throw queues.notFoundError(this.#vhost, queue)
   }
 
   /**
@@ -51,17 +54,17 @@ export class MessageRestorer {
    * @throws ToolError (2) if one of them would drop another message
    */
   async assertReceiversHaveCapacity(message: messages.Message): Promise<void> {
-    if (this.isLossAllowed) return
+    if (this.#isLossAllowed) return
     const {exchange, routing_key: routingKey} = message
     if (exchange === '' || exchange === 'amq.default')
       return routingKey === '' ? undefined : this.#assertCapacity(routingKey, message)
-    this.#routing ??= Routing.fetch(this.client, this.vhost)
+    this.#routing ??= Routing.fetch(this.#client, this.#vhost)
     for (const queue of (await this.#routing).findReachableQueues(exchange, {routingKey}))
       await this.#assertCapacity(queue, message)
   }
 
   async #assertCapacity(queue: string, message: messages.Message): Promise<void> {
-    const capacityCheck = this.#capacityChecks.get(queue) ?? createCapacityCheck(this.client, this.vhost, queue)
+    const capacityCheck = this.#capacityChecks.get(queue) ?? createCapacityCheck(this.#client, this.#vhost, queue)
     this.#capacityChecks.set(queue, capacityCheck)
     await (await capacityCheck)(message)
   }
@@ -70,7 +73,7 @@ export class MessageRestorer {
   async #send(message: messages.Message, exchange: string): Promise<boolean> {
     if (this.#closing) await waitForExit()
     try {
-      return await messages.publish(this.client, this.vhost, {...message, exchange})
+      return await messages.publish(this.#client, this.#vhost, {...message, exchange})
     } catch (error) {
       if (error instanceof ToolError && error.cause instanceof ExchangeNotFound) return false
       throw error
@@ -89,10 +92,10 @@ export class MessageRestorer {
   }
 
   async #routesOnlyTo(queue: string, name: string): Promise<boolean> {
-    const exchange = name === '' ? undefined : await exchanges.find(this.client, this.vhost, name)
+    const exchange = name === '' ? undefined : await exchanges.find(this.#client, this.#vhost, name)
     // A policy may set an alternate exchange, which receives unroutable messages.
     if (!exchange || exchange.internal || exchange.policy || exchange.arguments['alternate-exchange']) return false
-    const outgoing = await bindings.listBySource(this.client, this.vhost, name)
+    const outgoing = await bindings.listBySource(this.#client, this.#vhost, name)
     return (
       outgoing.length > 0 &&
       outgoing.every(({destination, destination_type: type}) => destination === queue && type === 'queue')
@@ -100,12 +103,12 @@ export class MessageRestorer {
   }
 
   async #openTemporaryRoute(queue: string): Promise<string> {
-    const {client, vhost} = this
-    if (!(await queues.exists(client, vhost, queue))) throw queues.notFoundError(vhost, queue)
+    const vhost = this.#vhost
+    if (!(await queues.exists(this.#client, vhost, queue))) throw queues.notFoundError(vhost, queue)
     if (this.#closing) await waitForExit()
     // The name is deterministic, so that the next run deletes an exchange left behind by a killed one.
     const name = `rmqctl-restore-${createHash('sha256').update(queue).digest('hex').slice(0, 16)}`
-    const route = TemporaryRoute.toQueue(client, undefined, {vhost, name: queue}, name)
+    const route = TemporaryRoute.toQueue(this.#client, undefined, {vhost, name: queue}, name)
     this.#temporaryRoutes.push(route)
     return (await route).exchange
   }
@@ -123,7 +126,7 @@ export class MessageRestorer {
     for (const pendingRoute of this.#temporaryRoutes) {
       const route = await pendingRoute.catch(() => undefined)
       await route?.close().catch(() => {
-        this.client.warn(
+        this.#client.warn(
           `the exchange ${route.exchange} could not be deleted and is no longer needed: run delete_exchange.`,
         )
       })

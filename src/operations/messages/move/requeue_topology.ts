@@ -42,12 +42,12 @@ export class RequeueTopology {
   readonly #purgedCounts = new Map<string, number>()
   /** The number of messages that shovels were to move since the last purge. */
   #unpurgedCount = 0
+  readonly #client: HttpClient
+  readonly #source: ResourceRef
 
-  private constructor(
-    private readonly client: HttpClient,
-    private readonly source: ResourceRef,
-    origins: DeadLetterOrigins,
-  ) {
+  private constructor(client: HttpClient, source: ResourceRef, origins: DeadLetterOrigins) {
+    this.#client = client
+    this.#source = source
     this.route = new TemporaryRoute(client, source, source.vhost)
     const names = [source.name, ...origins.queues.map(({name}) => name)]
     this.#counters = new Map(names.map((name, index) => [name, `${this.route.exchange}-${index}`]))
@@ -66,10 +66,10 @@ export class RequeueTopology {
   }
 
   async #build({queues: origins, byFirstDeathQueue}: DeadLetterOrigins, hasLastDeathHeaders: boolean): Promise<void> {
-    const {route, source} = this
+    const {route} = this
     await awaitAll([...this.#counters.values()].map((name) => this.#declareCounter(name)))
     const fallbackExchange = await route.addExchange('fanout', {suffix: 'rest'})
-    await this.#bindWithCounter(fallbackExchange, source.name)
+    await this.#bindWithCounter(fallbackExchange, this.#source.name)
     await awaitAll(origins.map(({name}, index) => this.#addOriginExchange(name, `origin-${index}`, fallbackExchange)))
     const firstDeathExchange = await route.addExchange('headers', {
       alternateExchange: fallbackExchange,
@@ -96,7 +96,7 @@ export class RequeueTopology {
       'x-overflow': 'drop-head',
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
-    await queues.declare(this.client, this.source.vhost, name, {durable: true, auto_delete: false, arguments: args})
+    await queues.declare(this.#client, this.#source.vhost, name, {durable: true, auto_delete: false, arguments: args})
   }
 
   /** If a queue were bound directly and then deleted, its counter alone would confirm the messages, and drop them. */
@@ -125,9 +125,9 @@ export class RequeueTopology {
    * @throws ToolError (3) if one was deleted, even if it has been declared again
    */
   async assertOriginsBound(counts: ReadonlyMap<string, number> | undefined): Promise<void> {
-    const {vhost, name: source} = this.source
+    const {vhost, name: source} = this.#source
     await consumeConcurrently([...this.#originExchanges], async ([queue, exchange]) => {
-      if (counts?.get(queue) === 0 || (await bindings.listBySource(this.client, vhost, exchange)).length > 0) return
+      if (counts?.get(queue) === 0 || (await bindings.listBySource(this.#client, vhost, exchange)).length > 0) return
       throw new ToolError(
         `queue '${queue}' was deleted during the move. The messages that had not been requeued yet are still in '${source}'.`,
         'partial',
@@ -139,7 +139,7 @@ export class RequeueTopology {
   async makeRoom(size: number): Promise<void> {
     if (this.#unpurgedCount > 0 && this.#unpurgedCount + size > counterLength) {
       await consumeConcurrently([...(await this.#fetchLengths())], async ([counter, length]) => {
-        await queues.purge(this.client, this.source.vhost, counter)
+        await queues.purge(this.#client, this.#source.vhost, counter)
         this.#purgedCounts.set(counter, (this.#purgedCounts.get(counter) ?? 0) + length)
       })
       this.#unpurgedCount = 0
@@ -166,16 +166,16 @@ export class RequeueTopology {
       return counts.reduce((sum, [, count]) => sum + count, 0) >= total ? new Map(counts) : undefined
     }
     const counts = toCountsIfComplete([])
-    if (counts || !(await hasStatistics(this.client))) return counts
+    if (counts || !(await hasStatistics(this.#client))) return counts
     const fetchIfComplete = async () =>
-      toCountsIfComplete(await queues.list(this.client, this.source.vhost, ['name', 'message_stats']))
+      toCountsIfComplete(await queues.list(this.#client, this.#source.vhost, ['name', 'message_stats']))
     return poll(fetchIfComplete, {until: isDefined, intervalMs: 250, timeoutMs: statsTimeoutMs})
   }
 
   /** Fetches the current length of each counter queue that is known to have messages. */
   async #fetchLengths(): Promise<Map<string, number>> {
     const counters = new Set(this.#counters.values())
-    const lengths = (await queues.listWithCounts(this.client, this.source.vhost)).flatMap((queue) => {
+    const lengths = (await queues.listWithCounts(this.#client, this.#source.vhost)).flatMap((queue) => {
       const length = countOf(queue)
       return counters.has(queue.name) && length !== 'unknown' && length > 0 ? [[queue.name, length] as const] : []
     })
@@ -184,7 +184,7 @@ export class RequeueTopology {
 
   async close(): Promise<void> {
     await this.route.close()
-    const remove = (name: string) => ignoreNotFound(queues.remove(this.client, this.source.vhost, name, []))
+    const remove = (name: string) => ignoreNotFound(queues.remove(this.#client, this.#source.vhost, name, []))
     await awaitAll([...this.#counters.values()].map(remove))
   }
 }

@@ -30,6 +30,9 @@ export class TemporaryRoute {
   /** The guard exchange of each queue that may become unroutable, by queue name. */
   readonly #guards = new Map<string, Promise<string>>()
   #rejectingExchange: Promise<string> | undefined
+  readonly #client: HttpClient
+  readonly #source: ResourceRef | undefined
+  readonly #name: string | undefined
 
   /**
    * @param source the queue that the shovel consumes from; `undefined` for a publisher that is notified of unroutable
@@ -38,11 +41,14 @@ export class TemporaryRoute {
    *   generated, and `open` deletes abandoned exchanges with such names.
    */
   constructor(
-    private readonly client: HttpClient,
-    private readonly source: ResourceRef | undefined,
+    client: HttpClient,
+    source: ResourceRef | undefined,
     readonly vhost: string,
-    private readonly name?: string,
+    name?: string,
   ) {
+    this.#client = client
+    this.#source = source
+    this.#name = name
     this.exchange = name ?? (source ? generateMoveName(source) : generateTemporaryName('move'))
   }
 
@@ -60,8 +66,8 @@ export class TemporaryRoute {
 
   /** Calls `declare` to build the route. Rolls back if that fails. */
   async open(declare: () => Promise<unknown>): Promise<void> {
-    if (this.name === undefined) await this.#deleteAbandonedExchanges()
-    if (this.source) this.#sourceNodes = await fetchSourceNodes(this.client, this.source)
+    if (this.#name === undefined) await this.#deleteAbandonedExchanges()
+    if (this.#source) this.#sourceNodes = await fetchSourceNodes(this.#client, this.#source)
     try {
       await declare()
     } catch (error) {
@@ -71,7 +77,7 @@ export class TemporaryRoute {
   }
 
   async #deleteAbandonedExchanges(): Promise<void> {
-    const existing = await exchanges.list(this.client, this.vhost, ['name'])
+    const existing = await exchanges.list(this.#client, this.vhost, ['name'])
     for (const {name} of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
   }
 
@@ -93,7 +99,7 @@ export class TemporaryRoute {
     this.#declaredExchanges.push(name)
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
     const properties = {type, durable: true, auto_delete: autoDelete, internal: false, arguments: exchangeArguments}
-    await exchanges.declare(this.client, this.vhost, name, properties)
+    await exchanges.declare(this.#client, this.vhost, name, properties)
     return name
   }
 
@@ -102,7 +108,7 @@ export class TemporaryRoute {
     // A queue named after the route is only a counter.
     const isReceiver = type === 'queue' && !name.startsWith(this.exchange)
     const needsGuard =
-      isReceiver && (await mayBecomeUnroutable(this.client, {vhost: this.vhost, name}, this.#sourceNodes))
+      isReceiver && (await mayBecomeUnroutable(this.#client, {vhost: this.vhost, name}, this.#sourceNodes))
     const target: BindingDestination = needsGuard
       ? {name: await this.#ensureGuard(destination), type: 'exchange'}
       : destination
@@ -130,7 +136,7 @@ export class TemporaryRoute {
     for (const [index, node] of this.#sourceNodes.entries()) {
       const name = `${exchange}-${index}`
       this.#declaredQueues.push(name)
-      await declareRejectingQueue(this.client, {vhost: this.vhost, name}, node)
+      await declareRejectingQueue(this.#client, {vhost: this.vhost, name}, node)
       await this.#createBinding(exchange, {name, type: 'queue'})
     }
     return exchange
@@ -138,7 +144,7 @@ export class TemporaryRoute {
 
   #createBinding(source: string, {name, type}: BindingDestination, routingKey = '', args: JsonObject = {}) {
     const binding = {vhost: this.vhost, source, destination: name, destination_type: type}
-    return bindings.create(this.client, {...binding, routing_key: routingKey, arguments: args})
+    return bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args})
   }
 
   /**
@@ -148,7 +154,7 @@ export class TemporaryRoute {
    *   took it for killed
    */
   async assertOpen(): Promise<void> {
-    if (await exchanges.find(this.client, this.vhost, this.exchange)) return
+    if (await exchanges.find(this.#client, this.vhost, this.exchange)) return
     throw new ToolError(
       'the move stopped, because its temporary exchange was deleted. Run the command again.',
       'partial',
@@ -158,10 +164,10 @@ export class TemporaryRoute {
   async close(): Promise<void> {
     for (const name of this.#declaredExchanges.splice(0)) await this.#deleteExchange(name)
     for (const name of this.#declaredQueues.splice(0))
-      await ignoreNotFound(queues.remove(this.client, this.vhost, name, []))
+      await ignoreNotFound(queues.remove(this.#client, this.vhost, name, []))
   }
 
-  #deleteExchange = (name: string) => ignoreNotFound(exchanges.remove(this.client, this.vhost, name))
+  #deleteExchange = (name: string) => ignoreNotFound(exchanges.remove(this.#client, this.vhost, name))
 }
 
 /** The broker is unavailable, and will resume the move when it recovers. */

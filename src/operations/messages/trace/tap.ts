@@ -13,17 +13,19 @@ const expiryMs = 60_000
 /** A temporary queue that receives copies of messages. It expires if it is not polled for a minute. */
 export class TapQueue {
   readonly name: string
+  readonly #client: HttpClient
 
   constructor(
-    private readonly client: HttpClient,
+    client: HttpClient,
     readonly vhost: string,
     prefix: string,
   ) {
+    this.#client = client
     this.name = `${prefix}${randomUUID()}`
   }
 
   async open(exchange: string, keys: readonly string[]): Promise<void> {
-    const {client, vhost, name} = this
+    const {vhost, name} = this
     const queueArguments: JsonObject = {
       'x-queue-type': 'classic',
       'x-expires': expiryMs,
@@ -32,16 +34,16 @@ export class TapQueue {
       'x-overflow': 'drop-head',
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
-    await queues.declare(client, vhost, name, {durable: true, auto_delete: false, arguments: queueArguments})
+    await queues.declare(this.#client, vhost, name, {durable: true, auto_delete: false, arguments: queueArguments})
     const binding = {vhost, source: exchange, destination: name, destination_type: 'queue'} as const
-    for (const key of keys) await bindings.create(client, {...binding, routing_key: key, arguments: {}})
+    for (const key of keys) await bindings.create(this.#client, {...binding, routing_key: key, arguments: {}})
   }
 
   /** Fetches and removes up to `count` messages. */
-  fetchMessages = (count: number) => messages.get(this.client, this, {count, ackMode: 'remove'})
+  fetchMessages = (count: number) => messages.get(this.#client, this, {count, ackMode: 'remove'})
 
   /** Deletes the queue. Errors are ignored, because the queue expires anyway. */
   async close(): Promise<void> {
-    await queues.remove(this.client, this.vhost, this.name, []).catch(() => {})
+    await queues.remove(this.#client, this.vhost, this.name, []).catch(() => {})
   }
 }

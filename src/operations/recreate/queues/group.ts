@@ -61,18 +61,20 @@ export class QueueGroup {
   readonly vhost: string
   /** Called after each successful step. */
   onStepDone: (replacement: QueueReplacement) => void = () => {}
+  readonly #replacements: readonly QueueReplacement[]
 
   constructor(
     readonly context: GroupContext,
-    private readonly replacements: readonly QueueReplacement[],
+    replacements: readonly QueueReplacement[],
   ) {
+    this.#replacements = replacements
     this.client = context.run.client
     this.vhost = context.run.journal.vhost
   }
 
   /** The queues that have not failed. */
   get members(): QueueReplacement[] {
-    return this.replacements.filter((replacement) => !this.failures.has(replacement))
+    return this.#replacements.filter((replacement) => !this.failures.has(replacement))
   }
 
   /**
