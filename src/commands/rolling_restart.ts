@@ -8,7 +8,7 @@ import {shellQuote} from '../lib/shell_quote.js'
 import {formatList} from '../lib/text.js'
 import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {isKnownVersion, knownSeries} from '../operations/diagnostics/upgrade/versions.js'
-import {RivalRun} from '../operations/restart/journal.js'
+import {LeaseHeldError} from '../operations/restart/journal.js'
 import {planRestart, type RestartOptions, type RestartPlan, restartRequirements} from '../operations/restart/plan.js'
 import {
   formatCompletion,
@@ -144,7 +144,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   /** @throws NothingChanged (2), after printing the plan, if the restart is not safe */
   async #plan(): Promise<RestartPlan> {
     const plan = await planRestart(this.client, this.#options).catch((error) => {
-      if (error instanceof RivalRun) throw new NothingChanged(`${error.message}.`)
+      if (error instanceof LeaseHeldError) throw new NothingChanged(`${error.message}.`)
       if (error instanceof TimedOut) throw new NothingChanged(`a node may be frozen, because ${error.message}`)
       throw error
     })

@@ -8,6 +8,7 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {HttpClient} from '../../src/client/http/client.js'
 import {consumeConcurrently} from '../../src/lib/parallel.js'
+import {fromRecord} from '../../src/operations/recreate/journal.js'
 import {removeOrphanedQueue} from '../../src/operations/recreate/queues/orphaned_queue.js'
 import {inspectRun} from '../../src/operations/recreate/recovery.js'
 import {ReplacementRun} from '../../src/operations/recreate/run.js'
@@ -303,7 +304,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
       await sleep(1000)
     }
     const clients = [1, 2].map(() => HttpClient.connect(createSettings(broker.url, {password: broker.password})))
-    const stored = {name: 'rmqctl-replacing-0-00000000', journal: notes}
+    const stored = {name: 'rmqctl-replacing-0-00000000', journal: fromRecord(notes)}
     const run = await inspectRun(clients[0] as HttpClient, stored, {includes: () => true, includesVhost: () => true})
     await Promise.all(clients.map((client) => ReplacementRun.recover(client, run, finish)))
     await Promise.all(clients.map((client) => client.close()))

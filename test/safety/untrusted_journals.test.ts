@@ -1,6 +1,6 @@
 import {afterEach, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {checksumOf, type Journal} from '../../src/operations/recreate/journal.js'
+import {checksumOf, fromRecord, type JournalRecord} from '../../src/operations/recreate/journal.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
@@ -54,9 +54,9 @@ async function createOrders(vhost: string): Promise<void> {
 }
 
 /** Writes a journal, and its checksum in the virtual host of the tenant. */
-async function forgeWithChecksum(journal: Journal): Promise<void> {
+async function forgeWithChecksum(journal: JournalRecord): Promise<void> {
   await forge(journal)
-  const pattern = checksumOf({name: journalName, journal})
+  const pattern = checksumOf({name: journalName, journal: fromRecord(journal)})
   await sendRequest(tenant, 'PUT', `/policies/team/${journalName}`, {pattern, definition: {'max-length': 1}})
 }
 

@@ -208,13 +208,13 @@ export class PlanRunner {
   async #assertAllowed(comparison: Comparison): Promise<void> {
     const {changes} = comparison.plan
     const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
-    const objection = changes.find((change) => change.objection !== undefined)?.objection
-    if (objection === undefined && missingFlags.length === 0 && !this.#findTrustProblem(comparison)) return
+    const blocker = changes.find((change) => change.blocker !== undefined)?.blocker
+    if (blocker === undefined && missingFlags.length === 0 && !this.#findTrustProblem(comparison)) return
     await this.print(comparison)
     this.#assertTrusted(comparison)
     // No flag would help if the broker cannot do it.
     await preflightPlan(this.#command.client, comparison.plan)
-    const reason = objection ?? `it needs ${missingFlags.join(' and ')}`
+    const reason = blocker ?? `it needs ${missingFlags.join(' and ')}`
     const advice = formatOutageAdvice(comparison)
     throw new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
   }

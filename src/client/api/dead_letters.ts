@@ -12,7 +12,7 @@ export interface DeadLetterRoute {
   /** Whether dead letters reach any queue. */
   arrival: Certainty
   /** The messages that bindings let into the queue and whose dead letters are not certain to arrive. */
-  doubts: {messages: Messages; arrival: Certainty}[]
+  uncertainRoutes: {messages: Messages; arrival: Certainty}[]
 }
 
 /**
@@ -41,6 +41,6 @@ export function findDeadLetterRoute(
     routingKey,
     queues: [...queues].filter(exists),
     arrival: all.every(({arrival}) => arrival === own.arrival) ? own.arrival : 'possibly',
-    doubts: bound.filter(({arrival}) => arrival !== 'certainly'),
+    uncertainRoutes: bound.filter(({arrival}) => arrival !== 'certainly'),
   }
 }

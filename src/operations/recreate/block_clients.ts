@@ -5,7 +5,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import type {Json} from '../../lib/json.js'
 import type {Journal} from './journal.js'
 
-type Users = Journal['keptOut']
+type Users = Journal['blockedUsers']
 
 const connectionLimitName = 'max-connections'
 
@@ -15,22 +15,22 @@ export async function blockClients(
   journal: Journal,
   saveJournal: () => Promise<void>,
 ): Promise<void> {
-  if (journal.keptOut.length === 0) return
-  const getLimit = await fetchConnectionLimits(client, journal.keptOut)
-  journal.keptOut = journal.keptOut.map(({user, limit}) => ({
+  if (journal.blockedUsers.length === 0) return
+  const getLimit = await fetchConnectionLimits(client, journal.blockedUsers)
+  journal.blockedUsers = journal.blockedUsers.map(({user, limit}) => ({
     user,
     limit: limit !== undefined && isBlockingLimit(getLimit(user)) ? limit : getLimit(user),
   }))
   await saveJournal()
-  for (const {user} of journal.keptOut) await limits.setForUser(client, user, {[connectionLimitName]: 0})
+  for (const {user} of journal.blockedUsers) await limits.setForUser(client, user, {[connectionLimitName]: 0})
   await disconnectClients(client, journal)
 }
 
 /** Closes the connections of the users that a run has blocked. */
-export async function disconnectClients(client: HttpClient, {keptOut}: Journal): Promise<void> {
-  if (keptOut.length === 0) return
+export async function disconnectClients(client: HttpClient, {blockedUsers}: Journal): Promise<void> {
+  if (blockedUsers.length === 0) return
   const reason = await connections.toCloseReason(client, 'rmqctl is replacing queues: reconnect in a few seconds')
-  for (const {user} of keptOut) await connections.closeForUser(client, user, reason)
+  for (const {user} of blockedUsers) await connections.closeForUser(client, user, reason)
 }
 
 /** Selects the users that a run has blocked and whose connection limit is still 0: `GET /api/user-limits`. */
@@ -46,14 +46,14 @@ export async function listBlockedUsers(client: HttpClient, users: Users): Promis
  * @returns the names of the users that were still blocked
  */
 export async function unblockClients(client: HttpClient, journal: Journal): Promise<string[]> {
-  const blockedUsers = await listBlockedUsers(client, journal.keptOut)
+  const blockedUsers = await listBlockedUsers(client, journal.blockedUsers)
   for (const {user, limit: previousLimit = null} of blockedUsers)
     await ignoreNotFound(
       previousLimit === null
         ? limits.clearForUser(client, user, connectionLimitName)
         : limits.setForUser(client, user, {[connectionLimitName]: previousLimit}),
     )
-  journal.keptOut = journal.keptOut.map(({user}) => ({user}))
+  journal.blockedUsers = journal.blockedUsers.map(({user}) => ({user}))
   return blockedUsers.map(({user}) => user)
 }
 

@@ -57,9 +57,9 @@ export async function replaceAll(
   const [firstItem] = items
   if (!firstItem) return false
   const shovels = await listShovelsToStop(client, items, options.shovels ?? [])
-  const keptOut = (options.blockedUsers ?? []).map((user) => ({user}))
+  const blockedUsers = (options.blockedUsers ?? []).map((user) => ({user}))
   const {defaultType} = items.length === requestedItems.length ? options : {}
-  const journal = {vhost: firstItem.vhost, items, keptOut, defaultType, hasStoppedShovels: shovels.length > 0}
+  const journal = {vhost: firstItem.vhost, items, blockedUsers, defaultType, hasStoppedShovels: shovels.length > 0}
   const effectiveCount = client.changes.effectiveCount
   let isRolledBack = true
   const onItemDone = (item: ReplacementItem, error?: ToolError) => {
@@ -74,7 +74,7 @@ export async function replaceAll(
       return false
     }
     // Connections that were closed cannot be rolled back.
-    if (keptOut.length > 0) isRolledBack = false
+    if (blockedUsers.length > 0) isRolledBack = false
     return replaceItems(run, {...options, onItemDone})
   }
   const isComplete = await run.execute(() => restoringClients(io, run, shovels, replace))
@@ -109,8 +109,8 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
     const {journal} = run
     io.warn(`Finishing ${describeJournal(journal)}, which was interrupted.`)
     const newUsers = blockedUsers.filter((name) => unfinished.blockedUsers.every(({user}) => user !== name))
-    const keptOut = [...unfinished.blockedUsers, ...newUsers.map((user) => ({user}))]
-    Object.assign(journal, {items, keptOut, defaultType})
+    const allUsers = [...unfinished.blockedUsers, ...newUsers.map((user) => ({user}))]
+    Object.assign(journal, {items, blockedUsers: allUsers, defaultType})
     journal.hasStoppedShovels ||= shovels.length > 0
     if (items.length === 0) return
     await run.saveJournal()
@@ -173,10 +173,10 @@ async function restoringClients<T>(
     await restoreShovels(client, shovels)
     return result
   } catch (error) {
-    if (error instanceof LeaseLostError || journal.keptOut.length + shovels.length === 0) throw error
+    if (error instanceof LeaseLostError || journal.blockedUsers.length + shovels.length === 0) throw error
     await restoreAfterFailure().catch(ignoreError(ToolError))
-    const users = formatList(journal.keptOut.map(({user}) => `user ${quoteName(user)}`))
-    if (journal.keptOut.some(({limit}) => limit !== undefined))
+    const users = formatList(journal.blockedUsers.map(({user}) => `user ${quoteName(user)}`))
+    if (journal.blockedUsers.some(({limit}) => limit !== undefined))
       io.alert(`Warning: the clients of ${users} stay blocked until you run the command again, or with --abort.`)
     else if (users) io.warn(`Note: the clients of ${users} can connect again.`)
     if (journal.hasStoppedShovels) io.alert(`Warning: ${stoppedShovelsWarning}.`)

@@ -19,9 +19,9 @@ const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
   name: 'interrupted-replacement',
   category: 'stuck',
   find: (journals) =>
-    journals.map(({vhost, items, keptOut}) => {
+    journals.map(({vhost, items, blockedUsers}) => {
       const names = items.map(({name}) => JSON.stringify(name))
-      const users = keptOut.filter(({limit}) => limit !== undefined).map(({user}) => user)
+      const users = blockedUsers.filter(({limit}) => limit !== undefined).map(({user}) => user)
       const blockedClause = users.length > 0 ? `, and ${formatList(users, 3)} cannot connect` : ''
       return {
         objects: [vhostSubject(vhost)],

@@ -19,7 +19,7 @@ export type Journal = {
   vhost: string
   items: ReplacementItem[]
   /** The users to block. Those who may be blocked now have their previous connection limit (`null` for none). */
-  keptOut: {user: string; limit?: Json}[]
+  blockedUsers: {user: string; limit?: Json}[]
   /** The default queue type to set on the virtual host after all queues are replaced, before users are unblocked. */
   defaultType?: string | undefined
   /** Whether shovels of the run's definitions files may be deleted at the moment. */
@@ -29,6 +29,15 @@ export type Journal = {
   /** The lease owner that last wrote the journal. Every run writes the journal before it changes anything else. */
   owner?: number
 }
+
+/** A journal as the value of its global parameter, where `blockedUsers` has the name that earlier versions gave it. */
+export type JournalRecord = Omit<Journal, 'blockedUsers'> & {keptOut: Journal['blockedUsers']}
+
+/** Converts a journal to the form that is stored and checksummed. */
+export const toRecord = ({blockedUsers, ...fields}: Journal): JournalRecord => ({...fields, keptOut: blockedUsers})
+
+/** The inverse of `toRecord`. */
+export const fromRecord = ({keptOut, ...fields}: JournalRecord): Journal => ({...fields, blockedUsers: keptOut})
 
 /** A journal and the name of its global parameter, which is also the name of the run's lease and checksum store. */
 export interface StoredJournal {
@@ -60,8 +69,8 @@ export async function readJournals(
   const journals: StoredJournal[] = []
   const unusable: UnusableJournal[] = []
   for (const {name, value} of candidates.sort((a, b) => compareBytes(a.name, b.name))) {
-    const journal = value as Journal
-    if (!/^[\w-]{1,64}$/.test(name) || !isJournal(journal))
+    const journal = isJournal(value) ? fromRecord(value as JournalRecord) : undefined
+    if (!/^[\w-]{1,64}$/.test(name) || !journal)
       unusable.push({
         command: ['clear_global_parameter', name],
         problem: `the global parameter ${quoteName(name)} is not a valid journal, and is ignored`,
@@ -78,15 +87,15 @@ export const listJournals = async (client: HttpClient): Promise<StoredJournal[]>
   (await readJournals(client)).journals
 
 /** Whether a journal asks for nothing. It is empty while its checksum store is created or deleted. */
-export const isEmpty = ({items, keptOut}: Journal): boolean => items.length === 0 && keptOut.length === 0
+export const isEmpty = ({items, blockedUsers}: Journal): boolean => items.length === 0 && blockedUsers.length === 0
 
 /** Omits the owner, which decides nothing in a recovery. */
 export const checksumOf = ({name, journal}: StoredJournal): string =>
-  computeChecksum({...journal, name, owner: undefined})
+  computeChecksum({...toRecord(journal), name, owner: undefined})
 
 /** Only an administrator may change the limits of a user and the settings of a virtual host. */
 export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
-  journal.keptOut.length > 0 || journal.defaultType !== undefined
+  journal.blockedUsers.length > 0 || journal.defaultType !== undefined
     ? createUserStore(client, name)
     : createPolicyStore(client, journal.vhost, name)
 

@@ -86,7 +86,8 @@ export class Lease {
     const sentAt = Date.now()
     const isHeld = await this.#declareOrMove(renewalTimeouts.first)
     const mayHaveExpired = Date.now() - this.#renewedAt > leaseTtlMs
-    this.#isLost = !isHeld || (mayHaveExpired && ((await this.#findOwner()) !== this.owner || (await this.#hasRival())))
+    this.#isLost =
+      !isHeld || (mayHaveExpired && ((await this.#findOwner()) !== this.owner || (await this.#hasOtherHolder())))
     this.#renewedAt = sentAt
   }
 
@@ -109,12 +110,12 @@ export class Lease {
     const isDown = (name: string) => leaseQueues.some((queue) => queue.name === name && !isAvailable(queue))
     for (let suffix = 1; isDown(this.#queueName); suffix++) this.#queueName = `${this.#ref.name}-${suffix}`
     if (!(await this.#declare())) return false
-    if (!(await this.#hasRival())) return true
+    if (!(await this.#hasOtherHolder())) return true
     await this.#removeQueue()
     return false
   }
 
-  #hasRival = async (): Promise<boolean> =>
+  #hasOtherHolder = async (): Promise<boolean> =>
     (await listQueues(this.#client, this.#ref)).some((queue) => queue.name !== this.#queueName && isAvailable(queue))
 
   /** @returns false if the queue belongs to another run */

@@ -5,7 +5,7 @@ import {shellJoin} from '../../lib/shell_quote.js'
 import {computeChecksum} from '../checksums.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
-import {journalPrefix, listJournals, type StoredJournal} from './journal.js'
+import {journalPrefix, listJournals, type StoredJournal, toRecord} from './journal.js'
 import {waitForLeaseRelease} from './lease.js'
 import {definitionFields} from './queues/definition.js'
 import {clearRunPolicies, type ReplacementRun} from './run.js'
@@ -53,8 +53,8 @@ export async function reconstructJournal(
     )
   if (items.length === 0) return undefined
   await waitForLeaseRelease(client, {vhost, name: journalPrefix})
-  const journal = {vhost, items, keptOut: []}
-  return {name: `${journalPrefix}${computeChecksum(journal)}`, journal, isReconstructed: true}
+  const journal = {vhost, items, blockedUsers: []}
+  return {name: `${journalPrefix}${computeChecksum(toRecord(journal))}`, journal, isReconstructed: true}
 }
 
 /** Deletes the policies of the runs that have no journal. A run writes its journal before its first policy. */

@@ -42,7 +42,7 @@ export interface UnfinishedRun extends StoredJournal {
   /** The journal's virtual host, or another one if it has been deleted. */
   leaseVhost: string
   /** The journal's users whose connection limit is 0. */
-  blockedUsers: Journal['keptOut']
+  blockedUsers: Journal['blockedUsers']
 }
 
 /**
@@ -73,7 +73,7 @@ export async function inspectRun(
     distrustReason: findDistrustReason(stored, verified !== undefined, selection),
     objects: hasVhost ? await inspectObjects(client, journal) : [],
     leaseVhost: hasVhost ? journal.vhost : (vhostNames[0] ?? journal.vhost),
-    blockedUsers: isAdministrator ? await listBlockedUsers(client, journal.keptOut) : [],
+    blockedUsers: isAdministrator ? await listBlockedUsers(client, journal.blockedUsers) : [],
   }
 }
 

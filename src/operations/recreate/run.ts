@@ -19,6 +19,7 @@ import {
   journalPurpose,
   listJournals,
   type StoredJournal,
+  toRecord,
 } from './journal.js'
 import {Lease, waitForLeaseRelease} from './lease.js'
 import type {UnfinishedRun} from './recovery.js'
@@ -129,12 +130,12 @@ export class ReplacementRun {
   #write = (journal: Journal) =>
     parameters.setGlobal(this.client, {
       name: this.name,
-      value: omitUndefined({...journal, owner: this.#lease.owner}),
+      value: omitUndefined({...toRecord(journal), owner: this.#lease.owner}),
     })
 
   /** An empty journal needs no checksum, and lets the next run find the checksum store if this one is killed. */
   #writeEmptyJournal = () =>
-    this.#write({vhost: this.journal.vhost, items: [], keptOut: [], shovels: this.journal.shovels})
+    this.#write({vhost: this.journal.vhost, items: [], blockedUsers: [], shovels: this.journal.shovels})
 
   /**
    * Runs `work` and deletes the journal if it succeeds; otherwise the journal remains for the next run. Always releases
@@ -188,7 +189,7 @@ export function areConflicting(a: Journal, b: Journal): boolean {
   const mayShareShovel = [a, b].some((each) => each.hasStoppedShovels) && ![a, b].some(isEmpty)
   return (
     (a.vhost === b.vhost && (a.items.some(sharesObject) || mayShareShovel)) ||
-    a.keptOut.some(({user}) => b.keptOut.some((other) => other.user === user))
+    a.blockedUsers.some(({user}) => b.blockedUsers.some((other) => other.user === user))
   )
 }
 

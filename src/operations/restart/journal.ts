@@ -44,7 +44,7 @@ const heartbeatIntervalMs = 2000
 const leaseTtlMs = 10_000
 
 /** Another rolling restart is running, or has taken over (exit code 75). */
-export class RivalRun extends ToolError {
+export class LeaseHeldError extends ToolError {
   constructor() {
     super('another rolling restart is in progress', 'temporary')
   }
@@ -106,7 +106,7 @@ const isUnchanged = ({name, value}: StoredJournal, earlier: readonly StoredJourn
  * Lists the journals of the runs that have stopped, oldest first: `GET /api/global-parameters`. For a run that was
  * killed, it waits until the lease has expired, which needs no synchronised clocks.
  *
- * @throws RivalRun if a run is alive
+ * @throws LeaseHeldError if a run is alive
  */
 export async function listInterrupted(client: HttpClient): Promise<StoredJournal[]> {
   const initial = await listJournals(client)
@@ -116,7 +116,7 @@ export async function listInterrupted(client: HttpClient): Promise<StoredJournal
   const latest = await client.waitFor('the lease of another rolling restart to expire', () =>
     poll(() => listJournals(client), {initial, until, intervalMs: 1000, timeoutMs: leaseTtlMs}),
   )
-  if (isAlive(latest)) throw new RivalRun()
+  if (isAlive(latest)) throw new LeaseHeldError()
   return latest.sort((a, b) => compareBytes(a.name, b.name))
 }
 
@@ -155,7 +155,7 @@ export class RestartJournal {
     return this.#isLost
   }
 
-  /** Takes the lease, and replaces the journals of the predecessors. @throws RivalRun */
+  /** Takes the lease, and replaces the journals of the predecessors. @throws LeaseHeldError */
   async open(): Promise<void> {
     await this.save()
     // With a checksum store that has lost its journal, a policymaker could pose as another run.
@@ -168,7 +168,7 @@ export class RestartJournal {
     }, heartbeatIntervalMs)
   }
 
-  /** Stores the progress, and checks that this is the only run. @throws RivalRun */
+  /** Stores the progress, and checks that this is the only run. @throws LeaseHeldError */
   async save(): Promise<void> {
     while (this.#pendingWrite) await this.#pendingWrite.catch(() => {})
     this.#pendingWrite = this.#write(++this.#heartbeat).finally(() => {
@@ -209,7 +209,7 @@ export class RestartJournal {
     for (const {name} of others.filter((other) => !isKnown(other)))
       if ((await createUserStore(client, name).read()).length > 0) this.#isLost = true
     this.#isLost ||= isReplaced
-    if (this.#isLost) throw new RivalRun()
+    if (this.#isLost) throw new LeaseHeldError()
   }
 
   async #delete(name: string): Promise<void> {

@@ -86,7 +86,7 @@ const maxResumeAgeMs = 24 * 3_600_000
 /**
  * Plans a rolling restart, or the rest of an interrupted one, and checks its preconditions. It changes nothing.
  *
- * @throws RivalRun (75) if another rolling restart is in progress
+ * @throws LeaseHeldError (75) if another rolling restart is in progress
  * @throws ConfigError (78) if a command of the operator cannot be run
  */
 export async function planRestart(client: HttpClient, options: RestartOptions): Promise<RestartPlan> {

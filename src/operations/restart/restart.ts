@@ -5,7 +5,7 @@ import {clock} from '../../lib/clock.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {toClause} from '../../lib/text.js'
 import type {Io} from '../../output/io.js'
-import {type CurrentNode, RestartJournal, RivalRun} from './journal.js'
+import {type CurrentNode, LeaseHeldError, RestartJournal} from './journal.js'
 import type {NodeCommand} from './node_commands.js'
 import {fetchNodeStates, type NodeState} from './nodes.js'
 import type {PlannedNode, RestartOptions, RestartPlan} from './plan.js'
@@ -135,7 +135,7 @@ export class RestartRun {
   #whileOnlyRun =
     (check: Check): Check =>
     (client) =>
-      this.#journal.isLost ? Promise.reject(new RivalRun()) : check(client)
+      this.#journal.isLost ? Promise.reject(new LeaseHeldError()) : check(client)
 
   async #finish(): Promise<void> {
     const client = this.#client

@@ -4,7 +4,7 @@ import {InvalidName, isAccessDenied, LoginRefused, ToolError} from '../../lib/er
 import {formatDuration} from '../../lib/numbers.js'
 import {poll} from '../../lib/poll.js'
 import type {Io} from '../../output/io.js'
-import {RivalRun} from './journal.js'
+import {LeaseHeldError} from './journal.js'
 
 /** Observes the cluster once. Resolves to what is still in the way, as clauses. */
 export type Check = (client: HttpClient) => Promise<string[]>
@@ -109,7 +109,9 @@ export class Waiter {
 
 /** A node that starts or stops also responds with 401, 404 and 500, so every error of a request may pass. */
 function toBlocker(error: unknown): string[] {
-  const isFinal = [StepFailed, RivalRun, InvalidName, LoginRefused].some((errorClass) => error instanceof errorClass)
+  const isFinal = [StepFailed, LeaseHeldError, InvalidName, LoginRefused].some(
+    (errorClass) => error instanceof errorClass,
+  )
   if (isFinal || !(error instanceof ToolError)) throw error
   return [`the management API failed (${error.summary})`]
 }

@@ -73,7 +73,7 @@ export interface Kind {
    * @param live the existing object, if any
    * @param version the RabbitMQ version, such as `4.0.5`
    */
-  findObjection?: (item: JsonObject, live: JsonObject | undefined, version: string) => string | undefined
+  findBlocker?: (item: JsonObject, live: JsonObject | undefined, version: string) => string | undefined
   /** The features that creating or updating an item needs. Default: those of `listItemFeatures`. */
   listFeatures?: (item: JsonObject, live: JsonObject | undefined) => FeatureName[]
   /** Converts an item to RabbitMQ's definitions format. Default: the normal form. */

@@ -25,7 +25,7 @@ function createPolicyOperations(kind: policies.PolicyKind) {
       const livePolicies = await listAcrossVhosts(vhosts, (vhost) => policies.listInVhost(client, kind, vhost))
       return livePolicies.map((livePolicy) => normalize(livePolicy))
     },
-    findObjection({definition}: JsonObject, _live: unknown, version: string) {
+    findBlocker({definition}: JsonObject, _live: unknown, version: string) {
       const newerKeys = Object.keys(toMap(definition)).filter((key) => isNewerSetting(key, version))
       if (newerKeys.length > 0) return `RabbitMQ ${version} rejects ${newerKeys.join(', ')}`
       const mirroringKeys = Object.keys(toMap(definition)).filter((key) => key.startsWith('ha-'))

@@ -98,7 +98,7 @@ export const queue: FindableKind = {
     'x-internal-purpose' in toMap(args) ||
     String(name).startsWith('amq.') ||
     isPluginQueue(String(name)),
-  findObjection({type, arguments: args}, live, version) {
+  findBlocker({type, arguments: args}, live, version) {
     if (live?.auto_delete === true)
       return 'an auto-delete queue is deleted with its last consumer and cannot be replaced: let its clients declare it again'
     if (live?.type === 'quorum' && toMap(live.arguments)['x-single-active-consumer'] === true)

@@ -56,7 +56,7 @@ export const user: Kind = {
     const limitsByUser = new Map(userLimits.map(({user, limits}) => [user, limits]))
     return liveUsers.map((liveUser) => user.normalize({...liveUser, limits: limitsByUser.get(liveUser.name) ?? {}}))
   },
-  findObjection({name}) {
+  findBlocker({name}) {
     const error = findUserNameError(String(name))
     return error && toClause(error.message)
   },

@@ -78,5 +78,5 @@ function toPlannedTopology(topology: Topology, vhost: string, changes: readonly 
 }
 
 /** Counts the bindings of the queue whose messages cannot be dead-lettered; `Infinity` if no message can. */
-const countDeadEnds = ({arrival, doubts}: DeadLetterRoute): number =>
-  arrival === 'never' ? Number.POSITIVE_INFINITY : doubts.filter((doubt) => doubt.arrival === 'never').length
+const countDeadEnds = ({arrival, uncertainRoutes}: DeadLetterRoute): number =>
+  arrival === 'never' ? Number.POSITIVE_INFINITY : uncertainRoutes.filter((route) => route.arrival === 'never').length

@@ -49,7 +49,7 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
       const replacements = queueRemovals.filter(({action}) => action === 'replace')
       // Without statistics, the plan can be shown, and its preflight refuses the replacements.
       if (replacements.length > 0) {
-        await addReplicaObjections(client, replacements)
+        await addReplicaBlockers(client, replacements)
         await addBlockedUsers(client, vhostName, replacements).catch(ignoreError(StatisticsDisabled))
         await addBehaviour(client, vhostName, vhostChanges).catch(ignoreError(StatisticsDisabled))
       }
@@ -68,7 +68,7 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
       ({kind, action}) => action !== 'create' && (kind === exchange || kind === queue),
     )
     if (topologyChanges.length > 0) await addBindings(client, vhostName, topologyChanges)
-    if (!isVhostCreated) await addOutageObjections(client, vhostName, vhostChanges)
+    if (!isVhostCreated) await addOutageBlockers(client, vhostName, vhostChanges)
     const replacements = vhostChanges.filter(({action}) => action === 'replace')
     if (replacements.length > 0) await addRisks(client, vhostName, replacements)
   }
@@ -106,17 +106,17 @@ async function addFederationRisks(client: HttpClient, vhostName: string, changes
   }
 }
 
-async function addReplicaObjections(client: HttpClient, replacements: readonly Change[]): Promise<void> {
+async function addReplicaBlockers(client: HttpClient, replacements: readonly Change[]): Promise<void> {
   const quorumQueues = replacements.filter((change) => keepsMessages(change) && change.live?.type === 'quorum')
   const downNodes = quorumQueues.length > 0 ? await listDownNodes(client) : []
   for (const change of quorumQueues) {
     const risk = await findStaleReplicaRisk(client, toResourceRef(change.item), downNodes)
-    if (risk) change.objection ??= risk
+    if (risk) change.blocker ??= risk
   }
 }
 
 /** Rejects changes that involve a queue whose node is down, on RabbitMQ versions that hide such a queue. */
-async function addOutageObjections(client: HttpClient, vhost: string, changes: readonly Change[]): Promise<void> {
+async function addOutageBlockers(client: HttpClient, vhost: string, changes: readonly Change[]): Promise<void> {
   const affected = changes.filter(({kind, action, outage}) =>
     kind === exchange ? action !== 'create' : kind === binding || (kind === queue && outage),
   )
@@ -132,8 +132,8 @@ async function addOutageObjections(client: HttpClient, vhost: string, changes: r
     )
     const hidingQueue = kind === exchange ? firstQueue : ownQueue
     if (hidingQueue && kind !== queue)
-      change.objection ??= `RabbitMQ ${version} does not list all bindings while ${describeOutage(hidingQueue)}`
-    else if (hidingQueue) change.objection ??= `RabbitMQ ${version} cannot delete a queue while its node is down`
+      change.blocker ??= `RabbitMQ ${version} does not list all bindings while ${describeOutage(hidingQueue)}`
+    else if (hidingQueue) change.blocker ??= `RabbitMQ ${version} cannot delete a queue while its node is down`
   }
 }
 
@@ -159,7 +159,7 @@ async function addBlockedUsers(client: HttpClient, vhostName: string, changes: r
 
 /** The clients of these users are invisible now, and return as soon as the other run unblocks them. */
 async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): Promise<{user: string}[]> {
-  const journaled = (await listJournals(client)).flatMap(({journal}) => journal.keptOut)
+  const journaled = (await listJournals(client)).flatMap(({journal}) => journal.blockedUsers)
   const blocked = (await listBlockedUsers(client, journaled).catch(ignoreStatus(401, 403))) ?? journaled
   const grants = blocked.length > 0 ? await permissions.listInVhost(client, vhost).catch(ignoreStatus(401, 403)) : []
   return blocked.filter(({user}) => grants?.some((grant) => grant.user === user) ?? true)
@@ -203,7 +203,7 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
     else if (await mayHavePublishers(change)) risks.push('messages published during the replacement may be lost')
     for (const liveBinding of change.bindings ?? []) {
       const reason = describeUnwritable(liveBinding.arguments)
-      if (reason) change.objection ??= `a binding from '${liveBinding.source}' cannot be restored: ${reason}`
+      if (reason) change.blocker ??= `a binding from '${liveBinding.source}' cannot be restored: ${reason}`
     }
     if (change.kind === queue && change.blockedUsers && expiringQueues.has(String(change.item.name)))
       risks.push('it may expire with its messages and bindings while its clients are blocked')

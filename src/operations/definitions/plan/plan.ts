@@ -62,7 +62,7 @@ export interface Change {
   /** The bindings that are deleted with the object. They are restored if it is replaced. */
   bindings?: JsonObject[]
   /** The reason why the broker would reject the change. */
-  objection?: string
+  blocker?: string
   isInFlight?: boolean
   /** The estimated share of the work that is done, from 0 to 1. Only for a queue whose replacement has begun. */
   progress?: number
@@ -202,13 +202,13 @@ function planChange(
 ): Change | undefined {
   const live = state.find(kind, item)
   const features = kind.listFeatures?.(item, live) ?? listItemFeatures(kind.category, toDefinition(kind, item))
-  const objection = [
+  const blocker = [
     // A rollback would have to declare the live object again.
     describeUnwritable(item.arguments) ?? describeUnwritable(live?.arguments),
     ...features.map((feature) => describeMissing(versions, feature)),
-    ...versions.map((version) => kind.findObjection?.(item, live, version)),
+    ...versions.map((version) => kind.findBlocker?.(item, live, version)),
   ].find((reason) => reason !== undefined)
-  const commonFields = {kind, item, redactedItem, isSecret, ...(objection !== undefined && {objection})}
+  const commonFields = {kind, item, redactedItem, isSecret, ...(blocker !== undefined && {blocker})}
   if (!live) return {...commonFields, action: 'create', differences: listInitialFields(kind, item), needs: []}
   const differences = compare(kind.align?.(item, live) ?? item, live)
   if (differences.length === 0) return undefined

@@ -15,7 +15,7 @@ import type {Change, Plan, Recovery} from './plan.js'
 
 /**
  * Checks that the broker and the user can carry out the changes of a plan. The features that single objects need are
- * objections in the plan instead.
+ * blockers in the plan instead.
  *
  * @throws NothingChanged (69, 77) as `preflight` does, (2) if the plan would lock out the last administrator
  */
@@ -46,8 +46,8 @@ export async function predictFailure(
 ): Promise<ToolError | undefined> {
   try {
     await preflightPlan(client, plan)
-    const objection = plan.changes.find((change) => change.objection !== undefined)?.objection
-    if (objection !== undefined) throw new NothingChanged(`${objection}.`)
+    const blocker = plan.changes.find((change) => change.blocker !== undefined)?.blocker
+    if (blocker !== undefined) throw new NothingChanged(`${blocker}.`)
     return undefined
   } catch (error) {
     if (!(error instanceof ToolError)) throw error
@@ -58,7 +58,7 @@ export async function predictFailure(
 
 const toRecoveryRequirements = ({run: {journal, objects}, blockedUsers}: Recovery): Requirements => ({
   ...(objects.some(({item}) => item.kind === 'queue') && queueReplacementRequirements),
-  ...(journal.keptOut.length > 0 && {tag: 'administrator'}),
+  ...(journal.blockedUsers.length > 0 && {tag: 'administrator'}),
   purpose: 'finish an interrupted replacement',
   blockedUsers,
 })

@@ -9,7 +9,7 @@ import type {Change} from './plan.js'
 
 /**
  * Records the shovels that are deleted while a queue is replaced. After an interruption, only a definitions file can
- * restore one, so any other shovel is an objection.
+ * restore one, so any other shovel is a blocker.
  *
  * @param listedItems the objects that the files list, even if they need no change
  * @returns notes about shovels that may reach such a queue over the network; they are left alone
@@ -31,7 +31,7 @@ export async function addShovelEffects(
     for (const {vhost, component, name} of shovels.filter((shovel) => mustStop(shovel, item))) {
       if (managedKeys.has(keyOf(parameter, {vhost, component, name})))
         change.shovels = [...(change.shovels ?? []), {vhost, name}]
-      else change.objection ??= describeUnmanagedShovel({vhost, name}, item)
+      else change.blocker ??= describeUnmanagedShovel({vhost, name}, item)
     }
     for (const {vhost, name} of shovels.filter((shovel) => usesItem(shovel, item, 'remote') && !mustStop(shovel, item)))
       notes.push(

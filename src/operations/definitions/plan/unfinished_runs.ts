@@ -57,7 +57,7 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
     const mayLoseMessages = change?.action === 'delete' || (item.allowsLoss && (change || isReplaced))
     if (item.kind === 'queue' && hasTemporaryObject && mayLoseMessages) needs.add('allow-data-loss')
   }
-  const journaledUsers = changes.size > 0 ? run.journal.keptOut.map(({user}) => user) : []
+  const journaledUsers = changes.size > 0 ? run.journal.blockedUsers.map(({user}) => user) : []
   const connectedUsers = [...changes.values()].flatMap((change) => change.blockedUsers ?? [])
   const blockedUsers = [...new Set([...journaledUsers, ...connectedUsers])]
   const steps = listRecoverySteps(run, (item) => changes.has(item))
@@ -71,9 +71,11 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
 }
 
 /** Whether a plan changes or blocks a user whom an unfinished replacement has blocked. */
-export const concernsUsers = ({keptOut}: Journal, changes: readonly Change[]): boolean =>
+export const concernsUsers = (journal: Journal, changes: readonly Change[]): boolean =>
   changes.some(({kind, item, blockedUsers}) =>
-    keptOut.some((blocked) => (kind === user ? blocked.user === item.name : blockedUsers?.includes(blocked.user))),
+    journal.blockedUsers.some((blocked) =>
+      kind === user ? blocked.user === item.name : blockedUsers?.includes(blocked.user),
+    ),
   )
 
 /**

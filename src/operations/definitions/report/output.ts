@@ -69,7 +69,7 @@ const toFailureRow = (error: string): Row =>
   Object.entries({action: 'apply', kind: 'plan', vhost: '', name: '', needs: '', result: 'would fail', error})
 
 function toRow(change: Change): Row {
-  const {action, kind, needs, result, error = change.objection} = change
+  const {action, kind, needs, result, error = change.blocker} = change
   const {vhost} = (change.redactedItem ?? change.item) as {vhost?: string}
   const cells = {
     action,

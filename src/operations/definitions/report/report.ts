@@ -160,11 +160,11 @@ export function createEntryFormatter(entries: readonly PlanEntry[]): (entry: Pla
   }
 }
 
-function describeOutcome({result, error, objection}: Change): string[] {
+function describeOutcome({result, error, blocker}: Change): string[] {
   // RabbitMQ wraps long reasons across lines.
   if (result === 'failed') return [`failed: ${error?.replace(/\s*\n\s*/g, ' ')}`]
   if (result === 'skipped') return ['not started']
-  return result === undefined && objection !== undefined ? [`cannot be applied: ${objection}`] : []
+  return result === undefined && blocker !== undefined ? [`cannot be applied: ${blocker}`] : []
 }
 
 /** Returns the display name of a change's object, safe for a terminal. */
@@ -248,7 +248,7 @@ const toRecoveryJson = ({run, steps, result}: Recovery): JsonObject => ({
 
 function toChangeJson(change: Change): JsonObject {
   const {action, kind, differences, needs} = change
-  const {messages, consumers, outage, queues, bindings, objection, result, error} = change
+  const {messages, consumers, outage, queues, bindings, blocker, result, error} = change
   const fields = differences.map((difference): JsonObject => {
     const redacted = redactDifference(change, difference)
     return 'from' in redacted || 'to' in redacted ? {...redacted} : {...redacted, changed: true}
@@ -261,6 +261,15 @@ function toChangeJson(change: Change): JsonObject {
     needs,
     ...(change.shovels && {shovels: change.shovels.map((each) => ({...each}))}),
     ...(change.behaviour && {behaviour: change.behaviour.map((each) => ({...each}))}),
-    ...omitUndefined({messages, consumers, outage, queues, bindings: bindings?.length, objection, result, error}),
+    ...omitUndefined({
+      messages,
+      consumers,
+      outage,
+      queues,
+      bindings: bindings?.length,
+      objection: blocker,
+      result,
+      error,
+    }),
   }
 }

@@ -114,8 +114,8 @@ function judgeBacklog(
   if (hasBeenDrainedByPolling(queue))
     return {severity: 'warning', note: 'a worker has polled it with basic.get, but not recently'}
   if (getsDeadLetters) return {severity: 'warning', note: 'it is a dead-letter queue'}
-  const doubt = cluster.snapshot.isPartial && 'run doctor to check whether it is a dead-letter queue'
-  return {severity: 'error', note: [expiry, doubt].filter(Boolean).join('; ')}
+  const hint = cluster.snapshot.isPartial && 'run doctor to check whether it is a dead-letter queue'
+  return {severity: 'error', note: [expiry, hint].filter(Boolean).join('; ')}
 }
 
 /** Returns a consumed queue that the messages of a queue reach when they expire, directly or through delay queues. */

@@ -95,21 +95,26 @@ function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | unde
     }
   // Other exchange types filter on purpose, but a direct exchange needs a binding for every key.
   const isDirect = cluster.findExchange(object)?.type === 'direct'
-  const doubt = route.doubts.find(({arrival}) => arrival === 'never' || isDirect)
-  if (!doubt) return undefined
+  const uncertainRoute = route.uncertainRoutes.find(({arrival}) => arrival === 'never' || isDirect)
+  if (!uncertainRoute) return undefined
   const problem =
-    doubt.arrival === 'never' ? `sends ${describeKeys(doubt.messages)} to no queue` : 'matches only some routing keys'
+    uncertainRoute.arrival === 'never'
+      ? `sends ${describeKeys(uncertainRoute.messages)} to no queue`
+      : 'matches only some routing keys'
   return {object, problem, isCertain: false}
 }
 
 function explainNoArrival(cluster: ClusterView, {vhost, name}: QueueSnapshot, route: DeadLetterRoute) {
-  const {exchange, routingKey, doubts} = route
+  const {exchange, routingKey, uncertainRoutes} = route
   if (exchange === '')
     return {object: {kind: 'queue', vhost, name: routingKey ?? name} as const, problem: 'does not exist'}
   const object = {kind: 'exchange', vhost, name: exchange} as const
   if (!cluster.findExchange(object)) return {object, problem: 'does not exist'}
   if (cluster.routing(vhost).reachesQueue(exchange) === 'never') return {object, problem: 'routes to no queue'}
-  return {object, problem: `sends ${describeKeys(doubts[0]?.messages ?? {routingKey: routingKey ?? name})} to no queue`}
+  return {
+    object,
+    problem: `sends ${describeKeys(uncertainRoutes[0]?.messages ?? {routingKey: routingKey ?? name})} to no queue`,
+  }
 }
 
 const describeKeys = ({routingKey, keyPattern = '#'}: Messages) =>

@@ -63,7 +63,7 @@ export async function requeueDeadLetters(
   return withRouteCleanup(topology, async () => {
     const fetchCapacity = () => fetchMinCapacity(client, origins.queues, lossyQueues)
     const {route} = topology
-    const beforeChunk = (size: number) => topology.makeRoom(size)
+    const beforeChunk = (size: number) => topology.reserveCapacity(size)
     const moveOptions = {...options, source, route, receivers, fetchCapacity, beforeChunk, mayRequeue: false}
     const result = await moveMessages(client, io, moveOptions)
     const countsByQueue = result.wasDisrupted ? undefined : await topology.fetchCounts(result.moved)

@@ -136,7 +136,7 @@ export class RequeueTopology {
   }
 
   /** Counts and purges the counter queues if the next `size` messages might not fit. No shovel may be running. */
-  async makeRoom(size: number): Promise<void> {
+  async reserveCapacity(size: number): Promise<void> {
     if (this.#unpurgedCount > 0 && this.#unpurgedCount + size > counterLength) {
       await consumeConcurrently([...(await this.#fetchLengths())], async ([counter, length]) => {
         await queues.purge(this.#client, this.#source.vhost, counter)

@@ -1,6 +1,7 @@
 import {expect, it} from 'vitest'
 
-import {checksumOf, findVerified} from '../../../../src/operations/recreate/journal.js'
+import {computeChecksum} from '../../../../src/operations/checksums.js'
+import {checksumOf, findVerified, toRecord} from '../../../../src/operations/recreate/journal.js'
 import {ReplacementRun} from '../../../../src/operations/recreate/run.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 
@@ -18,7 +19,7 @@ it('notes of a run are written again after a failure', async () => {
     if (method === 'PUT' && parameter) name = parameter
     return response.writeHead(mayWrite || !parameter ? 204 : 400, brokerHeaders).end(mayWrite ? '' : '{"error":"x"}')
   })
-  const notes = {vhost: '/', items: [], shovels: [], keptOut: []}
+  const notes = {vhost: '/', items: [], shovels: [], blockedUsers: []}
   const job = await ReplacementRun.start(open(`http://127.0.0.1:${port}`), notes)
   await job.execute(async () => {
     mayWrite = false
@@ -28,12 +29,18 @@ it('notes of a run are written again after a failure', async () => {
   })
 })
 
+it('the checksum of a journal covers the stored field names', () => {
+  const journal = {vhost: '/', items: [], blockedUsers: [{user: 'app'}]}
+  const record = {vhost: '/', items: [], keptOut: [{user: 'app'}]}
+  expect(checksumOf({name: 'x', journal})).toBe(computeChecksum({...record, name: 'x'}))
+})
+
 it('a journal that an active run has rewritten since it was read is not taken for a forged one', async () => {
   const name = 'rmqctl-replacing-x'
-  const listed = {name, journal: {vhost: '/', items: [], keptOut: [{user: 'app'}]}}
-  const latest = {name, journal: {...listed.journal, keptOut: [{user: 'app', limit: 7}]}}
+  const listed = {name, journal: {vhost: '/', items: [], blockedUsers: [{user: 'app'}]}}
+  const latest = {name, journal: {...listed.journal, blockedUsers: [{user: 'app', limit: 7}]}}
   const port = await servers.http(({url = ''}, response) => {
-    const body = url.includes('global') ? [{name, value: latest.journal}] : {name, tags: [checksumOf(latest)]}
+    const body = url.includes('global') ? [{name, value: toRecord(latest.journal)}] : {name, tags: [checksumOf(latest)]}
     return response.writeHead(200, brokerHeaders).end(JSON.stringify(body))
   })
   expect(await findVerified(open(`http://127.0.0.1:${port}`), listed)).toEqual(latest)

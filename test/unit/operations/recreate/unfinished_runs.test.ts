@@ -14,7 +14,7 @@ import {
 import type {Change} from '../../../../src/operations/definitions/plan/plan.js'
 import {concernsRun, concernsUsers} from '../../../../src/operations/definitions/plan/unfinished_runs.js'
 import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/recreate/item.js'
-import {checksumOf, type Journal} from '../../../../src/operations/recreate/journal.js'
+import {checksumOf, fromRecord, type JournalRecord} from '../../../../src/operations/recreate/journal.js'
 import {areConflicting} from '../../../../src/operations/recreate/run.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
@@ -41,14 +41,14 @@ const shovel = {
   name: 'feed',
   value: {'src-uri': 'amqp://', 'src-queue': 'orders', 'dest-uri': 'amqp://', 'dest-queue': 'copy'},
 }
-const createJournal = (): Journal => ({
+const createJournal = (): JournalRecord => ({
   vhost: '/',
   items: [createItem('orders')],
   keptOut: [{user: 'web', limit: 5}],
 })
 
 describe('two runs', () => {
-  it.each<[string, Partial<Journal>, boolean]>([
+  it.each<[string, Partial<JournalRecord>, boolean]>([
     ['different queues', {}, false],
     ['the same queue', {items: [createItem('orders')]}, true],
     ['the same name in another vhost', {vhost: 'web', items: [createItem('orders', {vhost: 'web'})]}, false],
@@ -56,11 +56,15 @@ describe('two runs', () => {
     ['the same blocked user', {vhost: 'web', items: [], keptOut: [{user: 'web'}]}, true],
     ['a stopped shovel in the same vhost', {hasStoppedShovels: true}, true],
   ])('with %s', (_, overrides, isConflict) => {
-    const other = {vhost: '/', items: [createItem('other')], shovels: [], keptOut: [{user: 'app'}], ...overrides}
-    expect([areConflicting(createJournal(), other), areConflicting(other, createJournal())]).toEqual([
-      isConflict,
-      isConflict,
-    ])
+    const journal = fromRecord(createJournal())
+    const other = fromRecord({
+      vhost: '/',
+      items: [createItem('other')],
+      shovels: [],
+      keptOut: [{user: 'app'}],
+      ...overrides,
+    })
+    expect([areConflicting(journal, other), areConflicting(other, journal)]).toEqual([isConflict, isConflict])
   })
 })
 
@@ -90,7 +94,7 @@ describe('a plan', () => {
   ])('to %s the %s %j concerns a run: %s', (action, kindName, fields, expected) => {
     const entry = {kind: kinds[kindName], item: {vhost: '/', ...fields}}
     const changes = action === 'keep' ? [] : [{...entry, action} as unknown as Change]
-    const journal = createJournal()
+    const journal = fromRecord(createJournal())
     expect(concernsRun(journal, action === 'keep' ? [entry] : [], changes) || concernsUsers(journal, changes)).toBe(
       expected,
     )
@@ -117,9 +121,12 @@ describe('with an interrupted run', () => {
   })
 
   /** Stores a journal with its checksum, as an administrator's run does. */
-  function storeJournal(journal: Journal): void {
+  function storeJournal(journal: JournalRecord): void {
     broker.globalParameters.set(journalName, journal)
-    broker.users.set(journalName, {name: journalName, tags: [checksumOf({name: journalName, journal})]})
+    broker.users.set(journalName, {
+      name: journalName,
+      tags: [checksumOf({name: journalName, journal: fromRecord(journal)})],
+    })
   }
 
   const applyQueue = (fields: string, ...args: string[]) =>
@@ -449,7 +456,7 @@ describe('with an interrupted run', () => {
     const route = {vhost: '/', source: 'events', destination: 'orders', destination_type: 'queue' as const}
     const ownBinding = {...route, routing_key: '#', arguments: {}}
 
-    it.each<[string, Partial<Journal>]>([
+    it.each<[string, Partial<JournalRecord>]>([
       ['an old definition', {items: [createItem('orders', {from: lossy})]}],
       ['a new definition', {items: [createItem('orders', {to: lossy, allowsLoss: true})]}],
       ['a binding', {items: [createItem('orders', {bindings: [ownBinding]})]}],
