@@ -11,6 +11,7 @@ const words = ['clear_policy', '-p', 'orders', 'limit']
 
 describe('clear_policy', () => {
   testAction({
+    coversBaseClass: true,
     argv: words,
     banner: banner.trimEnd(),
     firstRequest: () => remove(),

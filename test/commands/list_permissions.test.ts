@@ -11,6 +11,7 @@ const grant = {user: 'alice', vhost: 'orders', configure: '^o\\.', write: '', re
 
 describe('list_permissions', () => {
   testList({
+    coversBaseClass: true,
     argv: words,
     banner: 'Listing permissions for vhost "orders" ...',
     firstRequest: () => get(),
@@ -34,7 +35,7 @@ describe('list_permissions', () => {
     })
   }
 
-  testEmptyList({argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
+  testEmptyList({coversBaseClass: true, argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
 
   testUnknownVhost({argv: words, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
 

@@ -11,6 +11,7 @@ const words = ['set_permissions', '-p', 'orders', 'alice', '^o', '.*', '']
 
 describe('set_permissions', () => {
   testAction({
+    coversBaseClass: true,
     argv: words,
     banner: 'Setting permissions for user "alice" in vhost "orders" ...',
     firstRequest: () => put('orders', 'alice'),

@@ -17,6 +17,17 @@ interface CommandSpec {
   arrangeDryRun?: () => void
 }
 
+interface OutputCoverage {
+  /** Also tests `-q`, `-s` and the other formatters. The base class implements them, so one of its commands sets this. */
+  coversBaseClass?: boolean
+}
+
+/** Selects the expected outputs to test, by their options. Every command tests text, JSON, CSV and `commandFlags`. */
+function selectOutputs<T>(outputs: Record<string, T>, {coversBaseClass}: OutputCoverage, commandFlags: string[] = []) {
+  const alwaysTested = ['', '--formatter json', '--formatter csv', ...commandFlags]
+  return Object.entries(outputs).filter(([flags]) => coversBaseClass || alwaysTested.includes(flags))
+}
+
 export const dryRunMessage = 'Dry run: nothing was changed.\n'
 
 /** Tests the behaviour shared by all commands that use a broker. @param dryRunStderr by default, the message is optional */
@@ -48,7 +59,7 @@ export function testBrokerCommand(
  * @param spec `arrange` mocks all requests of a successful run, including the version request if `requestsVersion` is
  *   set
  */
-export function testAction(spec: CommandSpec & {arrange: () => void; requestsVersion?: boolean}) {
+export function testAction(spec: CommandSpec & OutputCoverage & {arrange: () => void; requestsVersion?: boolean}) {
   const {argv, banner, arrange, requestsVersion} = spec
   testBrokerCommand(spec, dryRunMessage)
 
@@ -60,7 +71,7 @@ export function testAction(spec: CommandSpec & {arrange: () => void; requestsVer
     '--formatter csv': '',
     '--formatter json_stream': '',
   }
-  for (const [flags, stdout] of Object.entries(outputs)) {
+  for (const [flags, stdout] of selectOutputs(outputs, spec)) {
     it(`prints ${stdout ? 'its banner' : 'nothing'} with ${flags || 'no option'}`, async () => {
       arrange()
       expect(await run(...argv, ...flags.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -77,7 +88,7 @@ export function testAction(spec: CommandSpec & {arrange: () => void; requestsVer
 
 /** Tests a list command. `arrange` mocks the response; `header`, `rows`, `json` and `csv` are the expected output. */
 export function testList(
-  spec: CommandSpec & {arrange: () => void; header: string; rows: string; json: string[]; csv: string},
+  spec: CommandSpec & OutputCoverage & {arrange: () => void; header: string; rows: string; json: string[]; csv: string},
 ) {
   const {argv, banner, arrange, header, rows, json, csv} = spec
   testBrokerCommand(spec)
@@ -94,7 +105,7 @@ export function testList(
     '--formatter csv': csv,
     '-s --formatter csv': csv,
   }
-  for (const [flags, stdout] of Object.entries(outputs)) {
+  for (const [flags, stdout] of selectOutputs(outputs, spec)) {
     it(`prints its rows with ${flags || 'no option'}`, async () => {
       arrange()
       expect(await run(...argv, ...flags.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -116,15 +127,17 @@ export function testList(
 }
 
 /** Tests a list command with an empty result, which `arrange` mocks. */
-export function testEmptyList({argv, banner, arrange}: Pick<CommandSpec, 'argv' | 'banner'> & {arrange: () => void}) {
-  for (const [flags, stdout] of Object.entries({
+export function testEmptyList(spec: Pick<CommandSpec, 'argv' | 'banner'> & OutputCoverage & {arrange: () => void}) {
+  const {argv, banner, arrange} = spec
+  const outputs = {
     '': `${banner}\n\n`,
     '-s': '\n',
     '--formatter json': '[]\n',
     '--formatter csv': '\r\n\r\n\n',
     '--formatter json_stream': '[]\n',
     '--formatter erlang': `${banner}\n[]\n`,
-  })) {
+  }
+  for (const [flags, stdout] of selectOutputs(outputs, spec)) {
     it(`prints one empty result for no rows, with ${flags || 'no option'}`, async () => {
       arrange()
       mockWhoami(['administrator'])
@@ -168,20 +181,15 @@ interface Scenario {
 }
 
 /** Tests a command that prints a single value about a node. */
-export function testNodeInfo({
-  argv,
-  banner,
-  arrange,
-  message,
-  json = {result: 'ok', value: message},
-}: {argv: string[]; banner: string} & Scenario) {
+export function testNodeInfo(spec: {argv: string[]; banner: string} & OutputCoverage & Scenario) {
+  const {argv, banner, arrange, message, json = {result: 'ok', value: message}} = spec
   const outputs = {
     '': `${banner}\n${message}\n`,
     '-q': `${message}\n`,
     '-s': `${message}\n`,
     '--formatter json': `${stringifySorted(json)}\n`,
   }
-  for (const [flags, stdout] of Object.entries(outputs)) {
+  for (const [flags, stdout] of selectOutputs(outputs, spec)) {
     it(`prints the result with ${flags || 'no option'}`, async () => {
       mockOverview()
       arrange()
@@ -190,20 +198,17 @@ export function testNodeInfo({
   }
 }
 
-export function testHealthCheck({
-  argv,
-  banner,
-  version,
-  passes,
-  fails,
-}: {
+interface HealthCheckSpec extends OutputCoverage {
   argv: string[]
   banner: string
   /** Default: the latest. */
   version?: string
   passes: Scenario
   fails: Scenario
-}) {
+}
+
+export function testHealthCheck(spec: HealthCheckSpec) {
+  const {argv, banner, version, passes, fails} = spec
   const outputs = {
     '': [`${banner}\n`, `${passes.message}\n`, `${fails.message}\n`],
     '-q': ['', `${passes.message}\n`, `${fails.message}\n`],
@@ -214,7 +219,8 @@ export function testHealthCheck({
       `${stringifySorted(fails.json ?? {result: 'error'})}\n`,
     ],
   }
-  for (const [flags, [bannerOutput = '', passOutput = '', failOutput]] of Object.entries(outputs)) {
+  // Each check decides what it prints with -s.
+  for (const [flags, [bannerOutput = '', passOutput = '', failOutput]] of selectOutputs(outputs, spec, ['-s'])) {
     const fullArgv = [...argv, ...flags.split(' ').filter(Boolean)]
     it(`exits with 0 if the check passes, with ${flags || 'no option'}`, async () => {
       mockOverview(version)

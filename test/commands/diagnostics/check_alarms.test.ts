@@ -14,6 +14,7 @@ const answerAlarms = () =>
 
 describe('check_alarms', () => {
   testHealthCheck({
+    coversBaseClass: true,
     argv: ['diagnostics', 'check_alarms'],
     banner: 'Asking node rabbit@one to report any local resource alarms ...',
     passes: {

@@ -14,7 +14,7 @@ const arrange = () =>
     .reply(200, {erlang_version: '25.2.3', erlang_full_version: full})
 
 describe('erlang_version', () => {
-  testNodeInfo({argv: words, banner, arrange, message: 'Erlang/OTP 25.2.3'})
+  testNodeInfo({coversBaseClass: true, argv: words, banner, arrange, message: 'Erlang/OTP 25.2.3'})
   testNodeInfo({argv: [...words, '--details'], banner, arrange, message: full})
   testOtherNode(words, 'the version of Erlang/OTP')
 
