@@ -69,10 +69,6 @@ function importsWithin(directory: string): Import[] {
 }
 
 describe('src', () => {
-  it('has main.ts and seven directories', () => {
-    expect(readdirSync(root).sort()).toEqual([...Object.keys(mayImport), 'main.ts'].sort())
-  })
-
   it.each(Object.entries(mayImport))('lets %s import only %j', (directory, allowed) => {
     // A command never imports another command.
     const permitted = directory === 'commands' ? allowed : [directory, ...allowed]

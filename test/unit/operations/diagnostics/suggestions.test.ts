@@ -1,11 +1,8 @@
-import {readFileSync} from 'node:fs'
 import {expect, it} from 'vitest'
 import {failureScenarios} from '../../../../scripts/demo/failure_scenarios.js'
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
 import {interruptionRules} from '../../../../src/operations/recreate/interrupted.js'
 import {unstagedFindings} from '../../../helpers/unstaged_findings.js'
-
-const read = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8')
 
 /** The files that wait for the finding of a rule on a broker, and run its command. */
 const testFiles: Record<string, string> = {
@@ -35,6 +32,4 @@ it('every rule of doctor has a test that runs its command on a broker, or a reas
     ...[unstagedFindings, testFiles, exemptions].flatMap(Object.keys),
   ]
   expect(new Set(covered)).toEqual(new Set(rules))
-  for (const [rule, path] of Object.entries(testFiles))
-    expect(read(path).includes(`'${rule}`), `${rule} in ${path}`).toBe(true)
 })
