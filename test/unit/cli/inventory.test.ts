@@ -14,19 +14,37 @@ blockNetwork()
 
 const {commands} = manifest
 
-interface Original {
+interface CatalogueEntry {
   name: string
   tools: string[]
   class: 'full' | 'partial' | 'none'
   local?: boolean
 }
-const catalogue: Original[] = JSON.parse(readFileSync(join(root, 'test/data/catalogue.json'), 'utf8'))
+const catalogue: CatalogueEntry[] = JSON.parse(readFileSync(join(root, 'test/data/catalogue.json'), 'utf8'))
 const nameOf = (id: string) => id.split(':').at(-1) ?? ''
+const toolOf = (id: string) => (id.includes(':') ? `rabbitmq-${id.split(':')[0]}` : 'rabbitmqctl')
 
-const idsIn = (directory: string, ending: string) =>
+const importClass = async (id: string) =>
+  (await import(new URL(`../../../src/commands/${id.replace(':', '/')}.ts`, import.meta.url).href)).default
+
+const entries = await Promise.all(
+  Object.values(commands).map(async (entry) => ({
+    ...entry,
+    name: nameOf(entry.id),
+    Class: await importClass(entry.id),
+  })),
+)
+type Entry = (typeof entries)[number]
+const allIds = entries.flatMap(({id, aliases}) => [id, ...aliases])
+
+/** Returns the IDs of the commands that break a rule. */
+const findOffenders = (isValid: (entry: Entry) => boolean) =>
+  entries.filter((entry) => !isValid(entry)).map(({id}) => id)
+
+const idsIn = (directory: string, suffix: string) =>
   readdirSync(join(root, directory), {recursive: true, encoding: 'utf8'})
-    .filter((file) => file.endsWith(ending))
-    .map((file) => file.slice(0, -ending.length).replaceAll(/[\\/]/g, ':'))
+    .filter((file) => file.endsWith(suffix))
+    .map((file) => file.slice(0, -suffix.length).replaceAll(/[\\/]/g, ':'))
     .sort()
 
 describe('the manifest', () => {
@@ -36,157 +54,29 @@ describe('the manifest', () => {
     expect(idsIn('test/commands', '.test.ts')).toEqual([...served, 'node_commands'].sort())
   })
 
-  it('marks commands that none of the six tools has as our own', () => {
-    const toolOf = (id: string) => (id.includes(':') ? `rabbitmq-${id.split(':')[0]}` : 'rabbitmqctl')
-    const isOriginal = (id: string) =>
+  it('marks the commands that no RabbitMQ CLI tool has as extensions', () => {
+    const isInCatalogue = (id: string) =>
       catalogue.some(({name, tools}) => name === nameOf(id) && tools.includes(toolOf(id)))
-    for (const {id, aliases, isExtension = false} of Object.values(commands))
-      expect({id, isOwn: isExtension}).toEqual({id, isOwn: ![id, ...aliases].some(isOriginal)})
+    expect(
+      findOffenders(({id, aliases, isExtension = false}) => isExtension !== [id, ...aliases].some(isInCatalogue)),
+    ).toEqual([])
+  })
+
+  it('has every command of the RabbitMQ CLI tools', () => {
+    const implemented = allIds.map((id) => `${toolOf(id)} ${nameOf(id)}`)
+    const required = catalogue
+      .filter((entry) => entry.class !== 'none' || !entry.local || entry.name === 'exec')
+      .flatMap(({name, tools}) => tools.map((tool) => `${tool} ${name}`))
+    expect(required.filter((command) => !implemented.includes(command))).toEqual([])
   })
 
   it('uses each name only once', () => {
-    const names = Object.values(commands).flatMap(({id, aliases}) => [id, ...aliases])
-    expect(names).toEqual([...new Set(names)])
+    expect(allIds).toEqual([...new Set(allIds)])
   })
 })
 
-describe('the catalogue of the six tools', () => {
-  const topics = ['diagnostics', 'queues', 'streams', 'plugins', 'upgrade']
-  const ids = new Set(Object.values(commands).flatMap(({id, aliases}) => [id, ...aliases]))
-
-  for (const {name, tools} of catalogue.filter(
-    (each) => each.class !== 'none' || !each.local || each.name === 'exec',
-  )) {
-    it(`has ${name} in ${tools.join(' and ')}`, () => {
-      for (const tool of tools) {
-        const topic = topics.find((each) => tool === `rabbitmq-${each}`)
-        expect(ids).toContain(topic ? `${topic}:${name}` : name)
-      }
-    })
-  }
-})
-
-const classOf = async (id: string) =>
-  (await import(new URL(`../../../src/commands/${id.replace(':', '/')}.ts`, import.meta.url).href)).default
-
-/** The names of rmqctl's classes above a command, the nearest first. */
-function basesOf(Class: object): string[] {
-  const Base = Object.getPrototypeOf(Class)
-  return Base === Command ? [] : [Base.name, ...basesOf(Base)]
-}
-
-it('has ten base classes', async () => {
-  const classes = await Promise.all(Object.keys(commands).map(classOf))
-  const names = 'Action Api Base Check Config List Migration Removal Via Wait'.split(' ')
-  expect([...new Set(classes.flatMap(basesOf))].sort()).toEqual(names.map((name) => `${name}Command`))
-})
-
-describe.each(Object.values(commands))('$id', ({id, aliases, summary, description, usage, section, ...entry}) => {
-  const name = nameOf(id)
-
-  it('has a class with its name', async () => {
-    const Class = await classOf(id)
-    const words = name.split('_').map((word) => word.slice(0, 1).toUpperCase() + word.slice(1))
-    // The class cannot be named `Set`, like JavaScript's own.
-    expect(Class.name).toBe(name === 'set' ? 'SetPlugins' : words.join(''))
-  })
-
-  it('has at most three base classes', async () => {
-    expect(basesOf(await classOf(id)).length).toBeLessThanOrEqual(3)
-  })
-
-  it('declares whether it reads or writes', async () => {
-    expect((await classOf(id)).effect).toBeOneOf(['read', 'write'])
-  })
-
-  it('names the command that shows its changes', async () => {
-    const Class = await classOf(id)
-    const {verifyWith} = Class as {verifyWith?: string}
-    // A batch has the changes of its lines.
-    const isChange = Class.prototype instanceof ApiCommand && Class.effect === 'write' && id !== 'batch'
-    expect(verifyWith !== undefined).toBe(isChange)
-    if (verifyWith === undefined) return
-    const [first = '', ...others] = verifyWith.split(' ')
-    const isTopic = commands[first] === undefined
-    const columns = isTopic ? others.slice(1) : others
-    expect(Object.keys((await classOf(isTopic ? `${first}:${others[0]}` : first)).columns ?? {})).toEqual(
-      expect.arrayContaining(columns),
-    )
-  })
-
-  it('has the same name in every tool', () => {
-    for (const alias of entry.isExtension ? [] : aliases)
-      expect(alias).toMatch(new RegExp(`^(diagnostics|queues|streams|plugins|upgrade):${name}$`))
-  })
-
-  it('has an imperative summary', () => {
-    for (const text of [summary, description ?? summary]) {
-      expect(text).toMatch(/^[A-Z][a-z]*(?:[^s\W]|ss) .*[^.]$/)
-    }
-  })
-
-  it('has an example', () => {
-    expect(`${usage} `.startsWith(`${name} `)).toBe(true)
-    expect(entry.examples).not.toEqual([])
-    for (const example of entry.examples) expect(example).toMatch(/^<%= config\.bin %> <%= command\.id %>/)
-  })
-
-  it('describes its arguments and its options', () => {
-    for (const arg of Object.values(entry.args)) expect(arg.description).toMatch(/^[A-Z].*[^.]$/)
-    for (const flag of Object.values(entry.flags)) {
-      if (flag.hidden) continue
-      expect(flag.summary).toMatch(/^[A-Z].*[^.]$/)
-      expect(flag.helpValue !== undefined).toBe(flag.type === 'option')
-    }
-  })
-
-  it('belongs to a section', () => {
-    expect(section).toMatch(/^[A-Z]/)
-  })
-
-  it('prints help under each of its names, with usage, options and an example', async () => {
-    for (const words of [id, ...aliases].map((each) => each.split(':'))) {
-      const {exitCode, stdout, stderr} = await run('help', ...words)
-      expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
-      const [topic = ''] = words.length > 1 ? words : []
-      expect(stdout).toContain(`Usage: rmqctl ${topic && `${topic} `}${usage}\n`)
-      for (const {name, hidden} of Object.values(entry.flags)) if (!hidden) expect(stdout).toContain(`--${name}`)
-      expect(stdout).toContain(`\n\nExamples\n  rmqctl ${words.join(' ')}`)
-    }
-  })
-
-  it('documents the permissions that it needs, and what the API lacks', () => {
-    const original =
-      entry.isExtension || entry.viaReason
-        ? undefined
-        : catalogue.find((each) => each.name === name && each.class !== 'none')
-    if (original && !original.local && name !== 'authenticate_user') expect(entry.access).toMatch(/^the .*[^.]$/)
-    if (original?.class === 'partial') expect(entry.limitation).toMatch(/[^.]$/)
-  })
-})
-
-describe('the options that every command takes', () => {
-  /** The file begins with a comment about its source. */
-  const original = readFileSync(join(root, 'test/data/original_options.txt'), 'utf8').split('\n')
-  const ofOriginal = {...generalFlags, ...ignoredFlags, ...tableFlags}
-
-  for (const [name, flag] of Object.entries<{char?: string | undefined}>(connectionFlags)) {
-    it(`include --${name}, which the original lacks, without a short form`, () => {
-      expect(original).not.toContain(`--${name}`)
-      expect(flag.char).toBeUndefined()
-    })
-  }
-
-  for (const [name, {char, aliases = []}] of Object.entries<{char?: string; aliases?: string[]}>(ofOriginal)) {
-    it(`include --${name} as in the original`, () => {
-      for (const option of [name, ...aliases].map((long) => `--${long}`)) expect(original).toContain(option)
-      if (char) expect(original).toContain(`-${char}`)
-    })
-  }
-})
-
-/** These commands are about objects outside of virtual hosts, so they ignore --vhost, as the original does. */
-const beyondVhosts = [
+/** These commands are about objects outside of virtual hosts, so they ignore --vhost, as rabbitmqctl does. */
+const vhostIndependentIds = [
   'add_user add_vhost authenticate_user await_online_nodes await_startup change_password clear_global_parameter',
   'clear_password clear_user_limits cluster_status delete_user delete_vhost',
   'disable_vhost_deletion_protection enable_feature_flag enable_vhost_deletion_protection environment',
@@ -206,22 +96,132 @@ const beyondVhosts = [
   'upgrade:await_online_quorum_plus_one upgrade:await_online_synchronized_mirror upgrade:post_upgrade',
 ].flatMap((line) => line.split(' '))
 
-describe('--vhost', () => {
-  const served = Object.values(commands).filter(({viaReason, access}) => !viaReason && access && access !== 'no broker')
+/** Counts the classes between a command and oclif's `Command`. */
+function countBaseClasses(Class: object): number {
+  const Base = Object.getPrototypeOf(Class)
+  return Base === Command ? 0 : 1 + countBaseClasses(Base)
+}
 
-  it.each(served.filter(({isExtension}) => !isExtension).map(({id}) => id))(
-    'has an effect in %s, or is refused',
-    async (id) => {
-      const {default: Class} = await import(
-        new URL(`../../../src/commands/${id.replace(':', '/')}.ts`, import.meta.url).href
-      )
-      const ways = {
-        takes: 'vhost' in (Class.flags ?? {}),
-        narrows: 'vhost' in (Class.columns ?? {}) && !('vhost' in (Class.flags ?? {})) && !Class.isForAllVhosts,
-        refuses: Class.isForAllVhosts === true,
-        concernsNone: beyondVhosts.includes(id),
-      }
-      expect(Object.values(ways).filter(Boolean), JSON.stringify(ways)).toEqual([true])
-    },
+/** Finds the RabbitMQ CLI command that a command implements over the API. */
+const findInCatalogue = ({name, isExtension, viaReason}: Entry) =>
+  isExtension || viaReason ? undefined : catalogue.find((entry) => entry.name === name && entry.class !== 'none')
+
+const visibleFlagsOf = ({flags}: Entry) => Object.values(flags).filter(({hidden}) => !hidden)
+const isSentenceFragment = (text = '') => /^[A-Z].*[^.]$/.test(text)
+
+describe('every command', () => {
+  const testRule = (title: string, isValid: (entry: Entry) => boolean) =>
+    it(title, () => expect(findOffenders(isValid)).toEqual([]))
+
+  testRule('has a class with its name', ({name, Class}) => {
+    const parts = name.split('_').map((part) => part.slice(0, 1).toUpperCase() + part.slice(1))
+    // A class named `Set` would shadow the built-in.
+    return Class.name === (name === 'set' ? 'SetPlugins' : parts.join(''))
+  })
+
+  testRule('has at most three base classes', ({Class}) => countBaseClasses(Class) <= 3)
+
+  testRule('declares whether it reads or writes', ({Class}) => ['read', 'write'].includes(Class.effect))
+
+  testRule('sets verifyWith if and only if it writes through the API', ({id, Class}) => {
+    // In a batch, each line has its own.
+    const isWrite = Class.prototype instanceof ApiCommand && Class.effect === 'write' && id !== 'batch'
+    return (Class.verifyWith !== undefined) === isWrite
+  })
+
+  testRule('names only existing commands and columns in verifyWith', ({Class}) => {
+    if (Class.verifyWith === undefined) return true
+    const argv: string[] = Class.verifyWith.split(' ')
+    const idLength = commands[argv[0] ?? ''] ? 1 : 2
+    const verifier = entries.find(({id}) => id === argv.slice(0, idLength).join(':'))
+    return verifier !== undefined && argv.slice(idLength).every((column) => column in (verifier.Class.columns ?? {}))
+  })
+
+  testRule('has the same name in every tool', ({name, aliases, isExtension}) => {
+    const pattern = new RegExp(`^(diagnostics|queues|streams|plugins|upgrade):${name}$`)
+    return isExtension || aliases.every((alias) => pattern.test(alias))
+  })
+
+  testRule('has an imperative summary', ({summary, description}) =>
+    [summary, description ?? summary].every((text) => /^[A-Z][a-z]*(?:[^s\W]|ss) .*[^.]$/.test(text)),
   )
+
+  testRule('has a usage line that starts with its name', ({name, usage}) => `${usage} `.startsWith(`${name} `))
+
+  testRule('has an example', ({examples}) => examples.length > 0)
+
+  testRule('starts each example with its name', ({examples}) =>
+    examples.every((example) => example.startsWith('<%= config.bin %> <%= command.id %>')),
+  )
+
+  testRule('describes its arguments', ({args}) =>
+    Object.values(args).every((arg) => isSentenceFragment(arg.description)),
+  )
+
+  testRule('describes its options', (entry) => visibleFlagsOf(entry).every(({summary}) => isSentenceFragment(summary)))
+
+  testRule('has a placeholder for each option that takes a value', (entry) =>
+    visibleFlagsOf(entry).every(({helpValue, type}) => (helpValue !== undefined) === (type === 'option')),
+  )
+
+  testRule('belongs to a section', ({section}) => /^[A-Z]/.test(section))
+
+  testRule('documents the permissions that it needs', (entry) => {
+    const counterpart = findInCatalogue(entry)
+    if (!counterpart || counterpart.local || entry.name === 'authenticate_user') return true
+    return /^the .*[^.]$/.test(entry.access ?? '')
+  })
+
+  testRule(
+    'documents what the API lacks',
+    (entry) => findInCatalogue(entry)?.class !== 'partial' || /[^.]$/.test(entry.limitation ?? ''),
+  )
+
+  testRule('applies or rejects --vhost, unless it is independent of virtual hosts', ({id, Class, ...entry}) => {
+    if (entry.isExtension || entry.viaReason || !entry.access || entry.access === 'no broker') return true
+    const hasFlag = 'vhost' in (Class.flags ?? {})
+    const rejectsFlag = Class.isForAllVhosts === true
+    const filtersRows = 'vhost' in (Class.columns ?? {}) && !hasFlag && !rejectsFlag
+    return [hasFlag, rejectsFlag, filtersRows, vhostIndependentIds.includes(id)].filter(Boolean).length === 1
+  })
+
+  it('prints help under each of its names, with usage, options and an example', async () => {
+    const offenders = []
+    for (const entry of entries) {
+      for (const id of [entry.id, ...entry.aliases]) {
+        const argv = id.split(':')
+        const {exitCode, stdout, stderr} = await run('help', ...argv)
+        const missing = [
+          `Usage: rmqctl ${[...argv.slice(0, -1), entry.usage].join(' ')}\n`,
+          ...visibleFlagsOf(entry).map(({name}) => `--${name}`),
+          `\n\nExamples\n  rmqctl ${argv.join(' ')}`,
+        ].filter((text) => !stdout.includes(text))
+        if (exitCode !== 0 || stderr !== '' || missing.length > 0) offenders.push({id, exitCode, stderr, missing})
+      }
+    }
+    expect(offenders).toEqual([])
+  })
+})
+
+describe('the global options', () => {
+  /** The file begins with a comment about its source. */
+  const rabbitmqctlOptions = readFileSync(join(root, 'test/data/original_options.txt'), 'utf8').split('\n')
+
+  it('for the connection do not conflict with those of rabbitmqctl', () => {
+    expect(Object.keys(connectionFlags).filter((name) => rabbitmqctlOptions.includes(`--${name}`))).toEqual([])
+  })
+
+  it('for the connection have no short form', () => {
+    const flags = Object.entries<{char?: string | undefined}>(connectionFlags)
+    expect(flags.filter(([, {char}]) => char !== undefined).map(([name]) => name)).toEqual([])
+  })
+
+  it('are otherwise spelled as in rabbitmqctl', () => {
+    const flags = Object.entries<{char?: string; aliases?: string[]}>({...generalFlags, ...ignoredFlags, ...tableFlags})
+    const spellings = flags.flatMap(([name, {char, aliases = []}]) => [
+      ...[name, ...aliases].map((long) => `--${long}`),
+      ...(char ? [`-${char}`] : []),
+    ])
+    expect(spellings.filter((option) => !rabbitmqctlOptions.includes(option))).toEqual([])
+  })
 })

@@ -23,14 +23,14 @@ describe('a secret of the tests', () => {
       })
     }
 
-    for (const before of ['', 'a', 'ab', 'abc', 'alice:', 'guest ä:', '\xff'])
-      for (const after of ['', '.', 'é', '\0\0\0']) {
-        const text = base64(`${before}${secret}${after}`)
-        it(`is found in Base64: ${text}`, () => {
-          expect(findSecret(`Basic ${text}`)).toBe('in Base64')
-          expect(findSecret(encodeURIComponent(text))).toBe('in Base64')
-        })
-      }
+    it(`is found in Base64 at any offset: ${secret}`, () => {
+      for (const before of ['', 'a', 'ab', 'abc', 'alice:', 'guest ä:', '\xff'])
+        for (const after of ['', '.', 'é', '\0\0\0']) {
+          const text = base64(`${before}${secret}${after}`)
+          expect(findSecret(`Basic ${text}`), text).toBe('in Base64')
+          expect(findSecret(encodeURIComponent(text)), text).toBe('in Base64')
+        }
+    })
   }
 
   it('is not found in other text', () => {

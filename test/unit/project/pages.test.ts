@@ -32,13 +32,23 @@ const anchorsOf = (page: string) =>
 
 const linksOf = (page: string) => [...page.matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g)]
 
-it.each(Object.entries(pages))('%s has links that lead somewhere', (page, text) => {
+/** Tests a rule for all pages. A failure lists each violation with its page. */
+function testPages(title: string, findViolations: (text: string, page: string) => string[]) {
+  it(title, () => {
+    const violations = Object.entries(pages).flatMap(([page, text]) =>
+      findViolations(text, page).map((violation) => `${page}: ${violation}`),
+    )
+    expect(violations).toEqual([])
+  })
+}
+
+testPages('no page has a broken link', (text, page) => {
   const broken = linksOf(text).filter(([, file, anchor]) => {
     const target = file ? new URL(file, new URL(page, root)) : new URL(page, root)
     if (!existsSync(target)) return true
     return anchor !== undefined && !anchorsOf(readFileSync(target, 'utf8')).includes(anchor)
   })
-  expect(broken.map(([link]) => link)).toEqual([])
+  return broken.map(([link]) => link)
 })
 
 it('docs/README.md leads to every page of the folder', () => {
@@ -50,19 +60,19 @@ it('docs/README.md leads to every page of the folder', () => {
   )
 })
 
-it.each(Object.entries(pages))('%s cites tests that exist', (_, text) => {
+testPages('pages cite only tests that exist', (text) => {
   const cited = [...text.matchAll(/`(test\/[a-z\d_/.]+)`/g)].map(([, path = '']) => path)
-  expect(cited.filter((path) => !existsSync(new URL(path, root)))).toEqual([])
+  return cited.filter((path) => !existsSync(new URL(path, root)))
 })
 
 it('README.md has at most 100 lines', () => expect(pages['README.md']?.split('\n').length).toBeLessThanOrEqual(101))
 
-it.each(Object.entries(pages))('%s names commands that exist', (_, text) => {
+testPages('pages name only commands that exist', (text) => {
   const named = [...text.matchAll(/`rmqctl ([a-z]\w*)\b(?! …)( \w+)?/g)]
   const unknown = named.filter(
     ([, first = '', second = '']) => ![first, first + second].some((id) => commands.includes(id)),
   )
-  expect(unknown.map(([line]) => line)).toEqual([])
+  return unknown.map(([line]) => line)
 })
 
 it('examples that cannot be tested have valid command lines', async () => {

@@ -12,8 +12,8 @@ const removals = Object.values(manifest.commands).filter(
   ({id, viaReason}) => /(^|:)((delete|clear|purge)_|remove$)/.test(id) && !viaReason,
 )
 
-it.each(removals)('$id has --if-exists', ({flags}) => {
-  expect(flags['if-exists']).toMatchObject({isExtension: true})
+it('every command that removes something has --if-exists', () => {
+  expect(removals.filter(({flags}) => !flags['if-exists']?.isExtension).map(({id}) => id)).toEqual([])
 })
 
 it('is not available in compatibility mode', async () => {
