@@ -1,17 +1,17 @@
 import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
-
 import {parse} from 'shell-quote'
 import {expect, it} from 'vitest'
-import {createCommand} from '../../../src/cli/parser/load.js'
+import {loadConfig} from '../../../src/cli/oclif/config.js'
+import {createCommand} from '../../../src/cli/oclif/scope.js'
 import {parseNested} from '../../../src/cli/parser/parse_nested.js'
 import {CertificateAuthority} from '../../helpers/certificates.js'
 import {createTestContext} from '../../helpers/context.js'
 import {blockNetwork} from '../../helpers/network.js'
 import {pages, parseCodeBlocks, parseSteps} from '../../helpers/pages.js'
 import {run} from '../../helpers/run.js'
-import {manifest, sourceRegistry} from '../../helpers/sources.js'
+import {manifest, sourceLoadOptions} from '../../helpers/sources.js'
 
 blockNetwork()
 
@@ -84,8 +84,8 @@ it('examples that cannot be tested have valid command lines', async () => {
   for (const line of lines) {
     const [id = '', ...argv] = parse(line).map(String)
     const context = createTestContext()
-    const {Class, invocation} = await parseNested(context, sourceRegistry, {id, argv})
-    await expect(createCommand(Class, {invocation, context}).checkCommandLine(), line).resolves.toBeUndefined()
+    const invocation = await parseNested(context, await loadConfig(sourceLoadOptions), id, argv)
+    await expect(createCommand({invocation, context}).checkCommandLine(), line).resolves.toBeUndefined()
   }
 })
 
