@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
-import {missingPasswordError, newUserErrorTexts} from '../cli/base/error_texts.js'
+import {missingPasswordError, newUserErrorTexts} from '../cli/errors/error_texts.js'
 import {extensionFlags} from '../cli/parser/flags.js'
 import {secret} from '../cli/parser/redact_argv.js'
 import {UserExists} from '../client/api/broker_errors.js'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {permissionErrorTexts} from '../cli/base/error_texts.js'
+import {permissionErrorTexts} from '../cli/errors/error_texts.js'
 import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import * as permissions from '../client/api/permissions.js'
 

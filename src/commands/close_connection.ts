@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import type {ErrorTexts} from '../cli/base/error_texts.js'
 import {RemovalCommand} from '../cli/base/removal.js'
+import type {ErrorTexts} from '../cli/errors/error_texts.js'
 import {prepareCloseReason} from '../cli/flags/close_reason.js'
 import {bulkFlags} from '../cli/parser/flags.js'
 import {decodeConnectionName} from '../cli/views/connection_names.js'

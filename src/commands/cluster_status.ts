@@ -1,7 +1,7 @@
 import {ApiCommand} from '../cli/base/api.js'
-import {describeUnreported, printReport} from '../cli/base/node_report.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {ClusterReport} from '../cli/views/cluster_status.js'
+import {describeUnreported, printReport} from '../cli/views/node_report.js'
 import * as cluster from '../client/api/cluster.js'
 
 export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {

@@ -1,7 +1,7 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {cipherArgs, createDecryption, encryptionFlags} from '../cli/base/encryption.js'
-import {printLocalResult} from '../cli/base/print.js'
-import {extractCiphertext} from '../cli/flags/ciphers.js'
+import {extractCiphertext} from '../cli/encryption/ciphers.js'
+import {cipherArgs, createDecryption, encryptionFlags} from '../cli/encryption/encryption.js'
+import {printLocalResult} from '../cli/views/local_result.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
 
 const decryption = createDecryption((value) => extractCiphertext(parseLiteralTerm(value)))

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {userErrorTexts} from '../cli/base/error_texts.js'
 import {RemovalCommand} from '../cli/base/removal.js'
+import {userErrorTexts} from '../cli/errors/error_texts.js'
 import {bulkFlags, ifExistsFlag} from '../cli/parser/flags.js'
 import {userColumns} from '../cli/views/users.js'
 import {UserNotFound} from '../client/api/broker_errors.js'

@@ -1,6 +1,6 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {encryption, encryptionArgs, encryptionFlags} from '../cli/base/encryption.js'
-import {printLocalResult} from '../cli/base/print.js'
+import {encryption, encryptionArgs, encryptionFlags} from '../cli/encryption/encryption.js'
+import {printLocalResult} from '../cli/views/local_result.js'
 
 export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValue> {
   static override summary = 'Encrypt a value for rabbitmq.conf'

@@ -1,6 +1,6 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {printLocalResult} from '../cli/base/print.js'
-import {listUsableCiphers} from '../cli/flags/ciphers.js'
+import {listUsableCiphers} from '../cli/encryption/ciphers.js'
+import {printLocalResult} from '../cli/views/local_result.js'
 import {atoms} from '../lib/erlang/term.js'
 
 export default class ListCiphers extends BaseCommand<typeof ListCiphers> {

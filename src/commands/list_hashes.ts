@@ -1,6 +1,6 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {printLocalResult} from '../cli/base/print.js'
-import {listUsableHashes} from '../cli/flags/ciphers.js'
+import {listUsableHashes} from '../cli/encryption/ciphers.js'
+import {printLocalResult} from '../cli/views/local_result.js'
 import {atoms} from '../lib/erlang/term.js'
 
 export default class ListHashes extends BaseCommand<typeof ListHashes> {

@@ -1,13 +1,13 @@
 import {ApiCommand} from '../cli/base/api.js'
+import {createCommand} from '../cli/oclif/scope.js'
+import {parseNested} from '../cli/parser/parse_nested.js'
 import {
   filterAvailableParts,
   formatOmissionWarning,
   listNodeParts,
   listVhostParts,
   type ReportPart,
-} from '../cli/base/report_parts.js'
-import {createCommand} from '../cli/oclif/scope.js'
-import {parseNested} from '../cli/parser/parse_nested.js'
+} from '../cli/runners/report_parts.js'
 import * as overview from '../client/api/overview.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'

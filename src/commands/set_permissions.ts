@@ -1,5 +1,5 @@
 import {ActionCommand} from '../cli/base/action.js'
-import {permissionErrorTexts} from '../cli/base/error_texts.js'
+import {permissionErrorTexts} from '../cli/errors/error_texts.js'
 import {permissionArgs} from '../cli/flags/permissions.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as permissions from '../client/api/permissions.js'

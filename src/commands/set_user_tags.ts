@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {userErrorTexts} from '../cli/base/error_texts.js'
+import {userErrorTexts} from '../cli/errors/error_texts.js'
 import * as users from '../client/api/users.js'
 
 export default class SetUserTags extends ActionCommand<typeof SetUserTags> {

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {describeUnreported, printReport} from '../cli/base/node_report.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
+import {describeUnreported, printReport} from '../cli/views/node_report.js'
 import {toStatusReport} from '../cli/views/status.js'
 import {isUnit} from '../cli/views/units.js'
 import * as status from '../client/api/status.js'

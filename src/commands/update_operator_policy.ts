@@ -1,5 +1,4 @@
 import {ApiCommand} from '../cli/base/api.js'
-import {PlanRunner, planExits} from '../cli/base/plan_runner.js'
 import {
   parsePolicyUpdate,
   policyUpdateArgs,
@@ -7,6 +6,7 @@ import {
   validatePolicyUpdate,
 } from '../cli/flags/policy_update.js'
 import {vhost} from '../cli/parser/flags.js'
+import {PlanRunner, planExits} from '../cli/plans/plan_runner.js'
 import {operatorPolicy} from '../operations/definitions/kinds/index.js'
 import {planPolicyUpdate} from '../operations/definitions/plan/policy_update.js'
 

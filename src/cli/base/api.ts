@@ -7,11 +7,11 @@ import {resolveSettings, type Settings, type TargetNode} from '../../config/reso
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
 import type {Requirements} from '../../operations/preflight.js'
+import {Connection} from '../connection/connection.js'
+import type {ErrorTexts} from '../errors/error_texts.js'
 import {connectionFlags, isExtensionFlag} from '../parser/flags.js'
+import type {NodeFallback} from '../via/node_tool.js'
 import {BaseCommand, type CommandFlags, type Route} from './base.js'
-import {Connection} from './connection.js'
-import type {ErrorTexts} from './error_texts.js'
-import type {NodeFallback} from './node_fallback.js'
 
 /** A command that uses the management API. With --via, the node's CLI tool takes over where the API cannot serve it. */
 export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T> {
@@ -88,7 +88,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     if (this.isExtension) return 'http'
     if (this.settings.isViaAlways) return 'via'
     if (this.settings.hasVia && !this.connection.isShared && !this.avoidsVia) {
-      const {NodeFallback} = await import('./node_fallback.js')
+      const {NodeFallback} = await import('../via/node_tool.js')
       this.fallback = new NodeFallback(this.io, (reason) => this.planVia(reason))
     }
     return 'http'
@@ -173,7 +173,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** Implements --if-exists. @throws the error, unless it shows that the object does not exist */
   private async skipIfAbsent(error: unknown): Promise<void> {
-    const {confirmAbsence} = await import('./if_exists.js')
+    const {confirmAbsence} = await import('../removal/if_exists.js')
     const vhost = this.statics.flags?.vhost ? this.flags.vhost : undefined
     await this.printSkipped(await confirmAbsence(this.client, error, vhost))
   }
@@ -201,7 +201,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   override async catch(error: Error): Promise<void> {
     if (!this.connection?.isOpen) throw error
-    const {explainError} = await import('./explain_error.js')
+    const {explainError} = await import('../errors/explain_error.js')
     throw await explainError(error, {
       stderr: this.io.stderr,
       texts: this.statics.errorTexts,

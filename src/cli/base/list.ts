@@ -180,12 +180,12 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   private async applySortAndLimit(items: readonly R[]): Promise<readonly R[]> {
     const {sort, reverse, limit} = this.listFlags
     if (sort === undefined && !reverse && limit === undefined) return items
-    const {sortAndLimit} = await import('./list_options.js')
+    const {sortAndLimit} = await import('../lists/all_vhosts.js')
     return sortAndLimit(items, sort === undefined ? undefined : this.columns[sort], reverse, limit)
   }
 
   protected async itemsInAllVhosts(fields: string[]): Promise<R[]> {
-    const {listInAllVhosts} = await import('./list_options.js')
+    const {listInAllVhosts} = await import('../lists/all_vhosts.js')
     return listInAllVhosts(this.client, this.io, (vhost) => {
       this.flags.vhost = vhost
       return this.items(fields)
@@ -267,7 +267,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     const {describeMissingAccess} = await import('../../client/api/access.js')
     const missing = await describeMissingAccess(client, vhost)
     if (missing !== undefined || vhost === undefined || this.explicitVhost !== undefined) return missing
-    const {hasItemsInOtherVhosts} = await import('./list_options.js')
+    const {hasItemsInOtherVhosts} = await import('../lists/all_vhosts.js')
     const existsElsewhere = await hasItemsInOtherVhosts(client, vhost, (other) => {
       this.flags = {...flags, vhost: other}
       return this.items(fields).then((items) => this.filterItems(items))

@@ -18,9 +18,9 @@ import {type MigrationStep, preflightMigration} from '../../operations/migrate/r
 import {fetchLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import {vhost} from '../parser/flags.js'
+import type {PlanFlags} from '../plans/plan_runner.js'
+import {PlanRunner, planExits} from '../plans/plan_runner.js'
 import {ApiCommand} from './api.js'
-import type {PlanFlags} from './plan_runner.js'
-import {PlanRunner, planExits} from './plan_runner.js'
 
 export const clusterFlags = {
   from: Flags.string({helpValue: '<cluster>', summary: 'Old cluster: a profile or a URL'}),

@@ -5,10 +5,10 @@ import type {Columns} from '../../output/columns.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
 import type {Effect} from '../parser/command_class.js'
 import type {bulkFlags} from '../parser/flags.js'
+import type {RemovalWording} from '../removal/bulk_removal.js'
+import type {RemovalTargets} from '../removal/revalidate_removal.js'
 import type {Selection} from '../views/conditions.js'
 import {ApiCommand} from './api.js'
-import type {RemovalWording} from './bulk_removal.js'
-import type {RemovalTargets} from './revalidate_removal.js'
 
 /**
  * A command that removes one object by name. Outside compatibility mode, it also removes all objects that --match and
@@ -78,7 +78,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
 
   /** Imported lazily, since only a selection needs it. */
   private async createBulkRemoval(selection: Selection) {
-    const {BulkRemoval} = await import('./bulk_removal.js')
+    const {BulkRemoval} = await import('../removal/bulk_removal.js')
     const {client, flags, statics, targets} = this
     return new BulkRemoval<R>({
       client,

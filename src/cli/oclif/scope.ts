@@ -1,6 +1,6 @@
 import type {Command} from '@oclif/core/command'
 import {type Context, createContext} from '../../output/context.js'
-import type {Connection} from '../base/connection.js'
+import type {Connection} from '../connection/connection.js'
 import type {Runnable} from '../parser/command_class.js'
 import type {CommandInvocation} from '../parser/invocation.js'
 import {getCommandArgv} from '../parser/invocation.js'

@@ -1,7 +1,7 @@
 import {ApiCommand} from '../../cli/base/api.js'
-import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
+import {printMessage} from '../../cli/views/local_result.js'
 import * as health from '../../client/api/health.js'
 
 export default class Alarms extends ApiCommand<typeof Alarms> {

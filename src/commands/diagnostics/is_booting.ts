@@ -1,6 +1,6 @@
 import {ApiCommand} from '../../cli/base/api.js'
-import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
+import {printMessage} from '../../cli/views/local_result.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes.js'
 

@@ -1,7 +1,7 @@
 import {ApiCommand} from '../../cli/base/api.js'
-import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatRunningState} from '../../cli/views/checks.js'
+import {printMessage} from '../../cli/views/local_result.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes.js'
 

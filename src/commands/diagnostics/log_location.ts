@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
-import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
+import {printMessage} from '../../cli/views/local_result.js'
 import * as nodes from '../../client/api/nodes.js'
 import {ToolError} from '../../lib/errors.js'
 

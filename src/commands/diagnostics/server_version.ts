@@ -1,6 +1,6 @@
 import {ApiCommand} from '../../cli/base/api.js'
-import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
+import {printMessage} from '../../cli/views/local_result.js'
 import * as overview from '../../client/api/overview.js'
 
 export default class ServerVersion extends ApiCommand<typeof ServerVersion> {

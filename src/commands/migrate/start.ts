@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
-import {planFlags} from '../../cli/base/plan_runner.js'
+import {planFlags} from '../../cli/plans/plan_runner.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {isPartialFailure, ProblemList, ToolError, UsageError} from '../../lib/errors.js'

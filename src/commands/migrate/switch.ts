@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
-import {planFlags} from '../../cli/base/plan_runner.js'
+import {planFlags} from '../../cli/plans/plan_runner.js'
 import {parseMatchFlag} from '../../cli/views/conditions.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'

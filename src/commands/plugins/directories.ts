@@ -1,6 +1,6 @@
 import {ApiCommand} from '../../cli/base/api.js'
-import {printMessage} from '../../cli/base/print.js'
 import {assertOnlineMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
+import {printMessage} from '../../cli/views/local_result.js'
 import * as environment from '../../client/api/environment.js'
 import {getProplistValue, parseTerm, termToString} from '../../lib/erlang/parse.js'
 import {MissingFromApi} from '../../lib/errors.js'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../../cli/base/api.js'
-import {printSummary} from '../../cli/base/print.js'
 import {vhost} from '../../cli/parser/flags.js'
+import {printSummary} from '../../cli/views/local_result.js'
 import * as overview from '../../client/api/overview.js'
 import * as status from '../../client/api/quorum_status.js'
 import {supportsAllRaftTypes} from '../../client/api/replicas.js'

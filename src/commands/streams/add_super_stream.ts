@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../../cli/base/action.js'
-import {superStreamErrorTexts} from '../../cli/base/error_texts.js'
+import {superStreamErrorTexts} from '../../cli/errors/error_texts.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {
   assertValidPartitionOptions,

@@ -1,6 +1,6 @@
 import {ApiCommand} from '../../cli/base/api.js'
-import {printSummary} from '../../cli/base/print.js'
 import {toLeaderRows, toLeaderTerms} from '../../cli/views/leaders.js'
+import {printSummary} from '../../cli/views/local_result.js'
 import * as leaders from '../../client/api/leaders.js'
 import * as overview from '../../client/api/overview.js'
 

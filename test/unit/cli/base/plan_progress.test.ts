@@ -1,5 +1,5 @@
 import {expect, it, vi} from 'vitest'
-import {PlanProgress} from '../../../../src/cli/base/plan_progress.js'
+import {PlanProgress} from '../../../../src/cli/plans/plan_progress.js'
 import {queue} from '../../../../src/operations/definitions/kinds/index.js'
 import type {Change} from '../../../../src/operations/definitions/plan/plan.js'
 import {useFakeClock} from '../../../helpers/clock.js'

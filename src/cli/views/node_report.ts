@@ -4,7 +4,7 @@ import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
 import {type Field, formatLine, formatSections, type Line, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'
-import type {BaseCommand} from './base.js'
+import type {BaseCommand} from '../base/base.js'
 
 /** The status of a node or a cluster, in its three output forms. */
 export interface NodeReport {

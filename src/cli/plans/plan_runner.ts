@@ -18,9 +18,9 @@ import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../../operations/definitions/report/report.js'
 import {waitForLeaseRelease} from '../../operations/recreate/lease.js'
 import {findTrustProblem} from '../../operations/recreate/recovery.js'
+import type {ApiCommand} from '../base/api.js'
 import {readDefinitionsText, writeDefinitionsText} from '../flags/definition_files.js'
 import {trustJournalFlag} from '../flags/trust_journal.js'
-import type {ApiCommand} from './api.js'
 import {PlanProgress} from './plan_progress.js'
 
 /** The flags of all commands that apply a plan. */

@@ -6,6 +6,7 @@ import type {Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import {readSecrets} from '../../output/prompt.js'
+import {secret} from '../parser/redact_argv.js'
 import {
   assertUsable,
   decrypt,
@@ -14,8 +15,7 @@ import {
   encrypt,
   isCipher,
   isHash,
-} from '../flags/ciphers.js'
-import {secret} from '../parser/redact_argv.js'
+} from './ciphers.js'
 
 export const encryptionFlags = {
   cipher: Flags.string({

@@ -25,7 +25,7 @@ import {fromJson} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 
-import type {ApiCommand} from './api.js'
+import type {ApiCommand} from '../base/api.js'
 
 interface AbortOptions {
   selection: Selection

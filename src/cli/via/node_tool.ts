@@ -2,7 +2,7 @@ import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError} from '../../lib/errors.js'
 import type {Io} from '../../output/io.js'
-import type {ViaCall} from '../via/call.js'
+import type {ViaCall} from './call.js'
 
 /** Hands a command over to the node's CLI tool (--via) when the management API lacks a feature or is unreachable. */
 export class NodeFallback {

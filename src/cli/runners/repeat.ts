@@ -2,11 +2,11 @@ import {clock} from '../../lib/clock.js'
 import {isDataError, isTransient, ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {Capture} from '../../output/capture.js'
+import {CheckCommand} from '../base/check.js'
+import {ListCommand} from '../base/list.js'
+import type {Connection} from '../connection/connection.js'
 import {createCommand, type Scope} from '../oclif/scope.js'
 import type {LoadedCommand} from '../parser/manifest.js'
-import {CheckCommand} from './check.js'
-import type {Connection} from './connection.js'
-import {ListCommand} from './list.js'
 
 const retryIntervalMs = 500
 

@@ -2,8 +2,8 @@ import type {Command} from '@oclif/core/command'
 
 import {qualifyNodeName} from '../../config/node_name.js'
 import {type Row, type Term, Tuple, termMap} from '../../lib/erlang/term.js'
+import type {BaseCommand} from '../base/base.js'
 import {lastValue} from '../parser/invocation.js'
-import type {BaseCommand} from './base.js'
 
 type AnyCommand = BaseCommand<typeof Command>
 
