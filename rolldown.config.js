@@ -3,10 +3,9 @@ import {join} from 'node:path'
 
 import {defineConfig} from 'rolldown'
 
-/** oclif derives the name of a command from the path of its file. */
-const commands = readdirSync(join(import.meta.dirname, 'src/commands'), {recursive: true, encoding: 'utf8'})
-  .filter((file) => file.endsWith('.ts'))
-  .map((file) => `commands/${file.replaceAll('\\', '/').slice(0, -'.ts'.length)}`)
+/** oclif loads commands and hooks by the paths of their files. */
+const entries = readdirSync(join(import.meta.dirname, 'src'), {recursive: true, encoding: 'utf8'})
+  .flatMap((file) => /^(?:commands|hooks)\/.*(?=\.ts$)/.exec(file.replaceAll('\\', '/')) ?? [])
   .sort()
 
 /** Bundles the program into `dist`, with the packages that it needs. Each command and each `import()` has a file of its own. */
@@ -15,7 +14,7 @@ export default defineConfig({
   input: {
     main: 'src/main.ts',
     help_class: 'src/cli/help/help_class.ts',
-    ...Object.fromEntries(commands.map((name) => [name, `src/${name}.ts`])),
+    ...Object.fromEntries(entries.map((name) => [name, `src/${name}.ts`])),
   },
   // oclif needs it only to run a plugin from its sources.
   external: ['typescript'],

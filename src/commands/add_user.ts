@@ -52,7 +52,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
   protected override async work() {
     await super.work().catch((error) => {
       if (!(error instanceof UserExists && this.flags['if-not-exists'])) throw error
-      return this.printSkipped('the user exists, and its password was not changed')
+      return this.printer.printSkipped('the user exists, and its password was not changed')
     })
   }
 
@@ -63,14 +63,15 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
     if (mayAvoidPrompt && (await users.exists(this.client, username))) throw new UserExists(username)
     await users.create(this.client, username, await this.#password())
     const hint = formatHint(this.io.stdout.isInteractive ? 'rmqctl' : 'rabbitmqctl')
-    if (this.isObjectFormat) return termMap({message: hint, node: await this.nodeForResult(), status: 'ok'})
-    return this.isQuiet ? undefined : hint
+    if (this.printer.isObjectFormat)
+      return termMap({message: hint, node: await this.node.getNameForResult(), status: 'ok'})
+    return this.printer.isQuiet ? undefined : hint
   }
 
   async #password(): Promise<users.Password> {
     const isHashed = this.flags['pre-hashed-password']
     const prompt = isHashed ? 'Hashed and salted password: ' : 'Password: '
-    const password = this.args.password ?? (await readPassword(this.context, prompt, this.isQuiet))
+    const password = this.args.password ?? (await readPassword(this.context, prompt, this.printer.isQuiet))
     if (password === undefined) throw missingPasswordError('dataError')
     if (!isHashed) return {password}
     if (!isBase64(password)) throw ToolError.block(invalidHashMessage, 'dataError')

@@ -65,7 +65,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
 
   get #loadOptions() {
     const {vhost, override: overrides} = this.flags
-    const access = toAccessOptions(this.flags, this.context, this.settings)
+    const access = toAccessOptions(this.flags, this.context, this.connection.settings)
     return {context: this.context, access, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
   }
 

@@ -31,7 +31,7 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
 
   protected override async perform() {
     const {username} = this.args
-    const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
+    const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.printer.isQuiet))
     if (password === undefined) throw missingPasswordError('software')
     if (await users.verifyPassword(this.client, username, password)) return 'Success'
     const reason = password === '' ? blankPasswordReason : '- invalid credentials'

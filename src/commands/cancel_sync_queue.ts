@@ -20,6 +20,6 @@ export default class CancelSyncQueue extends ActionCommand<typeof CancelSyncQueu
 
   protected override async perform() {
     if (await mirrors.cancel(this.client, this.flags.vhost, this.args.queue)) return undefined
-    return this.withNode(atom('not_syncing'))
+    return this.node.wrapResult(atom('not_syncing'))
   }
 }

@@ -26,9 +26,9 @@ export default class ChangePassword extends ActionCommand<typeof ChangePassword>
   }
 
   protected override async perform() {
-    const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
+    const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.printer.isQuiet))
     if (password === undefined) throw missingPasswordError('software')
-    await this.prefetchNode()
+    await this.node.prefetch()
     await users.setPassword(this.client, this.args.username, {password})
   }
 }

@@ -25,6 +25,6 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
     const names = used.map(({name}) => name).sort(compareBytes)
     const message = 'Cluster reported deprecated features in use'
     const object = {result: 'error', deprecated_features: atoms(names), message}
-    return {passed: false, message: (this.isNagios ? [`${message}:`, ...names] : names).join('\n'), object}
+    return {passed: false, message: (this.printer.isNagios ? [`${message}:`, ...names] : names).join('\n'), object}
   }
 }

@@ -71,7 +71,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     if (!found) return fail(`there is no queue ${subject}.`)
     const outage = (await listUnavailable(client, vhost)).find((each) => each.name === name)
     const queue = outage ? withOutageState(outage) : found
-    if (this.isNagios) {
+    if (this.printer.isNagios) {
       const totals = outage ? undefined : await queues.findWithCounts(client, vhost, name)
       this.metrics.push(...toQueueMetrics(queue, totals, warning, critical))
     }

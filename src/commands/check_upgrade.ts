@@ -92,7 +92,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     const blockerCount = findings.filter(isError).length
     const text = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
     const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : ''
-    await this.printResultAs({
+    await this.printer.printResult({
       text: `${formatHeading(cluster, upgrade)}\n\n${text}${conclusion}${this.#formatFullPathAdvice(from)}`,
       object: fromJson({cluster, from, to, path: upgrade.path ?? null, findings: findings.map(findingToJson)}),
       rows: findings.map((finding) => Object.entries(toFindingRow(finding))),

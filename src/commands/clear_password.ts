@@ -20,7 +20,7 @@ export default class ClearPassword extends ActionCommand<typeof ClearPassword> {
   }
 
   protected override async perform() {
-    await this.prefetchNode()
+    await this.node.prefetch()
     await users.setPassword(this.client, this.args.username, {password_hash: ''})
   }
 }

@@ -38,7 +38,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
 
   protected override async prepare() {
     await super.prepare()
-    if (this.flags.global) await this.selectNode()
+    if (this.flags.global) this.flags.node = await this.node.getName()
   }
 
   protected override banner() {
@@ -58,6 +58,6 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
     const user = await session.whoami(this.client).catch(() => undefined)
     if (user && !session.canMonitor(user))
       this.io.warn(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
-    return this.withNode(`Closed ${selected.length} connections`)
+    return this.node.wrapResult(`Closed ${selected.length} connections`)
   }
 }

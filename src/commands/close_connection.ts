@@ -77,7 +77,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
       await connections.close(this.client, decodeConnectionName(name), reason)
     } catch (error) {
       if (!(error instanceof ConnectionNotFound)) throw error
-      if (pidPattern.test(name)) await this.preferVia('does not accept process IDs')
+      if (pidPattern.test(name)) await this.via.prefer('does not accept process IDs')
       const resolvedName = fullNamePattern.test(name) ? undefined : await this.#findByClient()
       if (resolvedName === undefined) throw error
       await connections.close(this.client, resolvedName, reason)

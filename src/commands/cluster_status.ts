@@ -26,7 +26,7 @@ export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
 
   protected override async work() {
     const report = new ClusterReport(await cluster.getStatus(this.client))
-    if (report.unreported.length > 0) await this.preferVia(describeUnreported(report))
+    if (report.unreported.length > 0) await this.via.prefer(describeUnreported(report))
     await printReport(this, report)
   }
 }

@@ -71,7 +71,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
 
   protected override async perform() {
     const {vhost, force} = this.flags
-    if (force) await this.preferVia('cannot force a deletion')
+    if (force) await this.via.prefer('cannot force a deletion')
     try {
       const ready = await queues.countReady(this.client, vhost, this.args.queue_name)
       await this.#removeNamed()

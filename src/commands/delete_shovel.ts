@@ -31,7 +31,7 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
 
   protected override async work() {
     const {vhost, force} = this.flags
-    if (force) await this.preferVia('cannot force a deletion')
+    if (force) await this.via.prefer('cannot force a deletion')
     try {
       await shovels.remove(this.client, vhost, this.args.name)
     } catch (error) {
@@ -39,7 +39,7 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
         this.io.alert('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
       const mentionsParameter = await nodeSupports(this.client, 'cliDeletesShovelParameter')
-      const message = formatShovelNotFound(await this.node(), vhost, mentionsParameter)
+      const message = formatShovelNotFound(await this.node.getName(), vhost, mentionsParameter)
       throw new NoSuchObject(message, 'unavailable', {layout: 'block'})
     }
   }

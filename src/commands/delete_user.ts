@@ -40,7 +40,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
 
   /** From 3.13 on, deleting an unknown user is not an error. */
   protected override async perform() {
-    await this.prefetchNode()
+    await this.node.prefetch()
     try {
       await users.remove(this.client, this.args.username)
     } catch (error) {

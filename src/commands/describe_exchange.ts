@@ -44,7 +44,7 @@ export default class DescribeExchange extends ApiCommand<typeof DescribeExchange
     const isAnyMessage = routingKey === undefined && header === undefined
     const messages = isAnyMessage ? {} : {routingKey, headers: await parsePairs('header', header)}
     const description = await describeExchange(this.client, vhost, this.args.exchange, messages)
-    await this.printResultAs({
+    await this.printer.printResult({
       text: formatExchangeDescription(description, this.io.options.isAscii),
       object: fromJson(exchangeDescriptionToJson(description)),
       rows: description.queues.map(({name, routed, outage = ''}) => Object.entries({queue: name, routed, outage})),

@@ -39,7 +39,7 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
     const connectionArgs = toConnectionArgs(this.invocation.options)
     const report = {...description, findings: prependCommandFlags(description.findings, connectionArgs)}
     const object = queueDescriptionToJson(report)
-    await this.printResultAs({
+    await this.printer.printResult({
       text: formatQueueDescription(report, {...createFindingStyle(this.io.stdout, true), bold: bold(this.io.stdout)}),
       object: fromJson(object),
       rows: [Object.entries(object).map(([name, value]) => [name, fromJson(value)])],

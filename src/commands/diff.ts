@@ -69,7 +69,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
       vhost: explicitVhost,
       defaultVhost: flags.vhost,
       overrides: flags.override,
-      access: toAccessOptions(flags, this.context, this.settings),
+      access: toAccessOptions(flags, this.context, this.connection.settings),
     }
     if (flags.from === undefined) return Comparison.fromFiles(client, files, options, toScopeOptions(flags))
     const settings = await resolveCluster(flags.from, {...flags, vhost: undefined, node: undefined}, this.context)
@@ -97,8 +97,8 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const isForApply = flags.from === undefined && hasWrites(plan)
     const requiredFlags = isForApply ? listRequiredFlags(plan) : []
     const failure = isForApply && (await predictFailure(client, plan, this.io.redactor))
-    await this.printResultAs(renderPlan(this.io.stdout, comparison, requiredFlags, this.isQuiet))
-    if (plan.isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
+    await this.printer.printResult(renderPlan(this.io.stdout, comparison, requiredFlags, this.printer.isQuiet))
+    if (plan.isPrunable && this.io.stdout.isInteractive && !this.printer.isQuiet)
       this.io.warn('Note: add --prune to show objects that exist only on the broker.')
     if (failure) throw new ToolError(`apply would fail: ${plan.failure}`, failure.exit)
     if (flags['exit-code'] && hasWrites(plan)) throw ToolError.bare('', 'differs')

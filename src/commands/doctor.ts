@@ -73,10 +73,10 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     // An unreachable URL may belong to a node that is down, which the other nodes can tell.
     const targets = settings.targets.filter((target) => !failures.some(({endpoint}) => endpoint === toEndpoint(target)))
     const report = targets.length > 0 ? await this.#checkCluster({...settings, targets}) : undefined
-    if (this.isNagios) return finishCheck(this.io, toDoctorStatus(checks, report))
+    if (this.printer.isNagios) return finishCheck(this.io, toDoctorStatus(checks, report))
     const {findings = [], hidden = []} = report ?? {}
     const results = checks.map(({isAccessDenied: _, ...result}) => result)
-    await this.printResultAs({
+    await this.printer.printResult({
       text:
         describeChecks(this.io.stdout, checks, this.flags.verbose) + this.#describe(findings, failures.length === 0),
       object: fromJson({checks: results, findings: findings.map(findingToJson), hidden}),

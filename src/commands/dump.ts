@@ -50,7 +50,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const {file = '-'} = this.args
     const vhostName = this.explicitVhost
     if (vhostName !== undefined && !(await vhosts.exists(this.client, vhostName))) throw new VhostNotFound(vhostName)
-    const isJson = this.formatterName === 'json' || /\.json$/i.test(file)
+    const isJson = this.printer.formatterName === 'json' || /\.json$/i.test(file)
     const {definitions, omitted, variables} = await dump(this.client, vhostName)
     warnOfUnwritable(this.client, definitions)
     const text = await serializeDefinitions(definitions, isJson)

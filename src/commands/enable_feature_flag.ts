@@ -46,7 +46,7 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
       await (name === 'all' ? this.#enableAll() : features.enableFlag(this.client, name, hasOptedIn))
     } catch (error) {
       if (!(error instanceof FeatureFlagUnsupported)) throw error
-      throw ToolError.block(`This feature flag is not supported by node ${await this.node()}`, 'usage')
+      throw ToolError.block(`This feature flag is not supported by node ${await this.node.getName()}`, 'usage')
     }
   }
 

@@ -19,8 +19,8 @@ export default class Environment extends ApiCommand<typeof Environment> {
   }
 
   protected override async work() {
-    await this.assertServingNode('the application environment')
+    await this.node.assertServing('the application environment')
     const term = parseTerm(await environment.getText(this.client))
-    await this.printValue(this.isObjectFormat ? charlistsToBinaries(term) : term)
+    await this.printer.printValue(this.printer.isObjectFormat ? charlistsToBinaries(term) : term)
   }
 }

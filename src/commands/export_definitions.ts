@@ -48,7 +48,7 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
     const {file_path: path} = this.args
     const exported = await definitions.exportAll(this.client, this.explicitVhost)
     const text = await definitions.serializeExport(this.client, exported)
-    if (path === '-') this.io.print((await this.formatValue(text)).trimEnd())
+    if (path === '-') this.io.print((await this.printer.format(text)).trimEnd())
     else await writeDefinitionsText(this.context, path, text)
   }
 }

@@ -5,7 +5,6 @@ import {formatPermissionNote, toFederationLinkRecord, toLinkRows} from '../cli/v
 import * as federation from '../client/api/federation.js'
 import * as session from '../client/api/session.js'
 import {compareBytes} from '../lib/byte_order.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 export default class FederationStatus extends ApiCommand<typeof FederationStatus> {
   static override summary = 'List the federation links of a node'
@@ -24,11 +23,6 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
   static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override actsOnNode = true
-
-  /** A terminal shows a table. */
-  override get formatterName(): FormatterName {
-    return this.flags.formatter === undefined && this.io.stdout.isInteractive ? 'aligned' : super.formatterName
-  }
 
   get #subject() {
     const {node, 'only-down': onlyDown} = this.flags
@@ -51,7 +45,8 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) this.io.warn(formatPermissionNote(user.name, 'links'))
-    await this.printRows(toLinkRows(links.map(toFederationLinkRecord), this.formatterName))
+    if (this.io.stdout.isInteractive) this.printer.defaultFormatter = 'aligned'
+    await this.printer.printRows(toLinkRows(links.map(toFederationLinkRecord), this.printer.formatterName))
   }
 }
 

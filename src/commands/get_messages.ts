@@ -71,8 +71,8 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     if (remove || reject) assertUnbuffered(this.io)
     const path = this.flags['output-file']
     if (path === '' || path === '-') throw new UsageError('--output-file requires a file name')
-    const conflicts = ['raw', 'truncate', ...(this.formatterName === 'json_stream' ? [] : ['formatter'])]
-    const conflict = conflicts.find((name) => this.hasFlag(name))
+    const conflicts = ['raw', 'truncate', ...(this.printer.formatterName === 'json_stream' ? [] : ['formatter'])]
+    const conflict = conflicts.find((name) => this.invocation.options.has(name))
     if (path && conflict) throw new UsageError(`--output-file writes whole messages as JSON: omit --${conflict}`)
     if (path) BackupFile.assertCreatable(path)
   }
@@ -93,9 +93,9 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       throw error
     }
     this.#file.close()
-    if (this.isQuiet) return
+    if (this.printer.isQuiet) return
     const {count, remainingCount} = this.#file
-    if (!this.hasFlag('formatter')) this.io.log(`Wrote ${pluralize(count, 'message')} to ${path}.`)
+    if (!this.invocation.options.has('formatter')) this.io.log(`Wrote ${pluralize(count, 'message')} to ${path}.`)
     if (remainingCount && count >= this.flags.count)
       this.warn(
         `the file omits ${pluralize(remainingCount, 'more message')} in the queue, because --count is ${this.flags.count}.`,
@@ -157,8 +157,8 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), concatPayloads(received)]))
     else if (this.#isText && received.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
     else if (this.#isText) this.io.print(separator + received.map(formatMessage).join('\n'))
-    else if (this.isObjectFormat) await this.printValue(fromJson(received))
-    else await this.printRows(received.map(toMessageRow))
+    else if (this.printer.isObjectFormat) await this.printer.printValue(fromJson(received))
+    else await this.printer.printRows(received.map(toMessageRow))
     this.#printedCount += received.length
     // Column names are printed once.
     this.flags = {...this.flags, 'table-headers': false}
@@ -171,7 +171,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   /** Removes messages, each of them after it was printed. */
   async #drain(queue: queues.Queue, ackMode: 'remove' | 'reject', peek: Peek): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
-    const format = this.#file ? 'json_stream' : raw || this.#isText ? 'text' : this.formatterName
+    const format = this.#file ? 'json_stream' : raw || this.#isText ? 'text' : this.printer.formatterName
     await backUpMessages(this.client, this.context, {
       vhost,
       name: this.args.queue,
@@ -184,6 +184,6 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       file: this.#file,
       print: (received) => this.#printMessages(received),
     })
-    if (this.#printedCount === 0 && (this.isObjectFormat || this.#isText)) await this.#printMessages([])
+    if (this.#printedCount === 0 && (this.printer.isObjectFormat || this.#isText)) await this.#printMessages([])
   }
 }

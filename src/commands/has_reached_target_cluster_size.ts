@@ -16,7 +16,7 @@ export default class HasReachedTargetClusterSize extends CheckCommand<typeof Has
   }
 
   protected override async probe() {
-    await this.assertServingNode('the target cluster size')
+    await this.node.assertServing('the target cluster size')
     const {node} = this.flags
     const {passed, online, target} = await health.checkClusterSize(this.client)
     if (passed) return {passed, message: `Target cluster size has been reached on node ${node}`}

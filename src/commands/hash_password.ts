@@ -50,11 +50,12 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   }
 
   protected override async work() {
-    const password = this.args.cleartext_password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
+    const password =
+      this.args.cleartext_password ?? (await readPassword(this.context, 'Password: ', this.printer.isQuiet))
     if (password === undefined) throw ToolError.block('not_enough_args', 'unavailable')
     const salt = randomBytes(4)
     const algorithm = algorithms.get(this.flags['hashing-algorithm'].toLowerCase()) ?? 'sha256'
     const hash = createHash(algorithm).update(salt).update(password).digest()
-    await this.printValue(Buffer.concat([salt, hash]).toString('base64'))
+    await this.printer.printValue(Buffer.concat([salt, hash]).toString('base64'))
   }
 }

@@ -70,14 +70,17 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     this.#size = Object.values(selected).flat().length
     const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.isAlreadyImported(this.client, selected))
     // The import may change the caller's password, so what the output needs is requested before it.
-    await this.prefetchNode()
-    const message = isUnchanged || this.isObjectFormat || this.isQuiet ? undefined : await this.#formatSuccessMessage()
+    await this.node.prefetch()
+    const message =
+      isUnchanged || this.printer.isObjectFormat || this.printer.isQuiet
+        ? undefined
+        : await this.#formatSuccessMessage()
     if (isUnchanged)
       this.io.warn('Note: nothing was imported, because the broker already has all of these definitions.')
     else await definitions.importAll(this.client, selected)
-    if (this.isObjectFormat)
-      this.io.print((await this.formatValue(termMap({node: await this.node(), result: 'ok'}))).trimEnd())
-    else if (message) await this.printValue(message)
+    if (this.printer.isObjectFormat)
+      this.io.print((await this.printer.format(termMap({node: await this.node.getName(), result: 'ok'}))).trimEnd())
+    else if (message) await this.printer.printValue(message)
   }
 
   #selectDefinitions(all: JsonObject): JsonObject {

@@ -33,7 +33,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
   }
 
   protected override banner() {
-    return this.isAllVhosts ? super.banner() : `Listing bindings for vhost ${this.flags.vhost}...`
+    return this.query.isAllVhosts ? super.banner() : `Listing bindings for vhost ${this.flags.vhost}...`
   }
 
   protected override items(requiredFields: string[]) {

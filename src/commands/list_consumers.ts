@@ -3,6 +3,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {consumerColumns} from '../cli/views/consumers.js'
 import {withClientNames} from '../client/api/connections.js'
 import * as consumers from '../client/api/consumers.js'
+import {groupBy} from '../lib/collections.js'
 import {type Row, rowToTerm} from '../lib/erlang/term.js'
 
 type Consumer = consumers.Consumer
@@ -25,14 +26,12 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   static override interactiveColumns = 'queue_name consumer_tag active client_address user_provided_name'.split(' ')
   static override key = ['queue.name', 'consumer_tag', 'channel_details.name']
 
-  readonly #byQueue = new Map<string, Row[]>()
-
   protected override listing() {
     return {subject: 'consumers', vhost: this.flags.vhost}
   }
 
   protected override banner() {
-    return this.isAllVhosts ? super.banner() : `Listing consumers in vhost ${this.flags.vhost} ...`
+    return this.query.isAllVhosts ? super.banner() : `Listing consumers in vhost ${this.flags.vhost} ...`
   }
 
   protected override async items(fields: string[]) {
@@ -45,19 +44,16 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   /** rabbitmqctl always prints the columns in this order, whatever order is requested. */
   protected override row(names: readonly string[], item: Consumer) {
     const ordered = Object.keys(consumerColumns).filter((name) => names.includes(name))
-    const row = super.row(ordered, item)
-    const group = this.#byQueue.get(item.queue.name) ?? []
-    group.push(row)
-    this.#byQueue.set(item.queue.name, group)
-    return row
+    return super.row(ordered, item)
   }
 
   /** rabbitmqctl streams one list of consumers per queue, which is visible with the erlang and string formatters. */
-  override async printRows(rows: Iterable<Row>) {
-    const all = [...rows]
-    const terms = [...this.#byQueue.values()].map((group) => group.map(rowToTerm))
-    if (this.formatterName === 'erlang') await this.printValue(terms)
-    else if (this.formatterName === 'string') for (const term of terms) await this.printValue(term)
-    else await super.printRows(all)
+  protected override async printItems(items: readonly Consumer[], rowOf: (item: Consumer) => Row) {
+    const {printer} = this
+    if (printer.formatterName !== 'erlang' && printer.formatterName !== 'string') return super.printItems(items, rowOf)
+    const groups = [...groupBy(items, ({queue}) => queue.name).values()]
+    const terms = groups.map((group) => group.map(rowOf).map(rowToTerm))
+    if (printer.formatterName === 'erlang') await printer.printValue(terms)
+    else for (const term of terms) await printer.printValue(term)
   }
 }

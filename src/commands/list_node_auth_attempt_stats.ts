@@ -31,10 +31,10 @@ export default class ListNodeAuthAttemptStats extends ApiCommand<typeof ListNode
     const all = await attempts.list(this.client, node, isBySource)
     const names = isBySource ? Object.keys(columns) : [...counts]
     const rows = all.map((each) => toRow(columns, names, each))
-    if (this.isObjectFormat) {
+    if (this.printer.isObjectFormat) {
       const maps = rows.map((row) => new TermMap(row))
-      await this.printValue(termMap({result: 'ok', node, attempts: maps}))
-    } else if (rows.length > 0) await this.printRows(rows)
-    else await this.printValue(`Node ${node} reported no authentication attempt stats`)
+      await this.printer.printValue(termMap({result: 'ok', node, attempts: maps}))
+    } else if (rows.length > 0) await this.printer.printRows(rows)
+    else await this.printer.printValue(`Node ${node} reported no authentication attempt stats`)
   }
 }

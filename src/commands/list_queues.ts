@@ -48,7 +48,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     const warning = describeUnknownCounts(listed, this.flags.vhost)
     const hasCounts = requiredFields.some((field) => /^(message|consumer|memory)/.test(field))
     if (warning && hasCounts && !requiredFields.includes('state')) this.warn(warning)
-    if (requiredFields.includes('effective_policy_definition') && !this.isObjectFormat)
+    if (requiredFields.includes('effective_policy_definition') && !this.printer.isObjectFormat)
       this.#printsEmptyPolicyAsList = await nodeSupports(this.client, 'cliEmptyPolicyList')
     return queues.withLeaders(this.client, listed, requiredFields)
   }
@@ -58,14 +58,14 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     let row = super.row(names, queue)
     // No other column is a map.
     if (this.#printsEmptyPolicyAsList) row = row.map(([name, value]) => [name, value instanceof TermMap ? [] : value])
-    if (isAvailable(queue) || this.formatterName !== 'aligned' || names.includes('state')) return row
+    if (isAvailable(queue) || this.printer.formatterName !== 'aligned' || names.includes('state')) return row
     return row.map(([name, value]) => [name, /^(messages|consumers)/.test(name) ? queue.state : value])
   }
 
   async #listFiltered(requiredFields: string[]) {
     const {online, offline, local, vhost} = this.flags
     if (local) {
-      const node = await this.node()
+      const node = await this.node.getName()
       const all = await queues.list(this.client, vhost, [...requiredFields, 'node', 'leader'])
       return all.filter((queue) => (queue.leader ?? queue.node) === node)
     }

@@ -53,8 +53,8 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   }
 
   protected override async printItems(items: readonly Consumer[], rowOf: (item: Consumer) => Row) {
-    const terms = groupTermsByConnection(items, rowOf, this.formatterName)
+    const terms = groupTermsByConnection(items, rowOf, this.printer.formatterName)
     if (!terms) return super.printItems(items, rowOf)
-    for (const term of terms) await this.printValue(term)
+    for (const term of terms) await this.printer.printValue(term)
   }
 }

@@ -60,8 +60,8 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   }
 
   protected override async printItems(items: readonly Publisher[], rowOf: (item: Publisher) => Row) {
-    const terms = groupTermsByConnection(items, rowOf, this.formatterName)
+    const terms = groupTermsByConnection(items, rowOf, this.printer.formatterName)
     if (!terms) return super.printItems(items, rowOf)
-    for (const term of terms) await this.printValue(term)
+    for (const term of terms) await this.printer.printValue(term)
   }
 }

@@ -37,7 +37,7 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
 
   protected override async work() {
     if (this.flags.global) return super.work()
-    await this.printValue(await stringify(await limits.getForUser(this.client, this.flags.user)))
+    await this.printer.printValue(await stringify(await limits.getForUser(this.client, this.flags.user)))
   }
 
   protected override async items() {

@@ -30,9 +30,9 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   }
 
   protected override async work() {
-    if (this.flags.global || this.isAllVhosts) return super.work()
+    if (this.flags.global || this.query.isAllVhosts) return super.work()
     const vhostLimits = await limits.getForVhost(this.client, this.flags.vhost)
-    await this.printValue(vhostLimits ? await this.withNode(await stringify(vhostLimits)) : [])
+    await this.printer.printValue(vhostLimits ? await this.node.wrapResult(await stringify(vhostLimits)) : [])
   }
 
   protected override itemsInAllVhosts() {

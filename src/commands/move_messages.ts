@@ -72,7 +72,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     await finishEarlierMoves(this.client, source, toVhost)
     const total = Math.min(await fetchMovableCount(this.client, source), count)
     const destinationRef = {vhost: toVhost, name: to}
-    return withCancellation(this.context, this.settings, async (client, cancellation) => {
+    return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const open = toExchange ? openExchangeDestination : openQueueDestination
       const destination = await open(client, destinationRef, source, total, isLossAllowed)
       const result = await withRouteCleanup(destination.route, () =>

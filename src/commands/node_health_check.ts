@@ -41,9 +41,9 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
   protected override async work() {
     const {node = ''} = this.flags
     if (!this.#isNoOp) {
-      const reason = await health.checkNode(this.client, this.settings.node?.name)
+      const reason = await health.checkNode(this.client, this.connection.settings.node?.name)
       if (reason !== undefined) throw ToolError.block(`Error: health check failed. Message: ${reason}`, 'software')
-      await this.printValue('Health check passed')
-    } else if (this.isObjectFormat) await this.printValue(termMap({node, result: 'ok'}))
+      await this.printer.printValue('Health check passed')
+    } else if (this.printer.isObjectFormat) await this.printer.printValue(termMap({node, result: 'ok'}))
   }
 }

@@ -29,15 +29,15 @@ export default class Ping extends ApiCommand<typeof Ping> {
   }
 
   protected override async work() {
-    const {node} = this.settings
+    const {node} = this.connection.settings
     if (node) await nodes.assertRunning(this.client, node.name)
     const message = 'Ping succeeded'
-    if (this.isNagios) finishCheck(this.io, {status: 'OK', message})
-    else await this.printValue(message)
+    if (this.printer.isNagios) finishCheck(this.io, {status: 'OK', message})
+    else await this.printer.printValue(message)
   }
 
   override async catch(error: Error) {
-    if (this.isNagios && error instanceof NodeNotRunning)
+    if (this.printer.isNagios && error instanceof NodeNotRunning)
       return finishCheck(this.io, {status: 'CRITICAL', message: `Node ${error.subject} is not running`})
     if (error instanceof AlreadyReported || !isTransient(error)) throw error
     const detail = error instanceof NodeNotRunning ? '' : `\n${error.message}`

@@ -37,14 +37,14 @@ export default class Report extends ApiCommand<typeof Report> {
   }
 
   protected override async work() {
-    await this.preferVia('does not show the command-line arguments and environment variables of the node')
+    await this.via.prefer('does not show the command-line arguments and environment variables of the node')
     const {rabbitmq_version: version} = await overview.get(this.client)
     // The parts need not check the node again.
     const {node} = this.flags
     if (node) this.connection.confirmNode(node)
     // Nor need each of them wait for the statistics.
     await this.client.awaitStatistics()
-    this.connection.settings = {...this.settings, waitsForStatistics: false}
+    this.connection.settings = {...this.connection.settings, waitsForStatistics: false}
     const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(compareBytes)
     const {manifest} = this.invocation
     const nodeParts = filterAvailableParts(this.io, listNodeParts(version), manifest)

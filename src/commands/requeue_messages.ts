@@ -52,13 +52,13 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     const source = await fetchMoveSource(this.client, {vhost, name: this.args.queue}, isLossAllowed)
     await finishEarlierMoves(this.client, source, source.vhost)
     const total = await fetchMovableCount(this.client, source, this.flags.count)
-    await withCancellation(this.context, this.settings, async (client, cancellation) => {
+    await withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const {result, given} = await requeueDeadLetters(client, this.io, source, {
         total,
         signal: cancellation.signal,
         isLossAllowed,
       })
-      if (given) await this.printResultAs(formatRequeueResult(source, given, this.flags.count && total))
+      if (given) await this.printer.printResult(formatRequeueResult(source, given, this.flags.count && total))
       if (given?.get(source.name))
         this.io.warn('The remaining messages did not come from a queue that dead-letters to this one.')
       if (!given && !result.wasDisrupted)

@@ -15,7 +15,7 @@ export default class ResetStatsDb extends ApiCommand<typeof ResetStatsDb> {
 
   protected override async prepare() {
     await super.prepare()
-    if (!this.flags.all) await this.selectNode()
+    if (!this.flags.all) this.flags.node = await this.node.getName()
   }
 
   protected override banner() {
@@ -24,6 +24,6 @@ export default class ResetStatsDb extends ApiCommand<typeof ResetStatsDb> {
 
   protected override async work() {
     if (this.flags.all) await statistics.resetAll(this.client)
-    else await statistics.reset(this.client, await this.node())
+    else await statistics.reset(this.client, await this.node.getName())
   }
 }

@@ -21,6 +21,6 @@ export default class RestartFederationLink extends ApiCommand<typeof RestartFede
   }
 
   protected override async work() {
-    await federation.restart(this.client, await this.node(), this.args.link_id)
+    await federation.restart(this.client, await this.node.getName(), this.args.link_id)
   }
 }

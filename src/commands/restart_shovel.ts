@@ -30,7 +30,7 @@ export default class RestartShovel extends ApiCommand<typeof RestartShovel> {
       await shovels.restart(this.client, vhost, this.args.name)
     } catch (error) {
       if (!(error instanceof ShovelNotFound)) throw error
-      throw ToolError.block(formatShovelNotFound(await this.node(), vhost), 'unavailable')
+      throw ToolError.block(formatShovelNotFound(await this.node.getName(), vhost), 'unavailable')
     }
   }
 }

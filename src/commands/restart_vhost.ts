@@ -28,7 +28,7 @@ export default class RestartVhost extends ApiCommand<typeof RestartVhost> {
     const wasRestarted = await vhosts.start(this.client, vhost, node).catch((error) => {
       throw this.#toStartError(error)
     })
-    await this.printValue(
+    await this.printer.printValue(
       wasRestarted ? `Successfully restarted ${this.#target}` : `Vhost '${vhost}' is already running on node '${node}'`,
     )
   }

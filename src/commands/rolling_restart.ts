@@ -104,7 +104,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
 
   /** The timeout of the settings would limit the whole run, and their node may be the one that is down. */
   protected override async prepare() {
-    const {timeout: _timeout, node: _node, ...settings} = this.settings
+    const {timeout: _timeout, node: _node, ...settings} = this.connection.settings
     this.connection.settings = settings
     await super.prepare()
   }
@@ -129,16 +129,16 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     const result = await new RestartRun(client, plan, this.#options, {
       io,
       signal: context.signal,
-      onStep: (text) => this.isQuiet || io.warn(text),
+      onStep: (text) => this.printer.isQuiet || io.warn(text),
       onRestarted: (node) =>
-        this.#isText ? io.log(formatRestarted(node)) : this.isQuiet || io.warn(formatRestarted(node)),
+        this.#isText ? io.log(formatRestarted(node)) : this.printer.isQuiet || io.warn(formatRestarted(node)),
     }).run()
     stopDeferring()
     await this.#conclude(plan, result)
   }
 
   get #isText(): boolean {
-    return this.formatterName === 'string'
+    return this.printer.formatterName === 'string'
   }
 
   /** @throws NothingChanged (2), after printing the plan, if the restart is not safe */
@@ -164,7 +164,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     }
     const text = `${formatPlan(plan, this.#options)}\n`
     if (!flags.yes && !(this.#isText && io.stdout.isTTY)) io.notify(text)
-    else if (this.#isText && !(flags.yes && this.isQuiet)) io.print(text)
+    else if (this.#isText && !(flags.yes && this.printer.isQuiet)) io.print(text)
     if (!flags.yes && !(await confirm(this.context, 'Restart these nodes?')))
       throw new NothingChanged('the restart was not confirmed.')
   }
@@ -195,7 +195,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     result?: RestartResult,
     text = formatPlan(plan, this.#options),
   ) {
-    return this.printResultAs({
+    return this.printer.printResult({
       text,
       object: fromJson(reportToJson(status, plan, this.#options, result, toConnectionArgs(this.invocation.options))),
       rows: plan.nodes

@@ -26,7 +26,7 @@ export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
   }
 
   protected override async perform() {
-    await this.prefetchNode()
+    await this.node.prefetch()
     await users.setTags(this.client, this.args.username, this.args.tag ?? [])
   }
 }

@@ -34,7 +34,7 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
     const links = listed
       .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
-    await this.printRows(toLinkRows(links.map(toShovelRecord), this.formatterName))
+    await this.printer.printRows(toLinkRows(links.map(toShovelRecord), this.printer.formatterName))
   }
 
   async #warnOfHiddenShovels() {

@@ -48,7 +48,7 @@ export default class Status extends ApiCommand<typeof Status> {
 
   protected override async work() {
     const report = toStatusReport(await status.get(this.client, `${this.flags.node}`), this.flags.unit)
-    if (report.unreported.length > 0) await this.preferVia(describeUnreported(report))
+    if (report.unreported.length > 0) await this.via.prefer(describeUnreported(report))
     await printReport(this, report)
   }
 

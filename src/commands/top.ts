@@ -62,7 +62,7 @@ export default class Top extends ApiCommand<typeof Top> {
 
   async #printFrame(snapshot: TopSnapshot, view: TopViewState) {
     if (this.flags.formatter !== undefined) {
-      return this.printRows(
+      return this.printer.printRows(
         snapshot.queues.map((queue) => [
           ['vhost', queue.vhost],
           ['name', queue.name],

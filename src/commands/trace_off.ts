@@ -19,8 +19,8 @@ export default class TraceOff extends ApiCommand<typeof TraceOff> {
   }
 
   protected override async work() {
-    await this.assertServingNode('tracing', 'switches')
+    await this.node.assertServing('tracing', 'switches')
     await vhosts.update(this.client, this.flags.vhost, {tracing: false})
-    await this.printValue(await this.withNode(`Trace disabled for vhost ${this.flags.vhost}`))
+    await this.printer.printValue(await this.node.wrapResult(`Trace disabled for vhost ${this.flags.vhost}`))
   }
 }

@@ -19,8 +19,8 @@ export default class TraceOn extends ApiCommand<typeof TraceOn> {
   }
 
   protected override async work() {
-    await this.assertServingNode('tracing', 'switches')
+    await this.node.assertServing('tracing', 'switches')
     await vhosts.update(this.client, this.flags.vhost, {tracing: true})
-    await this.printValue(await this.withNode(`Trace enabled for vhost ${this.flags.vhost}`))
+    await this.printer.printValue(await this.node.wrapResult(`Trace enabled for vhost ${this.flags.vhost}`))
   }
 }

@@ -88,7 +88,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     if (exchange === undefined) await assertTraceTargetsExist(this.client, vhost, this.flags)
     const source =
       exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
-    const {timeout, ...settingsWithoutTimeout} = this.settings
+    const {timeout, ...settingsWithoutTimeout} = this.connection.settings
     const client = connect(this.io, settingsWithoutTimeout)
     const prefix = exchange === undefined ? await ensureTracing(client, vhost, enable) : tapPrefix
     const tap = new TapQueue(client, vhost, prefix)

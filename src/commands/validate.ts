@@ -30,6 +30,6 @@ export default class Validate extends BaseCommand<typeof Validate> {
     })
     const {present, absent, notes} = desired
     for (const each of [...notes, ...(await describeMissingDependencies(desired))]) this.io.warn(`Note: ${each}.`)
-    await this.printValue(`The files are valid: ${pluralize(present.size + absent.size, 'object')}.`)
+    await this.printer.printValue(`The files are valid: ${pluralize(present.size + absent.size, 'object')}.`)
   }
 }

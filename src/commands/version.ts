@@ -39,10 +39,10 @@ export default class Version extends ApiCommand<typeof Version> {
 
   async #printVersions(versions: {rmqctl?: string; version?: string}, node?: string) {
     const {rmqctl, version} = versions
-    if (this.formatterName === 'csv') return this.printRows([Object.entries(versions)])
-    if (this.isObjectFormat)
-      return this.printValue(termMap({...(node && {node}), result: 'ok', value: termMap({...versions})}))
+    if (this.printer.formatterName === 'csv') return this.printer.printRows([Object.entries(versions)])
+    if (this.printer.isObjectFormat)
+      return this.printer.printValue(termMap({...(node && {node}), result: 'ok', value: termMap({...versions})}))
     const lines = [rmqctl && `rmqctl ${rmqctl}`, rmqctl && version ? `RabbitMQ ${version}` : version]
-    await this.printValue(lines.filter(Boolean).join('\n'))
+    await this.printer.printValue(lines.filter(Boolean).join('\n'))
   }
 }

@@ -38,7 +38,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
   }
 
   protected override async prepare() {
-    await this.preferVia("cannot watch a process on the node's machine")
+    await this.via.prefer("cannot watch a process on the node's machine")
     await super.prepare()
   }
 
@@ -52,12 +52,13 @@ export default class Wait extends ApiCommand<typeof Wait> {
     if (pidfile !== undefined) this.#report(`Waiting for pid file '${pidfile}' to appear`)
     const pid =
       pidfile === undefined ? await this.#awaitProcess(Number(this.flags.pid)) : await this.#awaitFile(pidfile)
-    const node = await this.node()
+    const node = await this.node.getName()
     if (pid === undefined) this.warn("the node's process was not found on this machine, so only its API was checked.")
     else this.#report(`Waiting for erlang distribution on node '${node}' while OS process '${pid}' is running`)
     this.#report(`Waiting for applications 'rabbit_and_plugins' to start on node '${node}'`)
     this.#report(`Applications 'rabbit_and_plugins' are running on node '${node}'`)
-    if (this.formatterName !== 'string') await this.printRows(this.#messages.map((text) => [['message', text]]))
+    if (this.printer.formatterName !== 'string')
+      await this.printer.printRows(this.#messages.map((text) => [['message', text]]))
   }
 
   /** Returns the PID if the process is local. One that is absent from the start may run on another machine. */
@@ -84,7 +85,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
   /** Like rabbitmqctl, prints the steps despite --silent. */
   #report(message: string): void {
     if (this.flags.quiet) return
-    if (this.formatterName === 'string') this.io.log(message)
+    if (this.printer.formatterName === 'string') this.io.log(message)
     else this.#messages.push(message)
   }
 }

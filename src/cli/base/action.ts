@@ -1,6 +1,6 @@
 import type {Command} from '@oclif/core/command'
-
 import type {Term} from '../../lib/erlang/term.js'
+import {termMap} from '../../lib/erlang/term.js'
 import type {Effect} from '../parser/command_class.js'
 import {ApiCommand} from './api.js'
 
@@ -9,9 +9,19 @@ export abstract class ActionCommand<T extends typeof Command> extends ApiCommand
   static override effect: Effect = 'write'
 
   protected override async work(): Promise<void> {
-    await this.printOutcome((await this.perform()) as Term | undefined)
+    await printOutcome(this, (await this.perform()) as Term | undefined)
   }
 
   /** Makes the change. Returns the result to print, if there is one. */
   protected abstract perform(): Promise<Term | undefined> | Promise<void>
+}
+
+/** Prints the result of a change. Without one, only JSON and YAML report the success. */
+export async function printOutcome(
+  {printer, node}: ApiCommand<typeof Command>,
+  result: Term | undefined,
+): Promise<void> {
+  if (result !== undefined) await printer.printValue(result)
+  else if (printer.isObjectFormat)
+    await printer.printValue(termMap({node: await node.getNameForResult(), result: 'ok'}))
 }

@@ -1,13 +1,10 @@
 import {Command} from '@oclif/core/command'
 import type {InferredArgs, InferredFlags} from '@oclif/core/interfaces'
-import {type Row, type Term, termMap} from '../../lib/erlang/term.js'
 import type {ExitName} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
-import type {AlignedListOptions, FormatOptions} from '../../output/formatters/formatter.js'
-import {type FormatterName, loadFormatter, machineReadableFormatters} from '../../output/formatters/index.js'
+import type {FormatterName} from '../../output/formatters/index.js'
 import type {Io} from '../../output/io.js'
-import {Redactor} from '../../output/redactor.js'
-import {foldText} from '../../output/terminal.js'
+import {Printer} from '../../output/printer.js'
 import {enterScope, type Scope} from '../oclif/scope.js'
 import type {Effect} from '../parser/command_class.js'
 import {
@@ -20,29 +17,15 @@ import {
 import type {CommandInvocation} from '../parser/invocation.js'
 import {isJsonFile} from '../parser/json_source.js'
 import {fromOclifError} from '../parser/oclif_errors.js'
-import {findSecretArg} from '../parser/redact_argv.js'
 import {toParserInput, withAbsentBooleans} from '../parser/values.js'
-import type {ViaCall} from '../via/call.js'
+import {reportDryRun} from '../parser/variables.js'
+import {NodeTool} from '../via/node_tool.js'
 
 export type CommandFlags<T extends typeof Command> = InferredFlags<typeof globalFlags & typeof tableFlags & T['flags']>
 
-/** What serves a command: the management API, the node's CLI tool (--via), or rmqctl alone. */
-export type Route = 'http' | 'via' | 'local'
-
-/** A result in every form that a formatter may need. */
-interface Result {
-  text: string
-  /** By default a table of the rows. */
-  markdown?: string
-  object: Term
-  rows: Row[]
-  /** Whether the values were redacted before rendering, so that nothing must be replaced in the output. */
-  isRedacted?: boolean
-}
-
 /**
- * The base of every command: its arguments and flags, the order of its steps, and its output. Extend it directly for a
- * command that needs no broker.
+ * The base of every command: its arguments and flags, and the order of its steps. Extend it directly for a command that
+ * needs no broker.
  */
 export abstract class BaseCommand<T extends typeof Command> extends Command {
   static override examples: Command.Example[] = ['<%= config.bin %> <%= command.id %>']
@@ -74,14 +57,16 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static supportsNagios = false
   static defaultFormatter: FormatterName = 'string'
 
+  // `init` sets these.
   protected scope!: Scope
   invocation!: CommandInvocation
   context!: Context
   protected flags!: CommandFlags<T>
   protected args!: InferredArgs<T['args']>
-  /** The flags of the command line alone; `flags` may later hold values of the settings or of the broker. */
-  private commandLineFlags!: CommandFlags<T>
+  printer!: Printer
+  protected via!: NodeTool
 
+  /** Use it instead of oclif's `log`, which would not redact secrets or keep the output of a batch in order. */
   get io(): Io {
     return this.context.io
   }
@@ -95,21 +80,12 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return this.flags['dry-run'] && !this.statics.ignoresDryRun
   }
 
-  /** Whether -q or -s was given. */
-  get isQuiet(): boolean {
-    return this.flags.quiet || this.flags.silent
+  /** Whether the node's CLI tool reads stdin for this command line. By default, it does if a secret is omitted. */
+  protected get toolReadsStdin(): boolean {
+    return Object.entries(this.ctor.args).some(([name, arg]) => 'secret' in arg && this.args[name] === undefined)
   }
 
-  private get showsBanner(): boolean {
-    return !this.isQuiet && !machineReadableFormatters.has(this.flags.formatter?.toLowerCase() ?? '')
-  }
-
-  /** Whether a flag is on the command line. */
-  protected hasFlag(name: string): boolean {
-    return this.invocation.options.has(name)
-  }
-
-  /** Checks the command line, as `start` does too. @throws UsageError */
+  /** Checks the command line, as a run does too. @throws UsageError */
   async checkCommandLine(): Promise<void> {
     await this.init()
     this.validate()
@@ -122,6 +98,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     await this.config.runHook('postrun', {...options, result: await this._run()})
   }
 
+  /** Has oclif parse the command line into `args` and `flags`. @throws UsageError */
   override async init(): Promise<void> {
     this.scope = await enterScope(this)
     const {invocation, context, parent} = this.scope
@@ -129,45 +106,42 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     this.context = context
     // It warns if the command line of the process is deprecated, which is too slow to repeat for each line of a batch.
     if (!parent) await super.init()
-    const definitions = {args: getArgDefinitions(this.ctor, invocation.options), flags: getFlagDefinitions(this.ctor)}
+
+    const {ctor} = this
+    const definitions = {args: getArgDefinitions(ctor, invocation.options), flags: getFlagDefinitions(ctor)}
     const {argv, ...input} = toParserInput(invocation, definitions)
-    const {args, flags} = await this.parse({...input, constraints: this.ctor.constraints ?? []}, argv).catch(
-      (error) => {
-        throw fromOclifError(error)
-      },
-    )
+    const {args, flags} = await this.parse({...input, constraints: ctor.constraints ?? []}, argv).catch((error) => {
+      throw fromOclifError(error)
+    })
     this.args = args as typeof this.args
     this.flags = withAbsentBooleans(flags, definitions.flags) as typeof this.flags
-    this.commandLineFlags = this.flags
-    for (const source of Object.values(args).filter(isJsonFile))
+
+    const argValues = Object.values(args)
+    this.printer = new Printer(this, this.flags, this.statics.defaultFormatter)
+    this.via = new NodeTool(this, {invocation, argValues, flags: this.flags, readsStdin: this.toolReadsStdin})
+    for (const source of argValues.filter(isJsonFile))
       source.text = await (await import('../flags/json_file.js')).readJsonFile(this.io, source.path)
   }
 
-  /** The steps of every command: route, validate, prepare, banner, preflight, work. */
+  /** The steps of every command: validate, prepare, banner, preflight, and then work or, with --dry-run, preview. */
   async run(): Promise<void> {
-    const route = await this.route().catch((error) => {
-      this.validate()
-      throw error
-    })
-    if (route === 'via') return this.runVia()
+    const {printer} = this
     for (const name of Object.keys(ignoredFlags))
       if (this.invocation.options.has(name) && !this.ctor.flags?.[name])
         this.warn(`--${name} does not apply to the HTTP API and is ignored.`)
     this.validate()
     await this.prepare()
-    const banner = this.fullBanner()
-    if (banner !== undefined && this.showsBanner) this.printBanner(banner)
+    const banner = this.banner()
+    if (banner !== undefined && printer.showsBanner) {
+      this.announce(banner)
+      printer.listOptions.emptyText = this.emptyText()
+    }
     await this.preflight()
     if (this.isDryRun) return this.preview()
     await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
   }
 
-  /** Chooses what serves the command. */
-  protected async route(): Promise<Route> {
-    return 'local'
-  }
-
-  /** Checks the values of arguments and flags. The parser has checked their number. @throws UsageError */
+  /** Checks what oclif's settings, such as `required`, `options` and `exclusive`, cannot express. @throws UsageError */
   protected validate(): void {}
 
   /** Fetches what the banner and the work need. */
@@ -178,19 +152,14 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return undefined
   }
 
-  /** The banner as it is printed. Base classes may add to it. */
-  protected fullBanner(): string | undefined {
-    return this.banner()
+  /** Prints the banner. Base classes may change it. */
+  protected announce(banner: string): void {
+    this.printer.printBanner(banner)
   }
 
-  /** What a terminal shows in place of a table without rows. */
-  protected emptyText(): string {
+  /** What a terminal shows below the banner in place of a table without rows. */
+  protected emptyText(): string | undefined {
     return 'Nothing to list.'
-  }
-
-  protected printBanner(banner: string): void {
-    const {stdout} = this.io
-    this.io.log(stdout.isInteractive ? foldText(banner, stdout.columns || undefined) : banner)
   }
 
   /** Checks that the work can be completed, before it or a dry run begins. */
@@ -198,14 +167,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   /** What --dry-run does after the banner. A command that prints a plan overrides it. */
   protected async preview(): Promise<void> {
-    this.reportDryRun()
-  }
-
-  /** rabbitmqctl prints only the banner, which for a change looks like the real run. */
-  private reportDryRun(): void {
-    const {effect, writesFile, isExtension} = this.statics
-    if (this.invocation.tool.isCompatibilityMode) return
-    if (effect === 'write' || writesFile || isExtension) this.io.warn('Dry run: nothing was changed.')
+    reportDryRun(this.io, this.invocation)
   }
 
   protected abstract work(): Promise<void>
@@ -218,98 +180,6 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Describes the progress, such as `3 of 7 lines done`. A terminal shows it if the work takes long. */
   protected progress(): string {
     return ''
-  }
-
-  /** Whether the node's CLI tool reads stdin for this command line. By default, it does if a secret is omitted. */
-  protected get toolReadsStdin(): boolean {
-    return Object.entries(this.ctor.args).some(([name, arg]) => 'secret' in arg && this.args[name] === undefined)
-  }
-
-  /** Runs the command with the node's CLI tool. @throws AlreadyReported if the tool fails */
-  protected async runVia(plannedCall?: ViaCall): Promise<void> {
-    const call = plannedCall ?? (await this.planVia())
-    const {runProgram} = await import('../via/run.js')
-    await runProgram(this.context, call)
-    if (this.isDryRun) this.reportDryRun()
-  }
-
-  /**
-   * Builds the command line for the node's CLI tool.
-   *
-   * @param reason why the management API does not do it, as a clause
-   * @throws ToolError if no setting says how to reach the tool, or if it cannot run the command
-   */
-  protected async planVia(reason = this.statics.viaReason): Promise<ViaCall> {
-    const {planViaCall} = await import('../via/call.js')
-    const secretIndex = findSecretArg(this.ctor.args).index
-    const {context, invocation, commandLineFlags: flags, toolReadsStdin: readsStdin} = this
-    const argValues = Object.values(this.args)
-    return planViaCall(context, {invocation, argValues, flags, secretIndex, readsStdin, reason})
-  }
-
-  get formatterName(): FormatterName {
-    const {defaultFormatter: name} = this.statics
-    if (this.flags.formatter) return this.flags.formatter.toLowerCase() as FormatterName
-    return this.io.stdout.isInteractive && (name === 'table' || name === 'pretty_table') ? 'aligned' : name
-  }
-
-  protected get isNagios(): boolean {
-    return this.flags.formatter?.toLowerCase() === 'nagios'
-  }
-
-  /** Whether the output is one JSON or YAML document, in which results and errors are objects. */
-  get isObjectFormat(): boolean {
-    return this.formatterName === 'json' || this.formatterName === 'yaml'
-  }
-
-  protected get formatOptions(): FormatOptions {
-    return {
-      headers: this.flags['table-headers'] && !this.flags.silent,
-      padToHeader: this.flags['pad-to-header'],
-      terminal: this.io.stdout.isTTY || this.io.hasUntrustedInput,
-      color: this.io.stdout.hasColor,
-      list: this.formatterName === 'aligned' ? this.listOptions : undefined,
-    }
-  }
-
-  protected get listOptions(): AlignedListOptions {
-    const {stdout, options} = this.io
-    const emptyText = this.isQuiet || this.fullBanner() === undefined ? undefined : this.emptyText()
-    const {isAscii} = options
-    return {width: stdout.columns, isAscii, columns: {}, keyFields: [], hasExplicitColumns: false, emptyText}
-  }
-
-  /** A value in the chosen format, redacted, with its newline. */
-  protected async formatValue(term: Term, redactor = this.io.redactor): Promise<string> {
-    return (await loadFormatter(this.formatterName)).formatValue(redactor.term(term), this.formatOptions)
-  }
-
-  async printValue(term: Term): Promise<void> {
-    this.io.printRedacted(await this.formatValue(term))
-  }
-
-  async printRows(rows: Iterable<Row>): Promise<void> {
-    await this.printRedactedRows(this.io.redactor.rows(rows))
-  }
-
-  protected async printRedactedRows(rows: Iterable<Row>): Promise<void> {
-    this.io.printRedacted((await loadFormatter(this.formatterName)).formatRows(rows, this.formatOptions))
-  }
-
-  /** Prints a result in the form that suits the format: human-readable text, one object, or rows. */
-  async printResultAs({text, markdown, object, rows, isRedacted}: Result): Promise<void> {
-    const {io, formatterName: name} = this
-    const redactor = isRedacted ? new Redactor() : io.redactor
-    if (name === 'string' || name === 'aligned') io.printRedacted(redactor.text(text))
-    else if (name === 'markdown' && markdown !== undefined) io.printRedacted(redactor.text(markdown))
-    else if (this.isObjectFormat || name === 'erlang') io.printRedacted(await this.formatValue(object, redactor))
-    else await this.printRedactedRows(redactor.rows(rows))
-  }
-
-  /** Reports that --if-exists or --if-not-exists has skipped the change. @param reason a clause */
-  protected async printSkipped(reason: string): Promise<void> {
-    if (this.isObjectFormat) await this.printValue(termMap({result: 'ok', skipped: reason}))
-    else if (this.showsBanner) this.io.log(`Skipped: ${reason}.`)
   }
 
   /** `main` reports the error. oclif's method would set `process.exitCode`, also for a command that is retried. */

@@ -35,17 +35,17 @@ export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<
 
   protected override async work(): Promise<void> {
     const {passed, isWarning, message, silent = '', object = {result: passed ? 'ok' : 'error'}} = await this.probe()
-    if (this.isNagios) {
+    if (this.printer.isNagios) {
       const status = passed ? (isWarning ? 'WARNING' : 'OK') : 'CRITICAL'
       return finishCheck(this.io, {status, message, metrics: this.metrics})
     }
     const text = this.flags.silent ? silent : message
     if (!passed) {
-      const report = this.isObjectFormat ? (await this.formatValue(termMap(object))).trimEnd() : text
+      const report = this.printer.isObjectFormat ? (await this.printer.format(termMap(object))).trimEnd() : text
       throw ToolError.bare(report, 'unavailable')
     }
-    if (this.isObjectFormat) await this.printValue(termMap(object))
-    else if (text !== '') await this.printValue(text)
+    if (this.printer.isObjectFormat) await this.printer.printValue(termMap(object))
+    else if (text !== '') await this.printer.printValue(text)
   }
 
   /** Runs the check. @throws ToolError if there is no response, which must not count as success */

@@ -19,7 +19,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
 
   /** The configuration file. Set by `prepareEdit`. */
   protected file = ''
-  private assertEditable: ProfileCheck = () => {}
+  #assertEditable: ProfileCheck = () => {}
 
   protected override validate(): void {
     if (this.statics.effect === 'write' && this.flags.profile !== undefined)
@@ -33,15 +33,16 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
 
   /** Without rows, prints an empty list in machine-readable formats, and no output as a table. */
   protected async printTable<R extends object>(rows: readonly R[]): Promise<void> {
-    if (rows.length > 0) await this.printRows(rows.map((row) => Object.entries(row)))
-    else if (this.formatterName !== 'table' && this.formatterName !== 'aligned') await this.printValue([])
+    if (rows.length > 0) await this.printer.printRows(rows.map((row) => Object.entries(row)))
+    else if (this.printer.formatterName !== 'table' && this.printer.formatterName !== 'aligned')
+      await this.printer.printValue([])
   }
 
   /** Finds the file to edit. @param assertEditable is called now, and again while the file is locked */
   protected async prepareEdit(assertEditable: ProfileCheck): Promise<void> {
     const profiles = await this.profiles({mayBeMissing: true})
     this.file = profiles.file
-    this.assertEditable = assertEditable
+    this.#assertEditable = assertEditable
     await assertEditable(profiles)
   }
 
@@ -50,10 +51,10 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
     const {context, file} = this
     const {rewriteFile} = await import('../../config/file/writing.js')
     await rewriteFile(context.shutdown, file, async (text) => {
-      await this.assertEditable(new Profiles(file, await parseToml(text, file), context))
+      await this.#assertEditable(new Profiles(file, await parseToml(text, file), context))
       return edit(text, `The profile ${JSON.stringify(profile)} in ${file}`)
     })
-    if (this.isObjectFormat) await this.printValue(termMap({result: 'ok', profile, file}))
+    if (this.printer.isObjectFormat) await this.printer.printValue(termMap({result: 'ok', profile, file}))
   }
 }
 

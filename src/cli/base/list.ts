@@ -1,18 +1,14 @@
 import * as Args from '@oclif/core/args'
 import type {Command} from '@oclif/core/command'
-import type {InferredFlags} from '@oclif/core/interfaces'
-
-import * as session from '../../client/api/session.js'
-import {selectByteComparator} from '../../lib/byte_order.js'
 import type {Row} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
-import {type Columns, column, getNestedField, parseColumnNames, toRow} from '../../output/columns.js'
+import {type Columns, toRow} from '../../output/columns.js'
 import type {Context} from '../../output/context.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
+import {type ListFlags, ListQuery} from '../lists/list_query.js'
 import type {Effect} from '../parser/command_class.js'
 import {listFlags} from '../parser/flags.js'
-import type {Selection} from '../views/conditions.js'
-import {ApiCommand} from './api.js'
+import {ApiCommand, type ApiFlags} from './api.js'
 
 /** For lists whose columns can be chosen: `name messages` or `name,messages`. */
 export const columnArgs = {column: Args.string({multiple: true, description: 'Columns to print, any of'})}
@@ -51,10 +47,9 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   /** Receives the items instead of printing them, when the list spans several clusters. */
   collect?: (items: R[]) => void
 
-  private requestedColumns: string[] | undefined
-  private printedColumns: string[] = []
-  private hint: string | undefined
-  private selection: Selection | undefined
+  declare protected flags: ApiFlags<T> & ListFlags
+  protected query!: ListQuery
+  #printedColumns: string[] = []
 
   protected override get statics() {
     return this.ctor as typeof ListCommand
@@ -62,37 +57,13 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
 
   override async init(): Promise<void> {
     await super.init()
-    const {match, where} = this.listFlags
-    if (match === undefined && where === undefined) return
-    const {parseSelection} = await import('../views/conditions.js')
-    this.selection = parseSelection({match, where}, this.columns, this.statics.nameColumn)
+    this.query = new ListQuery(this.statics, this.flags, this.collect !== undefined)
   }
 
   protected override validate(): void {
-    if (this.isAllVhosts && this.explicitVhost !== undefined)
+    if (this.query.isAllVhosts && this.explicitVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts are mutually exclusive')
-    const {column: args = []} = this.args as {column?: string[]}
-    this.requestedColumns = args.length > 0 ? parseColumnNames(this.columns, args) : undefined
-    const {sort} = this.listFlags
-    if (sort !== undefined && parseColumnNames(this.columns, [sort]).length !== 1)
-      throw new UsageError('--sort accepts one column')
-  }
-
-  private get listFlags() {
-    return this.flags as unknown as InferredFlags<typeof listFlags>
-  }
-
-  /** Whether --all-vhosts applies, which lists each virtual host in turn. */
-  protected get isAllVhosts(): boolean {
-    return this.listFlags['all-vhosts'] && this.statics.flags?.vhost !== undefined
-  }
-
-  private get columns(): Columns<never> {
-    return {
-      ...(this.collect && {profile: column([], ({profile}: {profile: string}) => profile)}),
-      ...(this.isAllVhosts && {vhost: column([], ({vhost}: {vhost: string}) => vhost)}),
-      ...this.statics.columns,
-    }
+    this.query.parseColumns((this.args as {column?: string[]}).column)
   }
 
   /** Describes the list for the banner, and for the sentence that replaces an empty table. */
@@ -105,175 +76,90 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     if (!listing) return undefined
     const {subject, vhost} = listing
     if (vhost === undefined) return `Listing ${subject} ...`
-    return `Listing ${subject} ${this.isAllVhosts ? 'in all virtual hosts' : `for vhost ${vhost}`} ...`
+    return `Listing ${subject} ${this.query.isAllVhosts ? 'in all virtual hosts' : `for vhost ${vhost}`} ...`
   }
 
-  protected override emptyText(): string {
+  protected override emptyText(): string | undefined {
+    if (this.flags.limit === 0) return undefined
     const listing = this.listing()
     if (!listing) return super.emptyText()
-    const {subject, emptySubject = subject, vhost = this.vhostColumn && this.explicitVhost} = listing
-    const clause = `No ${this.selection ? 'matching ' : ''}${emptySubject}`
+    const {subject, emptySubject = subject, vhost = this.query.vhostFilter} = listing
+    const clause = `No ${this.query.selection ? 'matching ' : ''}${emptySubject}`
     if (vhost === undefined) return `${clause}.`
-    return `${clause} in ${this.isAllVhosts ? 'any virtual host' : `vhost ${vhost}`}.`
-  }
-
-  protected override get listOptions() {
-    const options = super.listOptions
-    return {
-      ...options,
-      columns: this.columns,
-      keyFields: [this.statics.key].flat(),
-      hasExplicitColumns: this.requestedColumns !== undefined,
-      hint: this.hint,
-      emptyText: this.listFlags.limit === 0 ? undefined : options.emptyText,
-    }
+    return `${clause} in ${this.query.isAllVhosts ? 'any virtual host' : `vhost ${vhost}`}.`
   }
 
   /** The columns to print. @param requested the columns on the command line, if any */
   protected async chooseColumns(requested?: string[]): Promise<string[]> {
     const {columns, defaultColumns = Object.keys(columns), interactiveColumns = defaultColumns} = this.statics
-    return requested ?? (this.formatterName === 'aligned' ? interactiveColumns : defaultColumns)
+    return requested ?? (this.printer.formatterName === 'aligned' ? interactiveColumns : defaultColumns)
   }
 
   protected override async work(): Promise<void> {
-    const {printsRowByRow} = this.statics
-    const {columns} = this
-    const chosen = await this.chooseColumns(this.requestedColumns)
-    const names = this.isAllVhosts && !this.requestedColumns ? [...new Set(['vhost', ...chosen])] : chosen
-    this.printedColumns = names
-    const missing = this.describeUnavailable(names)
-    const replaced = names.flatMap((name) => columns[name]?.substituteFor ?? [])
-    const limitation = missing ?? (replaced.length > 0 ? `has no ${replaced[0]}` : undefined)
-    if (limitation && !names.some((name) => columns[name]?.isExtension)) await this.preferVia(limitation)
-    const fields = this.getRequiredFields(names)
-    const items = this.isAllVhosts ? this.itemsInAllVhosts(fields) : this.items(fields)
+    const {query, printer, statics} = this
+    const {columns, requestedColumns, isAllVhosts} = query
+    const chosen = await this.chooseColumns(requestedColumns)
+    const names = isAllVhosts && !requestedColumns ? [...new Set(['vhost', ...chosen])] : chosen
+    const hasExplicitColumns = requestedColumns !== undefined
+    this.#printedColumns = names
+    Object.assign(printer.listOptions, {columns, keyFields: [statics.key].flat(), hasExplicitColumns})
+    const limitation = query.findLimitation(names)
+    if (limitation) await this.via.prefer(limitation)
+
+    const fields = query.getRequiredFields(names)
     // Load the formatter while the request is in flight.
-    setImmediate(() => loadFormatter(this.formatterName))
-    const all = this.sortByKey(this.filterItems(await items))
+    setImmediate(() => loadFormatter(printer.formatterName))
+    const all = query.sortByKey(query.filter(await (isAllVhosts ? this.itemsInAllVhosts(fields) : this.items(fields))))
     if (this.collect) return this.collect(all)
-    const visibleItems = await this.applySortAndLimit(all)
-    const missingVhostMessage = visibleItems.length === 0 ? await this.describeMissingVhost() : undefined
-    if (missingVhostMessage !== undefined) return this.io.warn(...missingVhostMessage.split('\n'))
-    if (visibleItems.length === 0) await this.explainEmptyList(fields)
-    else if (missing) this.io.warn(`Warning: the management API ${missing}; the values are left empty.`)
-    if (visibleItems.length === 0 && !printsRowByRow) await this.printValue([])
-    else await this.printItems(visibleItems, (item) => this.row(names, item))
-  }
 
-  /** The response fields that the list reads. @param names the columns to print */
-  private getRequiredFields(names: readonly string[]): string[] {
-    const {vhostColumn, selection, columns} = this
-    const {sort = ''} = this.listFlags
-    const read = [vhostColumn, selection, ...[sort, ...names].map((name) => columns[name])]
-    return [...new Set([this.statics.key, ...read.map((each) => each?.requiredFields ?? [])].flat())]
-  }
-
-  /** Prints the items of several clusters as one list, in the caller's context. Each item has a `profile` field. */
-  async printMerged(context: Context, items: readonly R[]): Promise<void> {
-    this.context = context
-    const names = [...new Set(['profile', ...this.printedColumns])]
-    const all = await this.applySortAndLimit(items)
-    if (all.length === 0) await this.printValue([])
-    else await this.printItems(all, (item) => this.row(names, item))
-  }
-
-  private async applySortAndLimit(items: readonly R[]): Promise<readonly R[]> {
-    const {sort, reverse, limit} = this.listFlags
-    if (sort === undefined && !reverse && limit === undefined) return items
-    const {sortAndLimit} = await import('../lists/all_vhosts.js')
-    return sortAndLimit(items, sort === undefined ? undefined : this.columns[sort], reverse, limit)
-  }
-
-  protected async itemsInAllVhosts(fields: string[]): Promise<R[]> {
-    const {listInAllVhosts} = await import('../lists/all_vhosts.js')
-    return listInAllVhosts(this.client, this.io, (vhost) => {
-      this.flags.vhost = vhost
-      return this.items(fields)
-    })
-  }
-
-  /** The column that --vhost filters by, if the list spans all virtual hosts. */
-  private get vhostColumn() {
-    const {columns, flags} = this.statics
-    return this.explicitVhost === undefined || flags?.vhost ? undefined : columns.vhost
-  }
-
-  /** Applies --vhost, --match and --where. */
-  private filterItems(items: R[]): R[] {
-    const {vhostColumn, explicitVhost, selection} = this
-    const inVhost = vhostColumn ? items.filter((item) => vhostColumn.read(item as never) === explicitVhost) : items
-    return selection ? inVhost.filter((item) => selection.includes(item)) : inVhost
-  }
-
-  protected async printItems(items: readonly R[], toItemRow: (item: R) => Row): Promise<void> {
-    await this.printRows(mapLazily(items, toItemRow))
+    const items = query.sortAndLimit(all)
+    const unavailable = query.describeUnavailable(names)
+    if (items.length === 0) {
+      const {explainEmptyList} = await import('../lists/empty_list.js')
+      const isPrinted = await explainEmptyList(this, {
+        vhost: statics.flags?.vhost && !isAllVhosts ? this.flags.vhost : undefined,
+        explicitVhost: this.explicitVhost,
+        listIn: async (vhost) => query.filter(await this.#itemsIn(vhost, fields)),
+      })
+      if (!isPrinted) return
+      if (!statics.printsRowByRow) return printer.printValue([])
+    } else if (unavailable) this.warn(`the management API ${unavailable}; the values are left empty.`)
+    await this.printItems(items, (item) => this.row(names, item))
   }
 
   /** Fetches the items. @param fields the response fields that the columns and the sort order read */
   protected abstract items(fields: string[]): Promise<R[]>
 
-  /** The text to sort an item by. */
-  private sortKey(item: R): string {
-    const {key} = this.statics
-    return typeof key === 'string'
-      ? String(getNestedField(key, item) ?? '')
-      : key.map((path) => getNestedField(path, item)).join('\0')
+  protected async itemsInAllVhosts(fields: string[]): Promise<R[]> {
+    const {listInAllVhosts} = await import('../lists/all_vhosts.js')
+    return listInAllVhosts(this.client, this.io, (vhost) => this.#itemsIn(vhost, fields))
   }
 
-  private sortByKey(items: readonly R[]): R[] {
-    const vhostPrefix = (item: R) => (this.isAllVhosts ? `${(item as {vhost?: string}).vhost}\0` : '')
-    const keys = items.map((item) => vhostPrefix(item) + this.statics.toSortKey(this.sortKey(item)))
-    const compare = selectByteComparator(keys)
-    const order = items.map((_, index) => index)
-    order.sort((one, other) => compare(keys[one] as string, keys[other] as string))
-    return order.map((index) => items[index] as R)
+  async #itemsIn(vhost: string, fields: string[]): Promise<R[]> {
+    const {flags} = this
+    this.flags = {...flags, vhost}
+    try {
+      return await this.items(fields)
+    } finally {
+      this.flags = flags
+    }
   }
 
-  protected row(names: readonly string[], item: R) {
-    return toRow(this.columns, names, item as never)
+  protected row(names: readonly string[], item: R): Row {
+    return toRow(this.query.columns, names, item)
   }
 
-  /** Names the columns that the API lacks, as the end of a sentence. */
-  private describeUnavailable(names: string[]): string | undefined {
-    const {columns} = this
-    const empty = names
-      .filter((name) => columns[name]?.nearest)
-      .map((name) => `${name} (nearest: ${columns[name]?.nearest})`)
-    return empty.length > 0 ? `has no ${empty.join(', ')}` : undefined
+  protected async printItems(items: readonly R[], toItemRow: (item: R) => Row): Promise<void> {
+    await this.printer.printRows(mapLazily(items, toItemRow))
   }
 
-  /** On a terminal, reports an unknown virtual host, for which rabbitmqctl prints an empty list. */
-  private async describeMissingVhost(): Promise<string | undefined> {
-    if (this.formatterName !== 'aligned' || this.explicitVhost === undefined) return undefined
-    const vhosts = await import('../../client/api/vhosts.js')
-    if (await vhosts.exists(this.client, this.explicitVhost)) return undefined
-    const error = await vhosts.explainNotFound(this.client, this.explicitVhost)
-    return (await vhosts.withNameSuggestion(this.client, this.explicitVhost, error)).message
-  }
-
-  /** An empty list may be misleading, since the API omits items that the user has no access to. */
-  private async explainEmptyList(fields: string[]): Promise<void> {
-    const isInteractive = this.formatterName === 'aligned' && this.listOptions.emptyText !== undefined
-    this.hint = isInteractive ? await this.findHint(fields) : undefined
-    if (this.hint !== undefined) return
-    const user = await session.whoami(this.client)
-    if (!session.canMonitor(user)) this.io.warn(`Note: the list is limited to objects visible to user '${user.name}'.`)
-  }
-
-  /** Explains an empty list: the user may lack access, or the items may be in another virtual host. */
-  private async findHint(fields: string[]): Promise<string | undefined> {
-    const {flags, client} = this
-    const vhost = this.statics.flags?.vhost && !this.isAllVhosts ? flags.vhost : undefined
-    const {describeMissingAccess} = await import('../../client/api/access.js')
-    const missing = await describeMissingAccess(client, vhost)
-    if (missing !== undefined || vhost === undefined || this.explicitVhost !== undefined) return missing
-    const {hasItemsInOtherVhosts} = await import('../lists/all_vhosts.js')
-    const existsElsewhere = await hasItemsInOtherVhosts(client, vhost, (other) => {
-      this.flags = {...flags, vhost: other}
-      return this.items(fields).then((items) => this.filterItems(items))
-    })
-    this.flags = flags
-    return existsElsewhere ? 'To include other virtual hosts, add --all-vhosts.' : undefined
+  /** Prints the items of several clusters as one list, in the caller's context. Each item has a `profile` field. */
+  async printMerged(context: Context, items: readonly R[]): Promise<void> {
+    this.context = context
+    const names = [...new Set(['profile', ...this.#printedColumns])]
+    const all = this.query.sortAndLimit(items)
+    if (all.length === 0) await this.printer.printValue([])
+    else await this.printItems(all, (item) => this.row(names, item))
   }
 }
 

@@ -20,7 +20,7 @@ import {escapeLineForTerminal} from '../../output/terminal.js'
 import {vhost} from '../parser/flags.js'
 import type {PlanFlags} from '../plans/plan_runner.js'
 import {PlanRunner, planExits} from '../plans/plan_runner.js'
-import {ApiCommand} from './api.js'
+import {ApiCommand, type ApiFlags} from './api.js'
 
 export const clusterFlags = {
   from: Flags.string({helpValue: '<cluster>', summary: 'Old cluster: a profile or a URL'}),
@@ -48,14 +48,11 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   static override guides = ['blue-green-upgrade']
   static override access = 'the administrator tag on both clusters'
 
+  declare protected flags: ApiFlags<T> & InferredFlags<typeof clusterFlags & typeof queueTypeFlag>
   protected old!: OldCluster
   /** The links of the selected virtual hosts when the command started. */
   protected stored!: StoredLinks
   protected readonly planRunner = new PlanRunner(this, {compare: () => this.compare(), getFlags: () => this.planFlags})
-
-  private get migrationFlags() {
-    return this.flags as unknown as InferredFlags<typeof clusterFlags & typeof queueTypeFlag>
-  }
 
   /** The flags that allow destructive changes of definitions. */
   protected get planFlags(): PlanFlags {
@@ -63,20 +60,20 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   protected override validate() {
-    const {from, 'queue-type': type = 'quorum'} = this.migrationFlags
+    const {from, 'queue-type': type = 'quorum'} = this.flags
     if (type !== 'quorum' && type !== 'classic') throw new UsageError('--queue-type must be quorum or classic')
     if (from === undefined) throw new UsageError('--from is required: specify the old cluster')
   }
 
   protected override resolveSettings(): Promise<Settings> {
-    const {to} = this.migrationFlags
+    const {to} = this.flags
     return to === undefined ? super.resolveSettings() : resolveCluster(to, this.flags, this.context)
   }
 
   protected override async prepare() {
     await super.prepare()
     const flags = {...this.flags, vhost: undefined, node: undefined}
-    this.old = await OldCluster.connect(this.context, String(this.migrationFlags.from), flags)
+    this.old = await OldCluster.connect(this.context, String(this.flags.from), flags)
   }
 
   /** What the command's shovels need. By default it starts none. */
@@ -114,7 +111,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   /** Prints the closing sentence, to stderr if stdout is JSON. */
   protected printConclusion(sentence: string): void {
-    if (this.formatterName === 'json') this.io.warn(sentence)
+    if (this.printer.formatterName === 'json') this.io.warn(sentence)
     else this.io.log(escapeLineForTerminal(sentence))
   }
 
@@ -123,7 +120,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
    * and are left unchanged.
    */
   protected async compare() {
-    const {'queue-type': type} = this.migrationFlags
+    const {'queue-type': type} = this.flags
     const target = await fetchMigrationTarget(this.client, type)
     const clusters = {old: this.old.client, new: this.client}
     const {definitions, notes, queues} = await translateDefinitions(clusters, target, this.explicitVhost)

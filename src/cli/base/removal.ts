@@ -1,14 +1,14 @@
 import type {Command} from '@oclif/core/command'
 import type {InferredFlags} from '@oclif/core/interfaces'
-import type {Row, Term} from '../../lib/erlang/term.js'
+import type {Term} from '../../lib/erlang/term.js'
 import type {Columns} from '../../output/columns.js'
-import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
 import type {Effect} from '../parser/command_class.js'
 import type {bulkFlags} from '../parser/flags.js'
 import type {RemovalWording} from '../removal/bulk_removal.js'
 import type {RemovalTargets} from '../removal/revalidate_removal.js'
 import type {Selection} from '../views/conditions.js'
-import {ApiCommand} from './api.js'
+import {printOutcome} from './action.js'
+import {ApiCommand, type ApiFlags} from './api.js'
 
 /**
  * A command that removes one object by name. Outside compatibility mode, it also removes all objects that --match and
@@ -26,8 +26,11 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   static defaultColumns = ['name']
   static wording: RemovalWording
 
+  declare protected flags: ApiFlags<T> & InferredFlags<typeof bulkFlags>
+  /** The conditions of --match and --where; `undefined` if the command line names one object. */
   protected selection: Selection | undefined
 
+  /** Lists and removes the objects of a selection. */
   protected abstract readonly targets: RemovalTargets<R>
 
   /** Removes the object that the command line names. Returns the result to print, if there is one. */
@@ -39,14 +42,14 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
 
   override async init(): Promise<void> {
     await super.init()
-    const {match, where} = this.selectionFlags
+    const {match, where} = this.flags
     if (match === undefined && where === undefined) return
     const {parseSelection} = await import('../views/conditions.js')
-    const {columns, flags} = this.statics
+    const {columns, defaultColumns, flags} = this.statics
     const isNarrowed = this.explicitVhost !== undefined && columns.vhost && !flags?.vhost
     const vhostConditions = isNarrowed ? [`vhost=${this.explicitVhost}`] : []
     const conditions = [...(where ?? []), ...this.impliedConditions(), ...vhostConditions]
-    this.selection = parseSelection({match, where: conditions}, columns, this.nameColumn)
+    this.selection = parseSelection({match, where: conditions}, columns, defaultColumns[0] ?? 'name')
   }
 
   /** The conditions that other flags of the command imply. */
@@ -54,30 +57,13 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
     return []
   }
 
-  private get selectionFlags() {
-    return this.flags as unknown as InferredFlags<typeof bulkFlags>
-  }
-
-  private get nameColumn(): string {
-    return this.statics.defaultColumns[0] ?? 'name'
-  }
-
-  override get formatterName(): FormatterName {
-    return this.selection && !this.flags.formatter ? 'aligned' : super.formatterName
-  }
-
-  protected override get listOptions() {
-    return {...super.listOptions, columns: this.statics.columns, keyFields: [this.nameColumn], hasExplicitColumns: true}
-  }
-
-  protected override fullBanner() {
-    if (!this.selection) return super.fullBanner()
+  protected override announce(banner: string) {
     const where = this.statics.flags?.vhost ? ` in vhost ${this.flags.vhost}` : ''
-    return `Looking for ${this.statics.wording.many}${where} ...`
+    super.announce(this.selection ? `Looking for ${this.statics.wording.many}${where} ...` : banner)
   }
 
   /** Imported lazily, since only a selection needs it. */
-  private async createBulkRemoval(selection: Selection) {
+  async #createBulkRemoval(selection: Selection) {
     const {BulkRemoval} = await import('../removal/bulk_removal.js')
     const {client, flags, statics, targets} = this
     return new BulkRemoval<R>({
@@ -88,18 +74,17 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
       defaultColumns: statics.defaultColumns,
       wording: statics.wording,
       vhost: statics.flags?.vhost ? flags.vhost : undefined,
-      formatTable: async (rows: Row[]) => (await loadFormatter('aligned')).formatRows(rows, this.formatOptions),
-      print: (result) => this.printResultAs(result),
+      printer: this.printer,
     })
   }
 
   protected override async preview(): Promise<void> {
-    if (this.selection) await (await this.createBulkRemoval(this.selection)).list()
+    if (this.selection) await (await this.#createBulkRemoval(this.selection)).list()
     await super.preview()
   }
 
   protected override async work(): Promise<void> {
-    if (!this.selection) return this.printOutcome((await this.perform()) as Term | undefined)
-    await (await this.createBulkRemoval(this.selection)).remove(this.selectionFlags.yes)
+    if (!this.selection) return printOutcome(this, (await this.perform()) as Term | undefined)
+    await (await this.#createBulkRemoval(this.selection)).remove(this.flags.yes)
   }
 }

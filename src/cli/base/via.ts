@@ -1,9 +1,8 @@
 import type {Command} from '@oclif/core/command'
 
-import {UsageError} from '../../lib/errors.js'
 import {parseColumnNames, splitNames} from '../../output/columns.js'
 import type {Effect} from '../parser/command_class.js'
-import {BaseCommand, type Route} from './base.js'
+import {BaseCommand} from './base.js'
 
 /** The columns of a list that only the node's CLI tool can print. @param lines names separated by spaces */
 export const columnNames = (...lines: string[]): Record<string, true> =>
@@ -16,20 +15,16 @@ export abstract class ViaCommand<T extends typeof Command> extends BaseCommand<T
   static override viaReason: string
   static columns: Record<string, true> = {}
 
-  protected override async route(): Promise<Route> {
-    return 'via'
-  }
-
-  protected override async runVia(): Promise<void> {
+  /** The node's CLI tool prints the banner, so the other steps do not apply. */
+  override async run(): Promise<void> {
     this.validate()
-    const {columns} = this.ctor as typeof ViaCommand
-    parseColumnNames(columns, (this.args as {column?: string[]}).column ?? [])
-    await super.runVia()
+    await this.work()
   }
 
-  /** Never called, since `route` always chooses --via. */
   protected override async work(): Promise<void> {
-    throw new UsageError("this command requires the node's CLI tool.")
+    const {columns, viaReason} = this.ctor as typeof ViaCommand
+    parseColumnNames(columns, (this.args as {column?: string[]}).column ?? [])
+    await this.via.run(await this.via.plan(viaReason))
   }
 }
 

@@ -39,7 +39,7 @@ export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T
     } catch (error) {
       throw error instanceof TimedOut && error.limit === 'deadline' ? await this.createWaitError() : error
     }
-    if (this.isObjectFormat) await this.printValue(termMap({node: `${this.flags.node}`, result: 'ok'}))
+    if (this.printer.isObjectFormat) await this.printer.printValue(termMap({node: `${this.flags.node}`, result: 'ok'}))
   }
 
   /**
@@ -49,15 +49,15 @@ export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T
   protected abstract findBlocker(): Promise<string | undefined>
 
   protected async createWaitError(): Promise<ToolError> {
-    if (!this.isObjectFormat) return ToolError.block(this.timeoutMessage, 'unavailable')
+    if (!this.printer.isObjectFormat) return ToolError.block(this.timeoutMessage, 'unavailable')
     const object = termMap({message: this.timeoutMessage, node: `${this.flags.node}`, result: 'error'})
-    return ToolError.bare((await this.formatValue(object)).trimEnd(), 'unavailable')
+    return ToolError.bare((await this.printer.format(object)).trimEnd(), 'unavailable')
   }
 
   /** For a command that waits for other nodes, in a single-node cluster. */
   protected async printDoesNotApply(): Promise<void> {
-    if (this.isObjectFormat)
-      await this.printValue(termMap({message: `${singleNodePrefix} check does not apply`, result: 'ok'}))
-    else if (!this.isQuiet) await this.printValue(`${singleNodePrefix} command does not apply`)
+    if (this.printer.isObjectFormat)
+      await this.printer.printValue(termMap({message: `${singleNodePrefix} check does not apply`, result: 'ok'}))
+    else if (!this.printer.isQuiet) await this.printer.printValue(`${singleNodePrefix} command does not apply`)
   }
 }

@@ -5,6 +5,7 @@ import {parseLiteralTerm} from '../../lib/erlang/parse.js'
 import type {Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
+import type {Printer} from '../../output/printer.js'
 import {readSecrets} from '../../output/prompt.js'
 import {secret} from '../parser/redact_argv.js'
 import {
@@ -96,11 +97,11 @@ class CipherOperation {
   }
 
   /** Missing arguments are read from standard input. @throws ToolError (69) */
-  async run(command: {context: Context; isQuiet: boolean}, args: CipherArgs, method: EncryptionMethod): Promise<Term> {
+  async run(command: {context: Context; printer: Printer}, args: CipherArgs, method: EncryptionMethod): Promise<Term> {
     assertUsable(method)
     const provided = [args.value, args.passphrase].filter((arg) => arg !== undefined)
     const prompts = ['Value to encode: ', 'Passphrase: '].slice(provided.length)
-    const entered = prompts.length === 0 ? [] : await readSecrets(command.context, prompts, command.isQuiet)
+    const entered = prompts.length === 0 ? [] : await readSecrets(command.context, prompts, command.printer.isQuiet)
     if (!entered) throw ToolError.block('not_enough_args', 'unavailable')
     const [value = '', passphrase = ''] = [...provided, ...entered]
     return this.#convert(value, passphrase, method).catch((error: Error) => {

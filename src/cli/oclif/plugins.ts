@@ -4,9 +4,11 @@ import {UsageError} from '../../lib/errors.js'
 import {isDryRunSet} from '../parser/variables.js'
 import {withDefaultShell} from './config.js'
 
-/** The commands of the oclif plugins that package.json names. */
+/** The commands of the oclif plugins that package.json names. A built-in command of the same name wins. */
 export const listPluginCommands = (config: Config): Command.Loadable[] =>
-  config.commands.filter(({pluginName}) => pluginName !== config.name)
+  config.commands.filter(
+    ({id, pluginName}) => pluginName !== config.name && !config.plugins.get(config.name)?.commandIDs.includes(id),
+  )
 
 /** Finds the command of a plugin that argv starts with. The longest name wins. */
 export const findPluginCommand = (config: Config, argv: readonly string[]): Command.Loadable | undefined =>

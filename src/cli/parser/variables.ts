@@ -1,5 +1,7 @@
 import {parseBoolean} from '../../config/layers.js'
+import type {Io} from '../../output/io.js'
 import type {CommandClass} from './command_class.js'
+import type {CommandInvocation} from './invocation.js'
 
 /** The global flags that have no `RMQCTL_…` variable. docs/reference/configuration.md lists them. */
 export const flagsWithoutVariable = [
@@ -29,6 +31,12 @@ export const isDryRunByVariable = ({effect, writesFile = false}: CommandClass, e
   isDryRunSet(env) && (effect === 'write' || writesFile)
 
 export const dryRunNote = 'Note: this is a dry run, because RMQCTL_DRY_RUN is set.'
+
+/** rabbitmqctl prints only the banner, which for a change looks like the real run. */
+export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInvocation): void {
+  const isReported = Class.effect === 'write' || Class.writesFile || entry.isExtension
+  if (isReported && !tool.isCompatibilityMode) io.warn('Dry run: nothing was changed.')
+}
 
 /** The variables that are set and named after a flag, but have no effect. */
 export const findIgnoredVariables = (env: NodeJS.ProcessEnv): string[] =>

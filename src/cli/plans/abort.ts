@@ -1,4 +1,3 @@
-import type {Command} from '@oclif/core/command'
 import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import {describeMessages} from '../../client/api/queue_counts.js'
 import {NothingChanged, ToolError, UsageError} from '../../lib/errors.js'
@@ -24,8 +23,7 @@ import {
 import {fromJson} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
-
-import type {ApiCommand} from '../base/api.js'
+import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface AbortOptions {
   selection: Selection
@@ -43,7 +41,7 @@ interface AbortOptions {
  * @throws ToolError (2) if a run needs --trust-journal, (3) if an object could not be rolled back, (75) if a run is still
  *   active, (77) without the tag
  */
-export async function abortAndReport(command: ApiCommand<typeof Command>, options: AbortOptions): Promise<void> {
+export async function abortAndReport(command: ConnectedCommand, options: AbortOptions): Promise<void> {
   const {client, io, context} = command
   await preflight(client, {purpose: 'abort a replacement', tag: 'policymaker'})
   const {runs, refusals} = await selectRuns(command, options)
@@ -61,7 +59,7 @@ export async function abortAndReport(command: ApiCommand<typeof Command>, option
   if (error && items.length + unblockedUsers.length === 0) throw error
   const lines = items.map(formatItem)
   if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
-  await command.printResultAs({
+  await command.printer.printResult({
     text: `${lines.join('\n') || 'There is nothing to abort.'}\n`,
     object: fromJson({items, unblocked_users: unblockedUsers}),
     rows: items.map((item) => Object.entries({error: '', ...item}).map(([name, value]) => [name, fromJson(value)])),
@@ -76,10 +74,7 @@ export async function abortAndReport(command: ApiCommand<typeof Command>, option
     )
 }
 
-async function selectRuns(
-  {client, io}: ApiCommand<typeof Command>,
-  {selection, vhost, trustedChecksums}: AbortOptions,
-) {
+async function selectRuns({client, io}: ConnectedCommand, {selection, vhost, trustedChecksums}: AbortOptions) {
   const {journals, unusable} = await readJournals(client)
   for (const {problem} of unusable) io.warn(`Note: ${problem}.`)
   const reconstructed = vhost && (await ignoreNotFound(reconstructJournal(client, vhost, journals)))
@@ -130,7 +125,7 @@ function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): st
 }
 
 /** @throws UsageError if --abort comes with a flag that only a plan has */
-export function assertAbortIsAlone({invocation}: ApiCommand<typeof Command>, planFlagNames: readonly string[]): void {
+export function assertAbortIsAlone({invocation}: ConnectedCommand, planFlagNames: readonly string[]): void {
   const flag = planFlagNames.find((name) => name !== 'dry-run' && invocation.options.has(name))
   if (flag) throw new UsageError(`--abort and --${flag} are mutually exclusive`)
 }

@@ -1,5 +1,4 @@
 import {existsSync} from 'node:fs'
-import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import {warnOfUnwritable} from '../../client/api/definitions.js'
 import * as session from '../../client/api/session.js'
@@ -18,7 +17,7 @@ import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../../operations/definitions/report/report.js'
 import {waitForLeaseRelease} from '../../operations/recreate/lease.js'
 import {findTrustProblem} from '../../operations/recreate/recovery.js'
-import type {ApiCommand} from '../base/api.js'
+import type {ConnectedCommand} from '../connection/connected_command.js'
 import {readDefinitionsText, writeDefinitionsText} from '../flags/definition_files.js'
 import {trustJournalFlag} from '../flags/trust_journal.js'
 import {PlanProgress} from './plan_progress.js'
@@ -75,10 +74,10 @@ function formatOutageAdvice({plan: {changes, losses}}: Comparison): string | und
 export class PlanRunner {
   #comparison: Comparison | undefined
   readonly #progress = new PlanProgress()
-  readonly #command: ApiCommand<typeof Command>
+  readonly #command: ConnectedCommand
   readonly #steps: PlanSteps
 
-  constructor(command: ApiCommand<typeof Command>, steps: PlanSteps) {
+  constructor(command: ConnectedCommand, steps: PlanSteps) {
     this.#command = command
     this.#steps = steps
   }
@@ -153,8 +152,8 @@ export class PlanRunner {
   }
 
   print(comparison: Comparison): Promise<void> {
-    const {io, isQuiet} = this.#command
-    return this.#command.printResultAs(renderPlan(io.stdout, comparison, this.#listMissingFlags(comparison), isQuiet))
+    const {io, printer} = this.#command
+    return printer.printResult(renderPlan(io.stdout, comparison, this.#listMissingFlags(comparison), printer.isQuiet))
   }
 
   #listMissingFlags({plan}: Comparison): RequiredFlag[] {

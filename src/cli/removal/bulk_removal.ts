@@ -1,9 +1,11 @@
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {type Row, type Term, TermMap} from '../../lib/erlang/term.js'
+import {type Row, TermMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {formatCount} from '../../lib/numbers.js'
 import {type Columns, readCell, toRow} from '../../output/columns.js'
+import {formatRows} from '../../output/formatters/aligned.js'
+import type {Printer} from '../../output/printer.js'
 import type {Selection} from '../views/conditions.js'
 import type {RemovalTargets} from './revalidate_removal.js'
 import {type RemovalOutcome, removeWithRevalidation, type SelectionSnapshot} from './revalidate_removal.js'
@@ -28,9 +30,7 @@ interface BulkRemovalOptions<R> {
   defaultColumns: readonly string[]
   wording: RemovalWording
   vhost: string | undefined
-  /** Formats a human-readable table. */
-  formatTable(rows: Row[]): Promise<string>
-  print(result: {text: string; object: Term; rows: Row[]}): Promise<void>
+  printer: Printer
 }
 
 /** Lists or removes the objects that --match and --where select. */
@@ -39,6 +39,9 @@ export class BulkRemoval<R> {
 
   constructor(options: BulkRemovalOptions<R>) {
     this.#options = options
+    const {printer, columns} = options
+    printer.defaultFormatter = 'aligned'
+    Object.assign(printer.listOptions, {columns, keyFields: [this.#nameColumn], hasExplicitColumns: true})
   }
 
   /** Prints the matching objects. */
@@ -116,7 +119,7 @@ export class BulkRemoval<R> {
     const {one, many} = wording
     const number = selected.size === 0 ? 'No' : formatCount(selected.size)
     const heading = `${number} ${selected.size === 1 ? `${one} matches` : `${many} match`}${rows.length > 0 ? ':' : '.'}\n`
-    const table = rows.length > 0 ? await this.#options.formatTable(rows) : ''
+    const table = rows.length > 0 ? formatRows(rows, this.#options.printer.formatOptions) : ''
     const note =
       protectedCount > 0
         ? `Excluded: ${formatCount(protectedCount)} protected (built-in, exclusive, or used by rmqctl or your login).\n`
@@ -140,7 +143,7 @@ export class BulkRemoval<R> {
 
   /** Prints the text or the rows, depending on the formatter. */
   #print(text: string, rows: Row[]): Promise<void> {
-    return this.#options.print({text, object: rows.map((row) => new TermMap(row)), rows})
+    return this.#options.printer.printResult({text, object: rows.map((row) => new TermMap(row)), rows})
   }
 }
 

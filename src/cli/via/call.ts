@@ -5,8 +5,9 @@ import {ConfigError, ToolError} from '../../lib/errors.js'
 import {redactArgv} from '../../lib/redact.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
-import type {Invocation} from '../parser/invocation.js'
+import type {CommandInvocation, Invocation} from '../parser/invocation.js'
 import {isJsonFile} from '../parser/json_source.js'
+import {findSecretArg} from '../parser/redact_argv.js'
 import {getToolName} from '../parser/tools.js'
 import {buildToolCommandLine, type ToolCommandLine} from './args.js'
 
@@ -20,13 +21,12 @@ export interface ViaCall extends ToolCommandLine {
   readsStdin: boolean
 }
 
-interface ViaCallOptions {
-  invocation: Invocation
+export interface ViaCallOptions {
+  invocation: CommandInvocation
   /** The parsed arguments, in their order. */
   argValues: readonly unknown[]
+  /** Those of the command line alone, without values of the settings or of the broker. */
   flags: ConnectionFlags & {formatter?: string | undefined}
-  /** The index of the secret argument, or -1. */
-  secretIndex: number
   readsStdin: boolean
   /** A clause that explains why the management API cannot run the command, or `undefined` if it can. */
   reason: string | undefined
@@ -48,7 +48,8 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   const formatter = flags.formatter?.toLowerCase()
   if (formatter === 'yaml' || formatter === 'markdown')
     throw new ToolError(`${tool} has no formatter '${formatter}'.`, 'usage')
-  const {argv, redactedArgv, stdin} = buildToolCommandLine(inlineJsonFiles(options), options, via)
+  const secretIndex = findSecretArg(invocation.command.Class.args).index
+  const {argv, redactedArgv, stdin} = buildToolCommandLine(inlineJsonFiles(options), {secretIndex, readsStdin}, via)
   const call = {
     argv: fillTemplate(via.template, via.placeholders, argv),
     redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),

@@ -1,61 +1,97 @@
 import * as overview from '../../client/api/overview.js'
-import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError} from '../../lib/errors.js'
-import type {Io} from '../../output/io.js'
-import type {ViaCall} from './call.js'
+import type {Context} from '../../output/context.js'
+import type {Connection} from '../connection/connection.js'
+import {reportDryRun} from '../parser/variables.js'
+import type {ViaCall, ViaCallOptions} from './call.js'
 
-/** Hands a command over to the node's CLI tool (--via) when the management API lacks a feature or is unreachable. */
-export class NodeFallback {
-  /** Whether the tool can still take the command over. */
-  isAvailable = true
+type CommandLine = Omit<ViaCallOptions, 'reason'>
+
+/**
+ * Runs a command with the node's CLI tool (--via): from the start, or as a fallback when the management API lacks a
+ * feature or is unreachable.
+ */
+export class NodeTool {
+  /** The connection that the tool can replace; `undefined` if there is no fallback. */
+  fallbackFor: Connection | undefined
   /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
-  readonly #io: Io
-  readonly #planCall: (reason: string) => Promise<ViaCall>
+  readonly #command: {readonly context: Context}
+  readonly #commandLine: CommandLine
 
-  /** @param planCall builds the tool's command line, and throws a ToolError if the tool cannot run the command */
-  constructor(io: Io, planCall: (reason: string) => Promise<ViaCall>) {
-    this.#io = io
-    this.#planCall = planCall
+  constructor(command: {readonly context: Context}, commandLine: CommandLine) {
+    this.#command = command
+    this.#commandLine = commandLine
   }
 
   /**
-   * Sends one request before the command prints, reads or changes anything, after which it could not be handed over.
+   * Builds the tool's command line.
+   *
+   * @param reason why the management API does not do it, as a clause
+   * @throws ToolError if no setting says how to reach the tool, or if it cannot run the command
    */
-  async assertApiResponds(client: HttpClient): Promise<void> {
-    if (!this.isAvailable) return
-    await overview.get(client).catch((error) => {
+  async plan(reason?: string): Promise<ViaCall> {
+    return (await import('./call.js')).planViaCall(this.#command.context, {...this.#commandLine, reason})
+  }
+
+  /** @throws AlreadyReported if the tool fails */
+  async run(call: ViaCall): Promise<void> {
+    const {context} = this.#command
+    await (await import('./run.js')).runProgram(context, call)
+    if (call.isPreview) reportDryRun(context.io, this.#commandLine.invocation)
+  }
+
+  /**
+   * Hands the whole command to the tool, if --via reaches it. Otherwise the command continues.
+   *
+   * @param limitation what the management API lacks, such as `cannot force a deletion`
+   * @throws MissingFromApi, for `takeOverAfter`
+   */
+  async prefer(limitation: string): Promise<void> {
+    const reason = `the management API ${limitation}`
+    if (await this.#planFallback(reason)) throw new MissingFromApi(reason)
+  }
+
+  /** Like `prefer`, with a warning if the command continues. @param outcome such as `; printed empty` */
+  async preferOrWarn(limitation: string, outcome = ''): Promise<void> {
+    await this.prefer(limitation)
+    this.#command.context.io.warn(`Warning: the management API ${limitation}${outcome}.`)
+  }
+
+  /** Sends one request before the command prints, reads or changes anything, after which it could not be handed over. */
+  async assertApiResponds(): Promise<void> {
+    if (!this.fallbackFor) return
+    await overview.get(this.fallbackFor.client).catch((error) => {
       this.#outage = describeOutage(error)
       if (this.#outage !== undefined) throw error
     })
   }
 
-  /**
-   * Returns the tool's command line, or `undefined` if it cannot run the command or the command has already made a
-   * change.
-   */
-  async plan(reason: string, client?: HttpClient): Promise<ViaCall | undefined> {
-    if (!this.isAvailable || client?.changes.hasStarted) return undefined
-    try {
-      return await this.#planCall(reason)
-    } catch (error) {
-      if (!(error instanceof ToolError)) throw error
-      this.#io.warn(`Note: the node's CLI tool cannot be used: ${error.message}`)
-      this.isAvailable = false
-      return undefined
-    }
-  }
-
-  /** Like `plan`, for a command that has failed. Returns `undefined` if the tool would not help. */
-  async planAfter(error: unknown, client?: HttpClient): Promise<ViaCall | undefined> {
+  /** Runs a command that has failed over HTTP. @throws the error, if the tool would not help */
+  async takeOverAfter(error: unknown): Promise<void> {
+    const {io} = this.#command.context
     const isMissing = error instanceof MissingFromApi
     const reason = isMissing ? error.limitation : this.#outage
-    const call = reason === undefined ? undefined : await this.plan(reason, client)
-    if (!call) return undefined
+    const call = reason === undefined ? undefined : await this.#planFallback(reason)
+    if (!call) throw error
     // The tool prints its own banner.
-    this.#io.deferLine(undefined)
-    if (!isMissing) this.#io.warn(`Note: ${reason}, so the node's CLI tool is used.`)
-    return call
+    io.deferLine(undefined)
+    if (!isMissing) io.warn(`Note: ${reason}, so the node's CLI tool is used.`)
+    await this.run(call)
+  }
+
+  /** Returns `undefined` if the tool cannot run the command, or if the command has already made a change. */
+  async #planFallback(reason: string): Promise<ViaCall | undefined> {
+    const connection = this.fallbackFor
+    if (!connection || (connection.isOpen && connection.client.changes.hasStarted)) return undefined
+    try {
+      return await this.plan(reason)
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      this.#command.context.io.warn(`Note: the node's CLI tool cannot be used: ${error.message}`)
+      this.fallbackFor = undefined
+      return undefined
+    }
   }
 }
 

@@ -1,10 +1,9 @@
-import type {Command} from '@oclif/core/command'
 import type {Term} from '../../lib/erlang/term.js'
 import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
+import type {Printer} from '../../output/printer.js'
 import {type Field, formatLine, formatSections, type Line, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'
-import type {BaseCommand} from '../base/base.js'
 
 /** The status of a node or a cluster, in its three output forms. */
 export interface NodeReport {
@@ -20,16 +19,15 @@ export interface NodeReport {
 
 export const describeUnreported = ({unreported}: NodeReport): string => `does not report ${unreported.join(', nor ')}`
 
-export async function printReport(command: BaseCommand<typeof Command>, report: NodeReport): Promise<void> {
-  const {io} = command.context
-  const format = command.formatterName
+export async function printReport({io, printer}: {io: Io; printer: Printer}, report: NodeReport): Promise<void> {
+  const format = printer.formatterName
   const isText = format === 'string' || format === 'table'
   if (isText && io.stdout.isInteractive) return printInteractive(io, report.sections)
   if (report.unreported.length > 0) io.warn(`Warning: the management API ${describeUnreported(report)}.`)
-  if (command.isObjectFormat) await command.printValue(report.object)
-  else if (format === 'erlang') await command.printValue(report.term)
+  if (printer.isObjectFormat) await printer.printValue(report.object)
+  else if (format === 'erlang') await printer.printValue(report.term)
   else if (isText) printSections(io, report.sections)
-  else await command.printValue(formatSections(report.sections))
+  else await printer.printValue(formatSections(report.sections))
 }
 
 function printSections(io: Io, sections: readonly Section[]): void {

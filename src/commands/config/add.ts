@@ -38,7 +38,7 @@ export default class Add extends ConfigCommand<typeof Add> {
     if (prompt !== undefined && !isDryRun)
       this.#changes = await promptAndAddSecret(this.context, this.#changes, prompt, profile)
     const warnings = await validateSettings(this.context, this.#changes, {}, profile, this.file)
-    if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
+    if (!this.printer.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }
 
   protected override banner() {

@@ -47,7 +47,7 @@ export default class Edit extends ConfigCommand<typeof Edit> {
       profile,
       this.file,
     )
-    if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
+    if (!this.printer.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }
 
   protected override banner() {

@@ -10,6 +10,6 @@ export default class Path extends ConfigCommand<typeof Path> {
 
   protected override async work() {
     const path = locateConfig(findExplicitConfig(this.flags, this.context.env), this.context.env)
-    await this.printValue(this.isObjectFormat ? termMap({path}) : path)
+    await this.printer.printValue(this.printer.isObjectFormat ? termMap({path}) : path)
   }
 }

@@ -15,7 +15,7 @@ export default class Remove extends ConfigCommand<typeof Remove> {
   override async run() {
     await super.run().catch((error) => {
       if (!(error instanceof NoProfile && this.flags['if-exists'])) throw error
-      return this.printSkipped(`there is no profile ${JSON.stringify(this.args.profile)}`)
+      return this.printer.printSkipped(`there is no profile ${JSON.stringify(this.args.profile)}`)
     })
   }
 

@@ -1,7 +1,6 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
-import {printMessage} from '../../cli/views/local_result.js'
 import * as health from '../../client/api/health.js'
 
 export default class Alarms extends ApiCommand<typeof Alarms> {
@@ -22,8 +21,8 @@ export default class Alarms extends ApiCommand<typeof Alarms> {
     const {node = ''} = this.flags
     const alarms = await health.listAlarms(this.client)
     if (alarms.length > 0)
-      return printMessage(this, formatAlarms(alarms), {result: 'ok', ...toAlarmsObject(alarms, node)})
+      return this.printer.printMessage(formatAlarms(alarms), {result: 'ok', ...toAlarmsObject(alarms, node)})
     const message = `Node ${node} reported no alarms, local or clusterwide`
-    return printMessage(this, message, {result: 'ok', node, alarms: []})
+    return this.printer.printMessage(message, {result: 'ok', node, alarms: []})
   }
 }

@@ -40,7 +40,7 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
   }
 
   protected override async probe() {
-    await this.assertServingNode('the certificates that expire')
+    await this.node.assertServing('the certificates that expire')
     const {unit, within} = this.flags
     const {passed, expired} = await health.checkCertificates(this.client, within, unit)
     this.metrics.push({label: 'expiring_certificates', value: passed ? 0 : expired.length})

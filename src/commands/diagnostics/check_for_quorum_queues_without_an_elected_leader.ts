@@ -43,7 +43,7 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
       : `Node ${node} reported quorum queues with a missing (not elected) or unresponsive leader replica`
     const lines = passed ? message : queues.map((queue) => `${queue.readable_name} ${noLeaderMessage}`).join('\n')
     const object = passed ? {result: 'ok', message} : toCriticalQueuesObject(queues, message)
-    return {passed, message: this.isQuiet && !this.isNagios ? '' : lines, object}
+    return {passed, message: this.printer.isQuiet && !this.printer.isNagios ? '' : lines, object}
   }
 }
 

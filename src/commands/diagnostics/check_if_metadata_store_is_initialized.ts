@@ -15,7 +15,7 @@ export default class CheckIfMetadataStoreIsInitialized extends CheckCommand<type
   }
 
   protected override async probe() {
-    await this.assertServingNode('the state of the metadata store')
+    await this.node.assertServing('the state of the metadata store')
     const {passed} = await health.checkMetadataStore(this.client)
     return createMetadataStoreResult(`${this.flags.node}`, passed)
   }

@@ -17,7 +17,7 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends CheckComm
   }
 
   protected override async probe() {
-    await this.assertServingNode('the state of the metadata store')
+    await this.node.assertServing('the state of the metadata store')
     const {passed} = await health.checkMetadataStoreWithData(this.client)
     return createMetadataStoreResult(`${this.flags.node}`, passed)
   }

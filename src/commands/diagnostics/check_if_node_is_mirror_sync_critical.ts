@@ -29,7 +29,7 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
 
   protected override async probe() {
     if (this.#isNoOp) return {passed: true, message: 'ok', silent: 'ok'}
-    await this.assertServingNode('the synchronised mirrors')
+    await this.node.assertServing('the synchronised mirrors')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkMirrors(this.client)
     this.metrics.push({label: 'critical_queues', value: passed ? 0 : queues.length})

@@ -26,7 +26,7 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   }
 
   protected override async probe() {
-    await this.assertServingNode('the queues with a minimum quorum')
+    await this.node.assertServing('the queues with a minimum quorum')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkQuorum(this.client)
     this.metrics.push({label: 'critical_queues', value: passed ? 0 : queues.length})

@@ -19,7 +19,7 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
   protected override async prepare() {
     await super.prepare()
     // A monitoring system must not get an OK that nothing has checked.
-    this.#isNoOp = !this.isNagios && (await nodeSupports(this.client, 'cliNoLocalAlarms'))
+    this.#isNoOp = !this.printer.isNagios && (await nodeSupports(this.client, 'cliNoLocalAlarms'))
   }
 
   protected override banner() {
@@ -39,7 +39,7 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
 
   async #alarms() {
     const {node} = this.flags
-    if (await this.isServingNode()) return health.listLocalAlarms(this.client, node)
+    if (await this.node.isServing()) return health.listLocalAlarms(this.client, node)
     return (await health.listAlarms(this.client)).filter((alarm) => alarm.node === node)
   }
 }

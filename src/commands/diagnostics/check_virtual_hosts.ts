@@ -16,12 +16,12 @@ export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualH
 
   protected override async probe() {
     const node = `${this.flags.node}`
-    const down = await ((await this.isServingNode())
+    const down = await ((await this.node.isServing())
       ? health.listDownVhosts(this.client, node)
       : vhosts.listDownOn(this.client, node))
     this.metrics.push({label: 'down_vhosts', value: down.length})
     // With the erlang formatter, rabbitmqctl prints no output when all virtual hosts are running.
-    const successMessage = this.formatterName === 'erlang' ? '' : `Node ${node} reported all vhosts as running`
+    const successMessage = this.printer.formatterName === 'erlang' ? '' : `Node ${node} reported all vhosts as running`
     if (down.length === 0) return {passed: true, message: successMessage}
     const message = ['Error:', `Some virtual hosts on node ${node} are down:`, ...down].join('\n')
     return {passed: false, message, object: {result: 'error', down_vhosts: down}}

@@ -20,9 +20,9 @@ export default class ErlangCookieSources extends BaseCommand<typeof ErlangCookie
 
   protected override async work() {
     const sources = findCookieSources(this.flags['erlang-cookie'], this.context.env)
-    if (this.isObjectFormat) return this.printValue(termMap(toCookieSourceTerms(sources)))
+    if (this.printer.isObjectFormat) return this.printer.printValue(termMap(toCookieSourceTerms(sources)))
     const lines = formatCookieSources(sources, bold(this.io.stdout))
-    if (this.formatterName === 'string') for (const line of lines) await this.printValue(line)
-    else await this.printValue(lines)
+    if (this.printer.formatterName === 'string') for (const line of lines) await this.printer.printValue(line)
+    else await this.printer.printValue(lines)
   }
 }

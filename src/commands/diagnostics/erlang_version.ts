@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {printMessage} from '../../cli/views/local_result.js'
 import * as overview from '../../client/api/overview.js'
 import {MissingFromApi} from '../../lib/errors.js'
 
@@ -34,8 +33,8 @@ export default class ErlangVersion extends ApiCommand<typeof ErlangVersion> {
   protected override async work() {
     if (this.flags.offline)
       throw new MissingFromApi('rmqctl does not run on Erlang, so it has no local Erlang version', 'omit --offline')
-    await this.assertServingNode('the version of Erlang/OTP')
+    await this.node.assertServing('the version of Erlang/OTP')
     const {erlang_version, erlang_full_version} = await overview.getRuntime(this.client)
-    return printMessage(this, this.flags.details ? erlang_full_version : `Erlang/OTP ${erlang_version}`)
+    return this.printer.printMessage(this.flags.details ? erlang_full_version : `Erlang/OTP ${erlang_version}`)
   }
 }

@@ -1,6 +1,5 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {printMessage} from '../../cli/views/local_result.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes.js'
 
@@ -30,6 +29,6 @@ export default class IsBooting extends ApiCommand<typeof IsBooting> {
     const message = result
       ? `RabbitMQ on node ${node} is booting`
       : `RabbitMQ on node ${node} is fully booted (check with is_running), stopped or has not started booting yet`
-    return printMessage(this, message, {result, message})
+    return this.printer.printMessage(message, {result, message})
   }
 }

@@ -1,7 +1,6 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatRunningState} from '../../cli/views/checks.js'
-import {printMessage} from '../../cli/views/local_result.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes.js'
 
@@ -28,6 +27,6 @@ export default class IsRunning extends ApiCommand<typeof IsRunning> {
     const {node = ''} = this.flags
     const result = (await cluster.getBootState(this.client, node)) === 'booted'
     const message = formatRunningState(node, result)
-    return printMessage(this, message, {result, message})
+    return this.printer.printMessage(message, {result, message})
   }
 }

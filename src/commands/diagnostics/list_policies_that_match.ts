@@ -41,14 +41,16 @@ export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPolicie
   protected override async work() {
     const policies = await this.#policies().catch(ignoreError(QueueNotFound))
     if (!policies) {
-      if (!this.isObjectFormat) throw objectNotFoundError()
-      return this.printValue(termMap({message: 'object (queue, exchange) not found', policies: [], result: 'error'}))
+      if (!this.printer.isObjectFormat) throw objectNotFoundError()
+      return this.printer.printValue(
+        termMap({message: 'object (queue, exchange) not found', policies: [], result: 'error'}),
+      )
     }
     const rows = policies.map((policy) => toRow(mirroringPolicyColumns, Object.keys(mirroringPolicyColumns), policy))
-    if (this.isObjectFormat)
-      await this.printValue(termMap({policies: rows.map((row) => new TermMap(row)), result: 'ok'}))
-    else if (rows.length > 0) await this.printRows(rows)
-    else await this.printValue([])
+    if (this.printer.isObjectFormat)
+      await this.printer.printValue(termMap({policies: rows.map((row) => new TermMap(row)), result: 'ok'}))
+    else if (rows.length > 0) await this.printer.printRows(rows)
+    else await this.printer.printValue([])
   }
 
   #policies() {

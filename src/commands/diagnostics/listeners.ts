@@ -21,13 +21,13 @@ export default class Listeners extends ApiCommand<typeof Listeners> {
   protected override async work() {
     const {node = ''} = this.flags
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
-    if (this.isObjectFormat) {
-      await this.printValue(termMap({result: 'ok', node, listeners: listeners.map(toListenerMap)}))
-    } else if (this.formatterName === 'csv' || this.formatterName === 'erlang') {
-      await this.printRows(listeners.map(toListenerRow))
+    if (this.printer.isObjectFormat) {
+      await this.printer.printValue(termMap({result: 'ok', node, listeners: listeners.map(toListenerMap)}))
+    } else if (this.printer.formatterName === 'csv' || this.printer.formatterName === 'erlang') {
+      await this.printer.printRows(listeners.map(toListenerRow))
     } else {
       const lines = listeners.map(formatListenerLine).join('\n')
-      await this.printValue(lines || `Node ${node} reported no enabled listeners.`)
+      await this.printer.printValue(lines || `Node ${node} reported no enabled listeners.`)
     }
   }
 }

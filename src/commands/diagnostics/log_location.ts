@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {printMessage} from '../../cli/views/local_result.js'
 import * as nodes from '../../client/api/nodes.js'
 import {ToolError} from '../../lib/errors.js'
 
@@ -29,6 +28,6 @@ export default class LogLocation extends ApiCommand<typeof LogLocation> {
     const main = logs.find((log) => !log.startsWith('<')) ?? logs[0]
     if (main === undefined) throw ToolError.block('No log files configured on the node', 'unavailable')
     const paths = all ? logs : [main]
-    return printMessage(this, paths.join('\n'), {result: 'ok', node_name: node, paths})
+    return this.printer.printMessage(paths.join('\n'), {result: 'ok', node_name: node, paths})
   }
 }

@@ -35,9 +35,9 @@ export default class MemoryBreakdown extends ApiCommand<typeof MemoryBreakdown> 
 
   protected override async work() {
     const report = new MemoryReport(await nodes.getMemory(this.client, `${this.flags.node}`))
-    if (this.isObjectFormat) await this.printValue(report.object)
-    else if (this.formatterName === 'csv') await this.printRows([report.row])
-    else if (this.flags.formatter) await this.printValue(report.term)
+    if (this.printer.isObjectFormat) await this.printer.printValue(report.object)
+    else if (this.printer.formatterName === 'csv') await this.printer.printRows([report.row])
+    else if (this.flags.formatter) await this.printer.printValue(report.term)
     else this.io.print(`${report.formatLines(this.flags.unit)}\n`)
   }
 }

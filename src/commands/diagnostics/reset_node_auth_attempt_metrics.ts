@@ -18,6 +18,6 @@ export default class ResetNodeAuthAttemptMetrics extends ApiCommand<typeof Reset
   protected override async work() {
     const {node = ''} = this.flags
     await attempts.reset(this.client, node)
-    if (this.isObjectFormat) await this.printValue(termMap({node, result: 'ok'}))
+    if (this.printer.isObjectFormat) await this.printer.printValue(termMap({node, result: 'ok'}))
   }
 }

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../../cli/base/base.js'
-import type {ViaCall} from '../../cli/via/call.js'
 import {qualifyNodeName} from '../../config/node_name.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
@@ -33,17 +32,11 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
       throw UsageError.badArgument(`unsupported IP address family ${family}. Valid values are: ipv4, ipv6`)
   }
 
-  #call: ViaCall | undefined
-
   /** With --via the node resolves the name, otherwise this machine does. */
-  protected override async route() {
-    if (!this.flags.offline)
-      this.#call = await this.planVia('the management API cannot resolve a host name on a node').catch(() => undefined)
-    return this.#call ? 'via' : 'local'
-  }
-
-  protected override runVia() {
-    return super.runVia(this.#call)
+  override async run() {
+    const reason = 'the management API cannot resolve a host name on a node'
+    const call = !this.flags.offline && (await this.via.plan(reason).catch(() => undefined))
+    await (call ? this.via.run(call) : super.run())
   }
 
   protected override banner() {
@@ -62,10 +55,10 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
     if (addresses.length === 0) {
       const message = 'Hostname does not resolve (resolution failed with an nxdomain)'
       const object = termMap({result: 'error', node, message})
-      const text = this.isObjectFormat ? (await this.formatValue(object)).trimEnd() : `Error:\n${message}`
+      const text = this.printer.isObjectFormat ? (await this.printer.format(object)).trimEnd() : `Error:\n${message}`
       throw ToolError.bare(text, 'dataError')
     }
     const object = termMap({result: 'ok', node, hostname, address_family: family, addresses})
-    await this.printValue(this.isObjectFormat ? object : addresses.join('\n'))
+    await this.printer.printValue(this.printer.isObjectFormat ? object : addresses.join('\n'))
   }
 }

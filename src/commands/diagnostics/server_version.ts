@@ -1,6 +1,5 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {printMessage} from '../../cli/views/local_result.js'
 import * as overview from '../../client/api/overview.js'
 
 export default class ServerVersion extends ApiCommand<typeof ServerVersion> {
@@ -18,7 +17,7 @@ export default class ServerVersion extends ApiCommand<typeof ServerVersion> {
   }
 
   protected override async work() {
-    await this.assertServingNode('the version of RabbitMQ')
-    return printMessage(this, (await overview.get(this.client)).rabbitmq_version)
+    await this.node.assertServing('the version of RabbitMQ')
+    return this.printer.printMessage((await overview.get(this.client)).rabbitmq_version)
   }
 }

@@ -22,7 +22,7 @@ export default class Status extends MigrationCommand<typeof Status> {
     const {old, client, explicitVhost} = this
     const {links} = this.stored
     const all = await fetchLinkProgress({old: old.client, new: client}, links)
-    const isInteractive = this.formatterName === 'aligned'
+    const isInteractive = this.printer.formatterName === 'aligned'
     // A queue is pending while it is missing, or has messages on the cluster without its consumers.
     const pending = all.filter(
       (each) => each[each.active] === null || each[each.active === 'new' ? 'old' : 'new'] !== 0,
@@ -30,7 +30,7 @@ export default class Status extends MigrationCommand<typeof Status> {
     const rows = (isInteractive && all.length > maxRows ? pending.slice(0, maxRows) : all).map((each) =>
       Object.entries({vhost: each.vhost, name: each.name, active: each.active, old: each.old, new: each.new}),
     )
-    if (rows.length > 0 || !isInteractive) await this.printRows(rows)
+    if (rows.length > 0 || !isInteractive) await this.printer.printRows(rows)
     const moved = all.filter(({active}) => active === 'new').length
     this.io.warn(`${formatCount(moved)} of ${formatCount(all.length)} queues are active on the new cluster.`)
     for (const {link, reason} of await findFailingLinks({old: old.client, new: client}, pending))

@@ -1,6 +1,5 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {assertOnlineMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
-import {printMessage} from '../../cli/views/local_result.js'
 import * as environment from '../../client/api/environment.js'
 import {getProplistValue, parseTerm, termToString} from '../../lib/erlang/parse.js'
 import {MissingFromApi} from '../../lib/errors.js'
@@ -32,7 +31,7 @@ export default class Directories extends ApiCommand<typeof Directories> {
   }
 
   protected override async work() {
-    await this.assertServingNode('the plugin directories')
+    await this.node.assertServing('the plugin directories')
     const settings = parseTerm(await environment.getText(this.client))
     const paths: Record<string, string> = {}
     for (const key of Object.keys(labels)) {
@@ -41,6 +40,6 @@ export default class Directories extends ApiCommand<typeof Directories> {
       paths[key] = path
     }
     const lines = Object.entries(labels).map(([key, label]) => `${label}: ${paths[key]}`)
-    await printMessage(this, lines.join('\n'), paths)
+    await this.printer.printMessage(lines.join('\n'), paths)
   }
 }

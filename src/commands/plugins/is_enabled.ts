@@ -2,7 +2,6 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {assertOnlineMode} from '../../cli/flags/node_flags.js'
-import {printMessage} from '../../cli/views/local_result.js'
 import {pluginDelayLimitation} from '../../cli/views/plugins.js'
 import * as plugins from '../../client/api/plugins.js'
 import {termMap} from '../../lib/erlang/term.js'
@@ -33,17 +32,17 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
   }
 
   protected override async work() {
-    await this.preferVia(pluginDelayLimitation)
+    await this.via.prefer(pluginDelayLimitation)
     const {node} = this.flags
     const active = await plugins.listRunning(this.client, `${node}`)
     const missing = this.args.plugin.filter((name) => !active.includes(name))
     if (missing.length === 0) {
       const message = capitalize(`${describePlugins(this.args.plugin)} enabled on node ${node}`)
-      return printMessage(this, message, {message, result: 'ok'})
+      return this.printer.printMessage(message, {message, result: 'ok'})
     }
     const message = `${capitalize(`${describePlugins(missing)} not enabled on node ${node}. `)}Enabled plugins and dependencies: ${active.join(', ')}`
-    if (!this.isObjectFormat) throw ToolError.block(message, 'unavailable')
-    const text = await this.formatValue(termMap({message, result: 'error'}))
+    if (!this.printer.isObjectFormat) throw ToolError.block(message, 'unavailable')
+    const text = await this.printer.format(termMap({message, result: 'error'}))
     throw ToolError.bare(text.trimEnd(), 'unavailable')
   }
 }

@@ -43,17 +43,17 @@ export default class List extends ApiCommand<typeof List> {
 
   protected override async work() {
     const {enabled, 'implicitly-enabled': includesImplicit, formatter, node, verbose, minimal} = this.flags
-    await this.preferVia(pluginDelayLimitation)
+    await this.via.prefer(pluginDelayLimitation)
     const isMatch = compileBytePattern(this.args.pattern)
     if (!enabled && !includesImplicit)
-      await this.warnOfLimitation('does not list disabled plugins', '; only enabled ones are shown')
-    if (verbose) await this.warnOfLimitation('does not list the dependencies of plugins', '; they are left empty')
+      await this.via.preferOrWarn('does not list disabled plugins', '; only enabled ones are shown')
+    if (verbose) await this.via.preferOrWarn('does not list the dependencies of plugins', '; they are left empty')
     const detail = verbose ? 'verbose' : minimal ? 'minimal' : 'normal'
     const active = await plugins.listActive(this.client, `${node}`)
     const matches = active.filter(
       (plugin) => plugins.isPlugin(plugin) && isMatch(plugin.name) && (plugin.isExplicit || !enabled),
     )
-    if (formatter !== undefined) return this.printValue(toPluginsTerm(matches, detail))
-    for (const line of formatPlugins(matches, detail, `${node}`, this.isQuiet)) this.io.log(line)
+    if (formatter !== undefined) return this.printer.printValue(toPluginsTerm(matches, detail))
+    for (const line of formatPlugins(matches, detail, `${node}`, this.printer.isQuiet)) this.io.log(line)
   }
 }

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../../cli/base/api.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {printSummary} from '../../cli/views/local_result.js'
 import * as overview from '../../client/api/overview.js'
 import * as status from '../../client/api/quorum_status.js'
 import {supportsAllRaftTypes} from '../../client/api/replicas.js'
@@ -39,7 +38,7 @@ export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
     const {replicas, isPartial} = await status.get(this.client, this.flags.vhost, this.args.queue)
     if (isPartial) {
       const {rabbitmq_version: version} = await overview.get(this.client)
-      await this.warnOfLimitation(
+      await this.via.preferOrWarn(
         `of RabbitMQ ${version} reports only the leader and the online replicas of this queue`,
         '; the other columns are empty',
       )
@@ -47,7 +46,7 @@ export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
     const rows = replicas.map((replica) =>
       Object.entries(replica).map(([heading, value]) => [heading, toStatusTerm(value)] as const),
     )
-    await printSummary(this, rows)
+    await this.printer.printSummary(rows)
   }
 }
 

@@ -39,7 +39,7 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     if (desiredMs === undefined) throw ToolError.block('invalid_max_age', 'unavailable')
     const {ageMs, policy} = await this.#fetchRetention()
     if (ageMs === desiredMs) return
-    await this.preferVia('can set the retention of a stream only through a policy')
+    await this.via.prefer('can set the retention of a stream only through a policy')
     throw new ToolError(formatRetentionAdvice({vhost: this.flags.vhost, name, age}, policy), 'unavailable')
   }
 

@@ -32,7 +32,7 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
 
   protected override async work() {
     if ((await nodes.list(this.client, ['name'])).length === 1) return this.printDoesNotApply()
-    await this.assertServingNode('the outcome of this health check')
+    await this.node.assertServing('the outcome of this health check')
     await super.work()
   }
 

@@ -24,7 +24,7 @@ export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof Aw
   protected override async work() {
     await mirrors.assertMirroringSupported(this.client)
     if ((await nodes.list(this.client, ['name'])).length === 1) return this.printDoesNotApply()
-    await this.assertServingNode('the outcome of this health check')
+    await this.node.assertServing('the outcome of this health check')
     await super.work()
   }
 

@@ -1,6 +1,5 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {toLeaderRows, toLeaderTerms} from '../../cli/views/leaders.js'
-import {printSummary} from '../../cli/views/local_result.js'
 import * as leaders from '../../client/api/leaders.js'
 import * as overview from '../../client/api/overview.js'
 
@@ -24,8 +23,8 @@ export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
   }
 
   protected override async work() {
-    if (!this.isObjectFormat) return printSummary(this, await this.#rebalance())
+    if (!this.printer.isObjectFormat) return this.printer.printSummary(await this.#rebalance())
     const {rabbitmq_version: version} = await overview.get(this.client)
-    await this.printValue(await this.withNode(toLeaderTerms(await this.#rebalance(), version)))
+    await this.printer.printValue(await this.node.wrapResult(toLeaderTerms(await this.#rebalance(), version)))
   }
 }

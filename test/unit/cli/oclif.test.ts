@@ -43,6 +43,10 @@ function writePlugin(path: string): void {
       }`,
     )
   write(
+    `${path}/dist/commands/list_ciphers.js`,
+    "import Greet from './acme/greet.js'; export default class extends Greet {}",
+  )
+  write(
     `${path}/dist/commands/acme/greet.js`,
     `const {Command, Flags} = await import('@oclif/core')
     export default class extends Command {
@@ -116,6 +120,11 @@ describe('the command of an ESM plugin', () => {
     [['--name=a', '--count=s3cret'], 'invalid value for --count'],
   ])('rejects %j with exit code 64 and one sentence', (argv, message) => {
     expect(spawnRmqctl(['acme', 'greet', ...argv])).toEqual({exitCode: 64, stdout: '', stderr: `Error: ${message}\n`})
+  })
+
+  it('neither replaces a built-in command nor exists in compatibility mode', () => {
+    expect(spawnRmqctl(['list_ciphers'])).toMatchObject({exitCode: 0, stdout: expect.stringContaining('aes_128_cbc')})
+    expect(spawnRmqctl(['acme', 'greet', '--script-name=rabbitmqctl']).stderr).toContain("Command 'acme' not found.")
   })
 
   it('is refused under RMQCTL_DRY_RUN', () => {

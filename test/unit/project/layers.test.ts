@@ -179,6 +179,15 @@ describe('src', () => {
     expect([...outsideClient, ...inClient].sort()).toEqual([...foreignText, ...trimming].sort())
   })
 
+  it("prints through this.printer or this.io, since oclif's methods would not redact secrets", () => {
+    const printers = findSources(/\bthis\.(log|logJson|logToStderr)\(|\bux\./)
+    expect(printers.filter((file) => /^(commands|cli)\//.test(file))).toEqual([])
+  })
+
+  it('declares private members with #', () => {
+    expect(findSources(/(^ +|\()private (?!constructor)/m)).toEqual([])
+  })
+
   it('has no variable at module level', () => {
     expect(findSources(/^(export )?(let|var) /m)).toEqual([])
   })

@@ -1,0 +1,64 @@
+import * as overview from '../../client/api/overview.js'
+import {type Term, termMap} from '../../lib/erlang/term.js'
+import {MissingFromApi, ToolError} from '../../lib/errors.js'
+import type {ConnectedCommand} from './connected_command.js'
+
+/** The node that a command acts on: that of -n, or else the one that serves its requests. */
+export class CommandNode {
+  readonly #command: ConnectedCommand
+  readonly #getSelectedName: () => string | undefined
+
+  constructor(command: ConnectedCommand, getSelectedName: () => string | undefined) {
+    this.#command = command
+    this.#getSelectedName = getSelectedName
+  }
+
+  /** Returns the full name, such as `rabbit@mq1`. */
+  async getName(): Promise<string> {
+    return this.#getSelectedName() ?? this.#getServingName()
+  }
+
+  async #getServingName(): Promise<string> {
+    return (await overview.get(this.#command.client)).node
+  }
+
+  /** Whether it serves the command's requests. */
+  async isServing(): Promise<boolean> {
+    const requested = this.#command.connection.settings.node?.name
+    return requested === undefined || requested === (await this.#getServingName())
+  }
+
+  /**
+   * For what the API does, or reports, only for the serving node.
+   *
+   * @param subject a noun, such as `its log files`
+   * @throws MissingFromApi (69) if the command acts on another node
+   */
+  async assertServing(subject: string, verb = 'reports'): Promise<void> {
+    if (await this.isServing()) return
+    throw new MissingFromApi(
+      `the management API ${verb} ${subject} only for the serving node (${await this.#getServingName()})`,
+      `use the URL of ${await this.getName()}`,
+    )
+  }
+
+  /** Requests the name for the result ahead of a change that may lock the caller out, such as a new password. */
+  async prefetch(): Promise<void> {
+    if (this.#command.printer.isObjectFormat) await this.getName()
+  }
+
+  /** The name in a JSON or YAML result. It is empty if the request fails, because the work has succeeded. */
+  getNameForResult(): Promise<string> {
+    return this.getName().catch((error) => {
+      if (!(error instanceof ToolError)) throw error
+      this.#command.io.warn(`Warning: the command succeeded, but the name of the node is unknown: ${error.message}`)
+      return ''
+    })
+  }
+
+  /** Wraps a result as rabbitmqctl does: JSON and YAML include the node. */
+  async wrapResult(value: Term): Promise<Term> {
+    if (!this.#command.printer.isObjectFormat) return value
+    return termMap({node: await this.getNameForResult(), result: 'ok', value})
+  }
+}

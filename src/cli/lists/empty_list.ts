@@ -1,0 +1,48 @@
+import {describeMissingAccess} from '../../client/api/access.js'
+import * as session from '../../client/api/session.js'
+import * as vhosts from '../../client/api/vhosts.js'
+import type {HttpClient} from '../../client/http/client.js'
+import type {ConnectedCommand} from '../connection/connected_command.js'
+
+const maxVhostsToSearch = 20
+
+interface EmptyList {
+  /** The virtual host that was listed; `undefined` if the list spans all. */
+  vhost: string | undefined
+  /** The value of --vhost, without the default of the settings. */
+  explicitVhost: string | undefined
+  /** Lists the matching items of another virtual host. */
+  listIn(vhost: string): Promise<unknown[]>
+}
+
+/**
+ * Says why a list may be empty, since the API omits items that the user has no access to. On a terminal, it also reports
+ * an unknown virtual host, for which rabbitmqctl prints an empty list.
+ *
+ * @returns whether the empty list is still to be printed
+ */
+export async function explainEmptyList({client, io, printer}: ConnectedCommand, list: EmptyList): Promise<boolean> {
+  const {explicitVhost} = list
+  const {listOptions} = printer
+  const isInteractive = printer.formatterName === 'aligned'
+  if (isInteractive && explicitVhost !== undefined && !(await vhosts.exists(client, explicitVhost))) {
+    const error = await vhosts.explainNotFound(client, explicitVhost)
+    io.warn(...(await vhosts.withNameSuggestion(client, explicitVhost, error)).message.split('\n'))
+    return false
+  }
+  listOptions.hint = isInteractive && listOptions.emptyText !== undefined ? await findHint(client, list) : undefined
+  if (listOptions.hint !== undefined) return true
+  const user = await session.whoami(client)
+  if (!session.canMonitor(user)) io.warn(`Note: the list is limited to objects visible to user '${user.name}'.`)
+  return true
+}
+
+/** The user may lack access, or the items may be in another virtual host. */
+async function findHint(client: HttpClient, {vhost, explicitVhost, listIn}: EmptyList): Promise<string | undefined> {
+  const missingAccess = await describeMissingAccess(client, vhost)
+  if (missingAccess !== undefined || vhost === undefined || explicitVhost !== undefined) return missingAccess
+  const others = (await vhosts.list(client, ['name'])).filter(({name}) => name !== vhost)
+  for (const {name} of others.slice(0, maxVhostsToSearch))
+    if ((await listIn(name).catch(() => [])).length > 0) return 'To include other virtual hosts, add --all-vhosts.'
+  return undefined
+}

@@ -1,0 +1,131 @@
+import type {FlagInput, InferredFlags} from '@oclif/core/interfaces'
+import {compareBytes, selectByteComparator} from '../../lib/byte_order.js'
+import type {Term} from '../../lib/erlang/term.js'
+import {UsageError} from '../../lib/errors.js'
+import {Float} from '../../lib/float.js'
+import {formatCell} from '../../output/cell.js'
+import {type Columns, column, getNestedField, parseColumnNames, readCell} from '../../output/columns.js'
+import type {listFlags} from '../parser/flags.js'
+import {parseSelection, type Selection} from '../views/conditions.js'
+
+/** The static members of a `ListCommand`, which documents them. */
+interface ListDefinition {
+  flags?: FlagInput
+  columns: Columns<never>
+  key: string | string[]
+  toSortKey: (text: string) => string
+  nameColumn: string
+}
+
+export type ListFlags = InferredFlags<typeof listFlags>
+
+/** Which rows and columns of a list the command line asks for, and in which order. */
+export class ListQuery {
+  readonly columns: Columns<never>
+  /** Whether --all-vhosts applies, which lists each virtual host in turn. */
+  readonly isAllVhosts: boolean
+  /** The value of --vhost, if it filters a list that spans all virtual hosts. */
+  readonly vhostFilter: string | undefined
+  /** The conditions of --match and --where. */
+  readonly selection: Selection | undefined
+  /** The columns on the command line, if any. Set by `parseColumns`. */
+  requestedColumns: string[] | undefined
+  readonly #definition: ListDefinition
+  readonly #flags: ListFlags
+
+  /**
+   * @param spansProfiles whether the items have a `profile` field
+   * @throws UsageError for an invalid condition
+   */
+  constructor(definition: ListDefinition, flags: ListFlags & {vhost?: string}, spansProfiles: boolean) {
+    const {match, where, vhost} = flags
+    const isPerVhost = definition.flags?.vhost !== undefined
+    this.#definition = definition
+    this.#flags = flags
+    this.isAllVhosts = flags['all-vhosts'] && isPerVhost
+    this.vhostFilter = !isPerVhost && definition.columns.vhost ? vhost : undefined
+    this.columns = {
+      ...(spansProfiles && {profile: column([], ({profile}: {profile: string}) => profile)}),
+      ...(this.isAllVhosts && {vhost: column([], ({vhost}: {vhost: string}) => vhost)}),
+      ...definition.columns,
+    }
+    if (match !== undefined || where !== undefined)
+      this.selection = parseSelection({match, where}, this.columns, definition.nameColumn)
+  }
+
+  /** Parses the column arguments and --sort. @throws UsageError */
+  parseColumns(args: readonly string[] = []): void {
+    const {sort} = this.#flags
+    this.requestedColumns = args.length > 0 ? parseColumnNames(this.columns, args) : undefined
+    if (sort !== undefined && parseColumnNames(this.columns, [sort]).length !== 1)
+      throw new UsageError('--sort accepts one column')
+  }
+
+  /** The response fields that the list reads. @param names the columns to print */
+  getRequiredFields(names: readonly string[]): string[] {
+    const {columns, selection} = this
+    const vhostColumn = this.vhostFilter === undefined ? undefined : columns.vhost
+    const read = [vhostColumn, selection, ...[this.#flags.sort ?? '', ...names].map((name) => columns[name])]
+    return [...new Set([this.#definition.key, ...read.map((each) => each?.requiredFields ?? [])].flat())]
+  }
+
+  /** Names the columns that the API lacks, as the end of a sentence. */
+  describeUnavailable(names: readonly string[]): string | undefined {
+    const {columns} = this
+    const empty = names
+      .filter((name) => columns[name]?.nearest)
+      .map((name) => `${name} (nearest: ${columns[name]?.nearest})`)
+    return empty.length > 0 ? `has no ${empty.join(', ')}` : undefined
+  }
+
+  /** Says in which way the node's CLI tool would print these columns better, as the end of a sentence. */
+  findLimitation(names: readonly string[]): string | undefined {
+    if (names.some((name) => this.columns[name]?.isExtension)) return undefined
+    const [substituted] = names.flatMap((name) => this.columns[name]?.substituteFor ?? [])
+    return this.describeUnavailable(names) ?? (substituted && `has no ${substituted}`)
+  }
+
+  /** Applies --vhost, --match and --where. */
+  filter<R>(items: R[]): R[] {
+    const {columns, vhostFilter: vhost, selection} = this
+    const inVhost = vhost === undefined ? items : items.filter((item) => readCell(columns.vhost, item) === vhost)
+    return selection ? inVhost.filter((item) => selection.includes(item)) : inVhost
+  }
+
+  /** Sorts items in the natural order of the list. */
+  sortByKey<R>(items: readonly R[]): R[] {
+    const {key, toSortKey} = this.#definition
+    const keyFields = [key].flat()
+    const keys = items.map((item) => {
+      const sortKey = toSortKey(keyFields.map((path) => getNestedField(path, item)).join('\0'))
+      return this.isAllVhosts ? `${getNestedField('vhost', item)}\0${sortKey}` : sortKey
+    })
+    const compareKeys = selectByteComparator(keys)
+    const order = items.map((_, index) => index)
+    order.sort((one, other) => compareKeys(keys[one] as string, keys[other] as string))
+    return order.map((index) => items[index] as R)
+  }
+
+  /** Applies --sort, --reverse and --limit. @param items in their natural order, which breaks ties */
+  sortAndLimit<R>(items: readonly R[]): R[] {
+    const {sort = '', reverse, limit} = this.#flags
+    const sortColumn = this.columns[sort]
+    if (!sortColumn) return (reverse ? items.toReversed() : items).slice(0, limit)
+    const entries = items.map((item) => ({item, value: readCell(sortColumn, item)}))
+    entries.sort((one, other) => compare(one.value, other.value, reverse ? -1 : 1))
+    return entries.slice(0, limit).map(({item}) => item)
+  }
+}
+
+/** Empty values come last in both directions. */
+function compare(one: Term, other: Term, direction: 1 | -1): number {
+  if (one === null || other === null) return Number(one === null) - Number(other === null)
+  const [a, b] = [toNumber(one), toNumber(other)]
+  if (a !== undefined && b !== undefined) return direction * (a < b ? -1 : Number(a > b))
+  return direction * compareBytes(formatCell(one), formatCell(other))
+}
+
+function toNumber(term: Term): number | bigint | undefined {
+  if (term instanceof Float) return term.value
+  return typeof term === 'number' || typeof term === 'bigint' ? term : undefined
+}

@@ -1,0 +1,140 @@
+import {type Row, type Term, Tuple, termMap} from '../lib/erlang/term.js'
+import type {AlignedListOptions, FormatOptions} from './formatters/formatter.js'
+import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
+import type {Io} from './io.js'
+import {Redactor} from './redactor.js'
+import {foldText} from './terminal.js'
+
+interface OutputFlags {
+  formatter: string | undefined
+  quiet: boolean
+  silent: boolean
+  'table-headers': boolean
+  'pad-to-header': boolean
+}
+
+/** A result in every form that a formatter may need. */
+interface Result {
+  text: string
+  /** By default a table of the rows. */
+  markdown?: string
+  object: Term
+  rows: Row[]
+  /** Whether the values were redacted before rendering, so that nothing must be replaced in the output. */
+  isRedacted?: boolean
+}
+
+/** Prints the results of a command to stdout as --formatter, -q and -s specify, with secrets redacted. */
+export class Printer {
+  /** How a terminal shows rows. */
+  readonly listOptions: Omit<AlignedListOptions, 'width' | 'isAscii'> = {
+    columns: {},
+    keyFields: [],
+    hasExplicitColumns: false,
+    emptyText: undefined,
+  }
+  readonly #command: {readonly io: Io}
+  readonly #flags: OutputFlags
+
+  /** @param command has another `io` for each refresh of --watch */
+  constructor(
+    command: {readonly io: Io},
+    flags: OutputFlags,
+    public defaultFormatter: FormatterName,
+  ) {
+    this.#command = command
+    this.#flags = flags
+  }
+
+  get #io(): Io {
+    return this.#command.io
+  }
+
+  get formatterName(): FormatterName {
+    const name = this.defaultFormatter
+    if (this.#flags.formatter) return this.#flags.formatter.toLowerCase() as FormatterName
+    return this.#io.stdout.isInteractive && (name === 'table' || name === 'pretty_table') ? 'aligned' : name
+  }
+
+  get isNagios(): boolean {
+    return this.#flags.formatter?.toLowerCase() === 'nagios'
+  }
+
+  /** Whether the output is one JSON or YAML document, in which results and errors are objects. */
+  get isObjectFormat(): boolean {
+    return this.formatterName === 'json' || this.formatterName === 'yaml'
+  }
+
+  /** Whether -q or -s was given. */
+  get isQuiet(): boolean {
+    return this.#flags.quiet || this.#flags.silent
+  }
+
+  get showsBanner(): boolean {
+    return !this.isQuiet && !machineReadableFormatters.has(this.formatterName)
+  }
+
+  get formatOptions(): FormatOptions {
+    const {stdout, options, hasUntrustedInput} = this.#io
+    const list = {...this.listOptions, width: stdout.columns, isAscii: options.isAscii}
+    return {
+      headers: this.#flags['table-headers'] && !this.#flags.silent,
+      padToHeader: this.#flags['pad-to-header'],
+      terminal: stdout.isTTY || hasUntrustedInput,
+      color: stdout.hasColor,
+      list: this.formatterName === 'aligned' ? list : undefined,
+    }
+  }
+
+  /** Returns a value in the chosen format, redacted, with its newline. */
+  async format(term: Term, redactor = this.#io.redactor): Promise<string> {
+    return (await loadFormatter(this.formatterName)).formatValue(redactor.term(term), this.formatOptions)
+  }
+
+  printBanner(banner: string): void {
+    const {stdout} = this.#io
+    this.#io.log(stdout.isInteractive ? foldText(banner, stdout.columns || undefined) : banner)
+  }
+
+  async printValue(term: Term): Promise<void> {
+    this.#io.printRedacted(await this.format(term))
+  }
+
+  /** Prints one fact. @param object replaces it in JSON and YAML */
+  printMessage(message: Term, object: Record<string, Term> = {result: 'ok', value: message}): Promise<void> {
+    return this.printValue(this.isObjectFormat ? termMap(object) : message)
+  }
+
+  printRows(rows: Iterable<Row>): Promise<void> {
+    return this.printRedactedRows(this.#io.redactor.rows(rows))
+  }
+
+  /** Like `printRows`, for values that are already redacted. */
+  async printRedactedRows(rows: Iterable<Row>): Promise<void> {
+    this.#io.printRedacted((await loadFormatter(this.formatterName)).formatRows(rows, this.formatOptions))
+  }
+
+  /** Prints a short table. With `erlang`, its headings are strings, whereas those of a list are atoms. */
+  async printSummary(rows: Row[]): Promise<void> {
+    const toPairs = (row: Row): Term => row.map((pair) => new Tuple(pair))
+    if (this.formatterName === 'erlang') await this.printValue(rows.map(toPairs))
+    else if (this.formatterName === 'string') for (const row of rows) await this.printValue(toPairs(row))
+    else await this.printRows(rows)
+  }
+
+  /** Prints a result in the form that suits the format: human-readable text, one object, or rows. */
+  async printResult({text, markdown, object, rows, isRedacted}: Result): Promise<void> {
+    const name = this.formatterName
+    const redactor = isRedacted ? new Redactor() : this.#io.redactor
+    if (name === 'string' || name === 'aligned') this.#io.printRedacted(redactor.text(text))
+    else if (name === 'markdown' && markdown !== undefined) this.#io.printRedacted(redactor.text(markdown))
+    else if (this.isObjectFormat || name === 'erlang') this.#io.printRedacted(await this.format(object, redactor))
+    else await this.printRedactedRows(redactor.rows(rows))
+  }
+
+  /** Reports that --if-exists or --if-not-exists has skipped the change. @param reason a clause */
+  async printSkipped(reason: string): Promise<void> {
+    if (this.isObjectFormat) await this.printValue(termMap({result: 'ok', skipped: reason}))
+    else if (this.showsBanner) this.#io.log(`Skipped: ${reason}.`)
+  }
+}
