@@ -54,34 +54,15 @@ export async function checkProfiles(context: Context, profiles: Profiles): Promi
       })
   }
   findings.push(...checkInheritedUrl(profiles))
-  findings.push(...(await checkCurrentProfile(profiles)))
-  findings.push(...(await checkRabbitmqadminProfiles(context, profiles)))
+  findings.push(...checkCurrentProfile(profiles))
   return findings
 }
 
 /** Checks that the profile selected with `config use` still exists. */
-async function checkCurrentProfile(profiles: Profiles): Promise<ConfigFinding[]> {
-  const {current: profile, tables} = profiles
+function checkCurrentProfile({current: profile, tables}: Profiles): ConfigFinding[] {
   if (profile === undefined || tables.has(profile)) return []
-  if ((await profiles.loadRabbitmqadminConfig())?.names.includes(profile)) return []
   const message = 'There is no such profile: choose one with config use.'
   return [{profile, setting: currentProfileKey, status: 'failed', message}]
-}
-
-/** Checks rabbitmqadmin's profiles, except those shadowed by an rmqctl profile of the same name. */
-async function checkRabbitmqadminProfiles(context: Context, profiles: Profiles): Promise<ConfigFinding[]> {
-  const rabbitmqadminConfig = await profiles.loadRabbitmqadminConfig()
-  const findings: ConfigFinding[] = []
-  for (const profile of rabbitmqadminConfig?.names.filter((name) => !profiles.tables.has(name)) ?? []) {
-    const converted = await catchErrorMessage(() => rabbitmqadminConfig?.convertProfile(profile))
-    const {layer, warnings = []} = typeof converted === 'object' ? converted : {}
-    const problem =
-      typeof converted === 'string' ? converted : await findProblem(() => layer && checkCombination(layer, context))
-    if (problem !== '') findings.push({profile, status: 'failed', message: problem})
-    else findings.push(...warnings.map((message): ConfigFinding => ({profile, status: 'warning', message})))
-    if (problem === '' && warnings.length === 0) findings.push({profile, status: 'ok', message: ''})
-  }
-  return findings
 }
 
 /** Returns one finding per key of a profile, and an additional one if the keys are inconsistent. */

@@ -53,10 +53,6 @@ export interface SettingsLayer {
   readonly profile?: string
   /** The config file that contains the profile. */
   readonly file?: string
-  /** Whether the path of the layer's URLs replaces `/api` instead of preceding it. */
-  readonly replacesApiPath?: boolean
-  /** Whether to skip TLS hostname verification. The certificate chain is still verified. */
-  readonly skipsHostnameCheck?: boolean
   /** Names the flag, environment variable or profile key of a setting, for messages. */
   source(key: SettingKey): string
   /** Creates the error for an invalid value: UsageError for a flag, otherwise ConfigError. */

@@ -1,9 +1,9 @@
-import {dirname, resolve} from 'node:path'
+import {homedir} from 'node:os'
+import {dirname, join, resolve} from 'node:path'
 import {ConfigError, ignoreError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import type {ConnectionFlags} from './layers.js'
 import {locateConfig, readProfiles} from './profiles.js'
-import {locateRabbitmqadminConfig} from './rabbitmqadmin/file.js'
 import type {Settings} from './resolve.js'
 import {findExplicitConfig} from './sources.js'
 import {isTable} from './toml.js'
@@ -38,7 +38,7 @@ export async function listOwnCredentials(
   const files = [
     config,
     locateConfig(undefined, env),
-    locateRabbitmqadminConfig(env),
+    join(env.HOME || homedir(), '.rabbitmqadmin.conf'),
     flags['password-file'],
     flags.key,
     env.RMQCTL_PASSWORD_FILE,

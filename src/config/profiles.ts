@@ -4,7 +4,6 @@ import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
 import {createProfileLayer, type SettingsLayer} from './layers.js'
-import type {RabbitmqadminConfig} from './rabbitmqadmin/file.js'
 import {isTable, parseToml, type TomlTable} from './toml.js'
 
 /** A value, and the flag or environment variable that supplied it. */
@@ -16,7 +15,7 @@ export interface ExplicitValue {
 /** The top-level key that stores the profile selected with `config use`. */
 export const currentProfileKey = 'current_profile'
 
-/** The profiles of rmqctl's config file, with those of rabbitmqadmin as a fallback. */
+/** The profiles of rmqctl's config file. */
 export class Profiles {
   readonly tables: ReadonlyMap<string, unknown>
   /** The name of the profile selected with `config use`. */
@@ -43,39 +42,17 @@ export class Profiles {
   get defaultProfile(): ExplicitValue | undefined {
     if (this.#context.env.RMQCTL_PROFILE) return {value: this.#context.env.RMQCTL_PROFILE, source: 'RMQCTL_PROFILE'}
     if (this.current !== undefined) return {value: this.current, source: currentProfileKey}
-    // rabbitmqadmin's `default` profile is used only if it is selected explicitly.
     return this.tables.has('default') ? {value: 'default', source: 'built in'} : undefined
   }
 
   /**
-   * Looks up a profile by name. Warns once about rabbitmqadmin settings that rmqctl interprets differently.
+   * Looks up a profile by name.
    *
    * @throws ConfigError (78) if the profile or one of its keys is unknown, or a value has the wrong type
    */
-  async find({value, source}: ExplicitValue): Promise<SettingsLayer> {
-    const nativeLayer = this.#findNative(value)
-    if (nativeLayer) return nativeLayer
-    const rabbitmqadminConfig = await this.loadRabbitmqadminConfig()
-    const subject = `The profile ${JSON.stringify(value)} of ${source}`
-    if (!rabbitmqadminConfig) throw new ConfigError(`${subject} is not in ${this.file}.`)
-    if (!rabbitmqadminConfig.names.includes(value))
-      throw new ConfigError(`${subject} is neither in ${this.file} nor in ${rabbitmqadminConfig.file}.`)
-    const {layer, warnings} = rabbitmqadminConfig.convertProfile(value)
-    for (const warning of warnings) this.#context.io.warnOnce(`Warning: ${warning}`)
-    return layer
-  }
-
-  /**
-   * Returns `undefined` if rabbitmqadmin has no config file. An rmqctl profile takes precedence over one of the same
-   * name there.
-   */
-  async loadRabbitmqadminConfig(): Promise<RabbitmqadminConfig | undefined> {
-    const {readRabbitmqadminConfig} = await import('./rabbitmqadmin/file.js')
-    return readRabbitmqadminConfig(this.#context.env)
-  }
-
-  #findNative(name: string): SettingsLayer | undefined {
-    if (!this.tables.has(name)) return undefined
+  find({value: name, source}: ExplicitValue): SettingsLayer {
+    if (!this.tables.has(name))
+      throw new ConfigError(`The profile ${JSON.stringify(name)} of ${source} is not in ${this.file}.`)
     const table = this.tables.get(name)
     if (!isTable(table))
       throw new ConfigError(`${this.file} must contain only tables, one for each profile, not ${name}.`)

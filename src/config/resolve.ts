@@ -115,15 +115,10 @@ async function resolveTargets(
     const {url} = urlSource.address
     const proxy = findProxy(url, findSetting(layers, 'proxy'), context.env)
     const login = await resolver.resolve(layers, urlSource)
-    const {replacesApiPath, skipsHostnameCheck} = urlSource.layer ?? {}
-    const targetTls = isTls(urlSource)
-      ? {...tls, ...(skipsHostnameCheck && {checkServerIdentity: () => undefined})}
-      : await loadProxyTls(proxy)
     targets.push({
       url,
       login,
-      tls: targetTls,
-      ...(replacesApiPath && {replacesApiPath}),
+      tls: isTls(urlSource) ? tls : await loadProxyTls(proxy),
       ...(proxy && {proxy}),
       ...(findSetting(layers, 'keep_creator_permissions')?.value && {keepsCreatorPermissions: true}),
       ...(findSetting(layers, 'allow_lockout')?.value && {allowsLockout: true}),

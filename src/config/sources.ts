@@ -20,9 +20,9 @@ export async function readLayers(flags: ConnectionFlags, context: Context): Prom
   const {defaultProfile} = profiles
   const layers = [
     createFlagLayer(flags),
-    flagProfile && (await profiles.find(flagProfile)),
+    flagProfile && profiles.find(flagProfile),
     createEnvironmentLayer(context.env),
-    defaultProfile && (await profiles.find(defaultProfile)),
+    defaultProfile && profiles.find(defaultProfile),
   ]
   return restrictToTarget(layers.filter((layer) => layer !== undefined))
 }

@@ -144,7 +144,7 @@ function completePolicyPair(keys: readonly string[], prefix: string): Completion
 
 async function listProfiles({flags, context}: CompletionScope): Promise<string[]> {
   const profiles = await readProfiles(findExplicitConfig(flags, context.env), context)
-  return [...new Set([...profiles.tables.keys(), ...((await profiles.loadRabbitmqadminConfig())?.names ?? [])])]
+  return [...profiles.tables.keys()]
 }
 
 /** Completes `@FILE`, which shells do not recognize as a path. */

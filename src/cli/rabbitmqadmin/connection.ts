@@ -25,14 +25,14 @@ export interface AdminConnection {
  */
 export async function openConnection(configuration: AdminConfiguration, context: Context): Promise<AdminConnection> {
   const requestTimeout = parseTimeout(configuration.values)
-  const {flags, ignoresNames} = toConnectionOptions(context.io, configuration)
+  const {flags, skipsHostnameCheck} = toConnectionOptions(context.io, configuration)
   const rmqctlSettings = specifiesBroker(configuration)
     ? undefined
     : await resolveRmqctlSettings(flags, configuration.values, context)
   const settings = rmqctlSettings ?? (await resolveIsolatedSettings(flags, context))
   const idleMs = requestTimeout * 1000
   return {
-    client: connect(context.io, ignoresNames ? disableHostnameVerification(settings) : settings, {
+    client: connect(context.io, skipsHostnameCheck ? disableHostnameVerification(settings) : settings, {
       idleMs,
       connectMs: Math.min(idleMs, 10_000),
     }),
@@ -56,13 +56,12 @@ function parseTimeout({request_timeout: text = '120'}: AdminSettingValues): numb
 
 /** Converts the flags and the configuration file to rmqctl's connection options. */
 function toConnectionOptions(io: Io, {file = '', node, values}: AdminConfiguration) {
-  const {vhost: _, declare_vhost: __, request_timeout: ___, ...connection} = values
   if (!/\d/.test(values.port ?? '0')) throw new AdminCommandError(`The port must be a number, not '${values.port}'.`)
-  const section = new Map(Object.entries({username: 'guest', password: 'guest', ...connection}))
+  const section = new Map(Object.entries({username: 'guest', password: 'guest', ...values}))
   if (values.base_uri !== undefined) section.set('base_uri', stripUriPath(io, values.base_uri))
-  const {layer, warnings} = convertV1Profile(section, {profile: node, file})
+  const {warnings, ...options} = convertV1Profile(section, {profile: node, file})
   for (const warning of warnings) io.warn(`Warning: ${warning}`)
-  return {flags: layer.values as ConnectionFlags, ignoresNames: layer.skipsHostnameCheck === true}
+  return options
 }
 
 function stripUriPath(io: Io, uri: string): string {

@@ -56,10 +56,6 @@ export class Endpoint {
     this.#label = proxy ? `${this.url} (through the proxy ${proxy.url.origin})` : this.url
   }
 
-  #buildPath(path: string): string {
-    return `${this.#prefix}${this.target.replacesApiPath ? path.replace(/^\/api/, '') : path}`
-  }
-
   get hasPrefix(): boolean {
     return this.#prefix !== ''
   }
@@ -208,7 +204,7 @@ export class Endpoint {
     const request = {
       origin: this.target.url.origin,
       method,
-      path: this.#buildPath(path),
+      path: `${this.#prefix}${path}`,
       headers: {
         ...headers,
         authorization: authorizationHeader(credentials),

@@ -56,8 +56,6 @@ export interface Target extends AccountSettings {
   /** The base URL, without userinfo. Its path is the prefix before `/api`, without a trailing slash. */
   url: URL
   login: Login
-  /** Whether the path of `url` replaces `/api` instead of preceding it. */
-  replacesApiPath?: boolean
   tls: TlsOptions
   proxy?: HttpProxy
 }

@@ -18,11 +18,7 @@ export default class Check extends ConfigCommand<typeof Check> {
   protected override async work() {
     const profiles = await this.profiles()
     const requested = this.args.profile
-    const exists =
-      requested === undefined ||
-      profiles.tables.has(requested) ||
-      (await profiles.loadRabbitmqadminConfig())?.names.includes(requested)
-    if (!exists) throw new NoProfile(requested, profiles.file)
+    if (requested !== undefined && !profiles.tables.has(requested)) throw new NoProfile(requested, profiles.file)
     const all = await checkProfiles(this.context, profiles)
     const findings = all.filter(
       ({profile}) => requested === undefined || profile === undefined || profile === requested,

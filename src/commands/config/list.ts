@@ -4,8 +4,7 @@ import {stripUserinfo} from '../../lib/redact.js'
 
 export default class List extends ConfigCommand<typeof List> {
   static override summary = 'List the profiles'
-  static override description =
-    'List the profiles with their URLs and users, and mark the current one. Includes profiles from ~/.rabbitmqadmin.conf unless their names conflict'
+  static override description = 'List the profiles with their URLs and users, and mark the current one'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
   static override effect = 'read' as const
 
@@ -33,18 +32,6 @@ export default class List extends ConfigCommand<typeof List> {
         file,
       }
     })
-    const rabbitmqadminConfig = await profiles.loadRabbitmqadminConfig()
-    for (const profile of rabbitmqadminConfig?.names ?? []) {
-      if (!rabbitmqadminConfig || tables.has(profile)) continue
-      const {url = [], username = ''} = rabbitmqadminConfig.convertProfile(profile).layer.values
-      rows.push({
-        profile,
-        current: profile === current,
-        url: url.map((each) => formatSetting(each).replace(/\/api$/, '')).join(', '),
-        username,
-        file: rabbitmqadminConfig.file,
-      })
-    }
     if (rows.length === 0)
       this.io.warn('There are no profiles yet. Add one: rmqctl config add prod url=https://mq.example:15671')
     await this.printTable(sortByProfile(rows))

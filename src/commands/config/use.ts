@@ -23,11 +23,9 @@ export default class Use extends ConfigCommand<typeof Use> {
   }
 
   /** `default` need not exist: it clears the selection. */
-  async #assertProfileExists(profiles: Profiles) {
+  #assertProfileExists(profiles: Profiles) {
     const {profile} = this.args
-    if (profile === 'default' || profiles.tables.has(profile)) return
-    if (!(await profiles.loadRabbitmqadminConfig())?.names.includes(profile))
-      throw new NoProfile(profile, profiles.file)
+    if (profile !== 'default' && !profiles.tables.has(profile)) throw new NoProfile(profile, profiles.file)
   }
 
   protected override work() {

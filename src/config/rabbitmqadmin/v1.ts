@@ -1,24 +1,22 @@
+import {resolve} from 'node:path'
 import {ConfigError} from '../../lib/errors.js'
-import type {SettingValues} from '../layers.js'
-import * as conversion from './conversion.js'
-import {type ConvertedProfile, describeKey, type ProfileLocation, resolvePath} from './conversion.js'
+import type {ConnectionFlags} from '../layers.js'
 
-/** All options of rabbitmqadmin v1, including the output options, which rmqctl ignores. */
-const knownKeys = new Set([
-  ...[
-    'hostname',
-    'port',
-    'path_prefix',
-    'vhost',
-    'declare_vhost',
-    'username',
-    'password',
-    'base_uri',
-    'request_timeout',
-  ],
-  ...['ssl', 'ssl_key_file', 'ssl_cert_file', 'ssl_ca_cert_file', 'ssl_disable_hostname_verification', 'ssl_insecure'],
-  ...['config', 'node', 'verbose', 'format', 'sort', 'sort_reverse', 'depth', 'bash_completion', 'version'],
-])
+interface ConvertedProfile {
+  flags: ConnectionFlags
+  /** Whether to skip TLS hostname verification. The certificate chain is still verified. */
+  skipsHostnameCheck: boolean
+  /** Warnings about settings that rmqctl ignores or interprets differently. */
+  warnings: string[]
+}
+
+interface ProfileLocation {
+  profile: string
+  file: string
+}
+
+const describeKey = (key: string, {profile, file}: ProfileLocation) =>
+  `${key} of profile ${JSON.stringify(profile)} in ${file}`
 
 /**
  * Converts a section of a rabbitmqadmin v1 config file. In v1, the default port is 15672 even with TLS, the path prefix
@@ -27,8 +25,7 @@ const knownKeys = new Set([
  * @throws ConfigError (78) if a value is invalid
  */
 export function convertV1Profile(section: ReadonlyMap<string, string>, location: ProfileLocation): ConvertedProfile {
-  const unknownKeys = [...section.keys()].filter((key) => !knownKeys.has(key))
-  const warnings = conversion.describeUnknownKeys(unknownKeys, 1, location)
+  const warnings: string[] = []
   const getString = (key: string) => section.get(key) || undefined
   const getBoolean = (key: string) => {
     const value = section.get(key) ?? ''
@@ -44,45 +41,42 @@ export function convertV1Profile(section: ReadonlyMap<string, string>, location:
 
   const baseUri = parseBaseUri(getString('base_uri'), location, warnings)
   const host = baseUri.host ?? getString('hostname') ?? 'localhost'
-  const port = conversion.parsePort(baseUri.port ?? getString('port') ?? '15672', location)
+  const port = parsePort(baseUri.port ?? getString('port') ?? '15672', location)
   const scheme = getBoolean('ssl') || baseUri.isTls ? 'https' : 'http'
   const username = baseUri.username ?? section.get('username')
   const password = baseUri.password ?? section.get('password')
-  const vhostKey = getString('vhost') ? 'vhost' : 'declare_vhost'
-  const vhost = getString(vhostKey)
   const key = resolvePath(getString('ssl_key_file'))
   const cert = key && resolvePath(getString('ssl_cert_file'))
   const cacert = resolvePath(getString('ssl_ca_cert_file'))
-  const timeout = getString('request_timeout')
-  if (timeout !== undefined && !/^\d{1,9}$/.test(timeout))
-    throw new ConfigError(`${describeKey('request_timeout', location)} must be an integer number of seconds.`)
 
-  const prefix = conversion.normalizePrefix(getString('path_prefix') ?? '')
-  const values: SettingValues = {
-    url: [`${scheme}://${conversion.joinHostAndPort(host, port)}${prefix}/api`],
+  const prefix = normalizePrefix(getString('path_prefix') ?? '')
+  const flags: ConnectionFlags = {
+    url: [`${scheme}://${joinHostAndPort(host, port)}${prefix}/api`],
     ...(username !== undefined && {username}),
     ...(password !== undefined && {password}),
-    ...(vhost !== undefined && {vhost}),
     ...(cacert && {cacert}),
     ...(cert && {cert}),
     ...(key && {key}),
     ...(getBoolean('ssl_insecure') && {insecure: true}),
-    ...(timeout !== undefined && {timeout: Number(timeout)}),
   }
-  const sourceKeys = {
-    url: baseUri.host === undefined ? 'hostname' : 'base_uri',
-    username: baseUri.username === undefined ? 'username' : 'base_uri',
-    password: baseUri.password === undefined ? 'password' : 'base_uri',
-    vhost: vhostKey,
-    cacert: 'ssl_ca_cert_file',
-    cert: 'ssl_cert_file',
-    key: 'ssl_key_file',
-    insecure: 'ssl_insecure',
-    timeout: 'request_timeout',
-  }
-  const options = getBoolean('ssl_disable_hostname_verification') ? {skipsHostnameCheck: true} : {}
-  return {layer: conversion.createLayer(values, sourceKeys, location, options), warnings}
+  return {flags, skipsHostnameCheck: getBoolean('ssl_disable_hostname_verification'), warnings}
 }
+
+/** @throws ConfigError (78) if the port is invalid */
+function parsePort(text: string, location: ProfileLocation): number {
+  if (/^\d{1,5}$/.test(text) && Number(text) > 0 && Number(text) < 65_536) return Number(text)
+  throw new ConfigError(`${describeKey('port', location)} must be a port number.`)
+}
+
+/** Encloses an IPv6 address in brackets. */
+const joinHostAndPort = (host: string, port: number) =>
+  `${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}:${port}`
+
+/** Returns a path prefix with a leading slash and no trailing slash, or '' for the root. */
+const normalizePrefix = (text: string) => text.replace(/^\/*/, '/').replace(/\/+$/, '')
+
+/** Resolves a path relative to the working directory, unless it is absent or empty. */
+const resolvePath = (text: string | undefined) => text && resolve(text)
 
 type BaseUri = {isTls: boolean} & Partial<Record<'host' | 'port' | 'username' | 'password', string | undefined>>
 

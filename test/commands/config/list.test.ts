@@ -1,6 +1,3 @@
-import {rmSync, writeFileSync} from 'node:fs'
-import {join} from 'node:path'
-
 import {describe, expect, it} from 'vitest'
 
 import {useConfigFile} from '../../helpers/config_file.js'
@@ -13,18 +10,6 @@ describe('config list', () => {
     expect(await config.run('list')).toEqual({
       exitCode: 0,
       stdout: `Listing profiles ...\nprofile\tcurrent\turl\tusername\tfile\na\tfalse\t\tbob\t${config.file}\nb\tfalse\thttp://x, http://y\t\t${config.file}\n`,
-      stderr: '',
-    })
-  })
-
-  it('lists the profiles of rabbitmqadmin whose names ours do not use', async () => {
-    config.write('[a]\nurl = "http://x"\n')
-    const other = join(config.folder, '.rabbitmqadmin.conf')
-    writeFileSync(other, '[a]\n[c]\nhostname = mq\nusername = alice\npassword = s3cret\nfoo = s3cret\n')
-    const {stdout, stderr} = await config.run('list', '-s')
-    rmSync(other)
-    expect({stdout, stderr}).toEqual({
-      stdout: `a\tfalse\thttp://x\t\t${config.file}\nc\tfalse\thttp://mq:15672\talice\t${other}\n`,
       stderr: '',
     })
   })

@@ -47,14 +47,14 @@ describe('config use', () => {
     )
   })
 
-  it('takes any name, and a profile of rabbitmqadmin', async () => {
+  it('takes any name, but not a section of rabbitmqadmin', async () => {
     config.write('["ä/b \\"c\\""]\nurl = "http://a"\n')
     expect(await config.run('use', 'ä/b "c"')).toMatchObject({exitCode: 0})
     expect(await shown('url')).toMatchObject({value: 'http://a'})
     const other = join(config.folder, '.rabbitmqadmin.conf')
     writeFileSync(other, '[old]\nhostname = mq\n')
-    expect(await config.run('use', 'old')).toMatchObject({exitCode: 0})
-    expect(await shown('url')).toMatchObject({value: 'http://mq:15672'})
+    expect(await config.run('use', 'old')).toMatchObject({exitCode: 65})
+    expect(await shown('url')).toMatchObject({value: 'http://a'})
     rmSync(other)
   })
 

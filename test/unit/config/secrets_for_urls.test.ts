@@ -48,15 +48,12 @@ beforeEach(() => {
 const ranks = {
   flags: 0,
   '--profile': 1,
-  '--profile of rabbitmqadmin': 1,
   environment: 2,
   RMQCTL_PROFILE: 3,
   default: 3,
-  'RMQCTL_PROFILE of rabbitmqadmin': 3,
 } as const
 type LayerName = keyof typeof ranks
 const layers = Object.keys(ranks) as LayerName[]
-const isForeign = (layer: LayerName) => layer.endsWith('rabbitmqadmin')
 
 const passwordFile = join(home, 'password')
 writeFileSync(passwordFile, 's3cret\n')
@@ -72,12 +69,9 @@ const secrets: Record<string, {said: Record<string, string>; sent: string}> = {
   'token command': {said: {token_command: printing('s3cret-token')}, sent: 's3cret-token'},
   'client certificate': {said: {cert: client.cert, key: client.key}, sent: 'guest:guest with s3cret-client'},
 }
-const ofForeign: Record<string, string> = {cert: 'ssl_cert_file', key: 'ssl_key_file'}
 
 const canSay = (layer: LayerName, kind: string) =>
-  isForeign(layer)
-    ? ['password', 'password alone', 'client certificate'].includes(kind)
-    : !kind.endsWith('command') || !['flags', 'environment'].includes(layer)
+  !kind.endsWith('command') || !['flags', 'environment'].includes(layer)
 
 type Said = Record<string, string>
 
@@ -86,7 +80,6 @@ async function list(all: Partial<Record<LayerName, Said>>) {
   const args = ['-q', 'list_vhosts']
   const env: Record<string, string> = {HOME: home, RMQCTL_CONFIG: join(home, 'config.toml'), SSL_CERT_FILE: ca.cert}
   let toml = ''
-  let ini = ''
   for (const [layer, said] of Object.entries(all) as Array<[LayerName, Said]>) {
     const name = layer === 'default' ? layer : `p${ranks[layer]}`
     if (layer === 'flags') {
@@ -96,12 +89,10 @@ async function list(all: Partial<Record<LayerName, Said>>) {
     } else {
       if (layer.startsWith('--profile')) args.push('--profile', name)
       if (layer.startsWith('RMQCTL_PROFILE')) env.RMQCTL_PROFILE = name
-      if (!isForeign(layer)) toml += tableOf(name, said)
-      else ini += sectionOf(name, said)
+      toml += tableOf(name, said)
     }
   }
   writeFileSync(join(home, 'config.toml'), toml, {mode: 0o600})
-  writeFileSync(join(home, '.rabbitmqadmin.conf'), ini)
   const outcome = await resident.run({program: 'rmqctl', args, env})
   expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
   return {here: [...new Set(hosts.here.received)], there: [...new Set(hosts.there.received)], hasRun: existsSync(ran)}
@@ -111,12 +102,6 @@ const tableOf = (name: string, said: Said) =>
   `[${name}]\n${Object.entries(said)
     .map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`)
     .join('')}`
-
-function sectionOf(name: string, {url, ...said}: Said) {
-  const {hostname, port} = new URL(url ?? hosts.there.url)
-  const pairs = Object.entries(said).map(([key, value]) => `${ofForeign[key] ?? key} = ${value}\n`)
-  return `[${name}]\nhostname = ${hostname}\nport = ${port}\nssl = True\n${pairs.join('')}`
-}
 
 /** Pairs of layers that can be used together, with the secrets that the first can have. */
 const pairs = layers.flatMap((mine) =>
@@ -128,19 +113,15 @@ const pairs = layers.flatMap((mine) =>
 )
 
 describe('a secret of one layer and the URL of another', () => {
-  // A profile of rabbitmqadmin always has its own URL.
-  it.each(pairs.filter(({mine}) => !isForeign(mine)))(
-    '$kind of $mine, URL of $theirs',
-    async ({mine, theirs, kind}) => {
-      const {said, sent} = secrets[kind] ?? {said: {}, sent: ''}
-      const isFree = mine === 'flags' || mine === 'environment'
-      expect(await list({[mine]: said, [theirs]: {url: hosts.here.url}})).toEqual({
-        here: [isFree ? sent : 'guest:guest'],
-        there: [],
-        hasRun: false,
-      })
-    },
-  )
+  it.each(pairs)('$kind of $mine, URL of $theirs', async ({mine, theirs, kind}) => {
+    const {said, sent} = secrets[kind] ?? {said: {}, sent: ''}
+    const isFree = mine === 'flags' || mine === 'environment'
+    expect(await list({[mine]: said, [theirs]: {url: hosts.here.url}})).toEqual({
+      here: [isFree ? sent : 'guest:guest'],
+      there: [],
+      hasRun: false,
+    })
+  })
 })
 
 describe('a secret with the URL of its layer, and the URL of another', () => {
@@ -154,7 +135,7 @@ describe('a secret with the URL of its layer, and the URL of another', () => {
     })
   })
 
-  const named = pairs.filter(({mine, kind}) => kind === 'password' && !isForeign(mine))
+  const named = pairs.filter(({kind}) => kind === 'password')
   it.each(named)('user and password in the URL of $mine, URL of $theirs', async ({mine, theirs}) => {
     const isAbove = ranks[mine] < ranks[theirs]
     const url = hosts.there.url.replace('//', '//alice:s3cret@')

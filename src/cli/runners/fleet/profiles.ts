@@ -16,7 +16,7 @@ export async function matchProfiles(
   config?: string,
 ): Promise<string[]> {
   const profiles = await readProfiles(findExplicitConfig({config}, context.env), context)
-  const known = [...new Set([...profiles.tables.keys(), ...((await profiles.loadRabbitmqadminConfig())?.names ?? [])])]
+  const known = [...profiles.tables.keys()]
   const exclusions = requested.filter((each) => each.startsWith('!'))
   const inclusions = requested.filter((each) => !each.startsWith('!'))
   const isMatch = (patterns: string[], name: string) =>
