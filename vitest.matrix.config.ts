@@ -89,7 +89,6 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/prompts': ['3.10.8'],
   'system/rabbitmqadmin_v2': ['4.3'],
   'system/shell': ['3.10.8'],
-  'system/standalone': ['3.10.8'],
   'system/system_ca': ['4.2.5'],
   'system/tab_completion': ['3.10.8'],
   'system/terminal_signals': ['3.10.8'],

@@ -1,7 +1,7 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join, relative} from 'node:path'
 
-export const separator = `\n${'-'.repeat(80)}\n\n`
+const separator = `\n${'-'.repeat(80)}\n\n`
 
 /** Copyright holders of MIT-licensed packages that ship no licence file. */
 const missingHolders = {'@cfworker/json-schema': 'Jeremy Danyow'}

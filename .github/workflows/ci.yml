@@ -72,14 +72,6 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # The standalone executable embeds an official build of Node.js 26. The tests themselves run on 22.
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 26
-      - run: echo "RMQCTL_TEST_NODEJS_26=$(command -v node)" >> "$GITHUB_ENV"
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 22
       # Some tests start brokers of other versions too.
       - run: npm run test:setup
       - run: npm run test:matrix -- ${{ matrix.rabbitmq }}

@@ -89,53 +89,9 @@ jobs:
           npm install --global --engine-strict "./release/rmqctl-${GITHUB_REF_NAME#v}.tgz"
           rmqctl list_users --dry-run
 
-  standalone:
-    needs: package
-    strategy:
-      matrix:
-        include:
-          - {os: ubuntu-24.04, platform: linux-x64}
-          - {os: ubuntu-24.04-arm, platform: linux-arm64}
-    runs-on: ${{ matrix.os }}
-    timeout-minutes: 15
-    env:
-      PLATFORM: ${{ matrix.platform }}
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      # The executable embeds this Node.js.
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 26
-      - uses: actions/download-artifact@v4
-        with:
-          name: package
-          path: release
-      - name: Build, run and archive the executable
-        run: |
-          name=rmqctl-${GITHUB_REF_NAME#v}-$PLATFORM
-          npm run build:standalone -- "standalone/$name"
-          env -i "standalone/$name/rmqctl" list_users --dry-run
-          tar --owner=0 --group=0 -czf "release/$name.tar.gz" -C standalone "$name"
-      - name: Add Node.js to the SBOM
-        run: |
-          prefix=release/rmqctl-${GITHUB_REF_NAME#v}
-          jq --arg version "$(node -p process.versions.node)" '
-            .metadata.component["bom-ref"] as $root
-            | del(.serialNumber)
-            | .components += [{"bom-ref": "node", type: "platform", name: "node", $version, purl: "pkg:generic/node@\($version)"}]
-            | (.dependencies[] | select(.ref == $root) | .dependsOn) += ["node"]
-          ' "$prefix.cdx.json" > "$prefix-$PLATFORM.cdx.json"
-      - uses: actions/upload-artifact@v4
-        with:
-          name: ${{ matrix.platform }}
-          path: release/*-${{ matrix.platform }}.*
-          if-no-files-found: error
-
   # The only job with write access. It runs no code from the repository or its dependencies.
   draft:
-    needs: [install, standalone]
+    needs: install
     runs-on: ubuntu-latest
     timeout-minutes: 10
     permissions:

@@ -11,7 +11,7 @@ import {measureDescribeQueue, measureEveryday} from './everyday.js'
 import {getHyperfineVersion} from './hyperfine.js'
 import {measureListing, measureStubListing} from './listing.js'
 import {locateRuntime, majorVersion, type NodejsRuntime} from './runtimes.js'
-import {measureStandalone, measureStartup} from './startup.js'
+import {measureStartup} from './startup.js'
 
 const pagePath = join(import.meta.dirname, '../../docs/internals/performance.md')
 const [beginMarker, endMarker] = [
@@ -27,8 +27,8 @@ const [beginMarker, endMarker] = [
  */
 export async function bench(filters: readonly string[]): Promise<number> {
   const hyperfineVersion = getHyperfineVersion()
-  const [defaultRuntime, latestRuntime] = [locateRuntime(24), locateRuntime(26)]
-  const runtimes = [locateRuntime(20), locateRuntime(22), defaultRuntime, latestRuntime]
+  const defaultRuntime = locateRuntime(24)
+  const runtimes = [locateRuntime(20), locateRuntime(22), defaultRuntime, locateRuntime(26)]
   const broker = await startBroker()
   const sections: Array<[title: string, measure: () => string | Promise<string>]> = [
     ['Start-up, one queue', () => measureStartup(broker, runtimes)],
@@ -36,10 +36,6 @@ export async function bench(filters: readonly string[]): Promise<number> {
     [
       `describe_queue, Node.js ${majorVersion(defaultRuntime)}`,
       () => measureOnOwnBroker((own) => measureDescribeQueue(own, defaultRuntime)),
-    ],
-    [
-      `Standalone executable, Node.js ${majorVersion(latestRuntime)}, one queue`,
-      () => measureStandalone(broker, latestRuntime),
     ],
     [`Changes, Node.js ${majorVersion(defaultRuntime)}`, () => measureChanges(broker, defaultRuntime.file)],
     ['Lists', () => measureListing(broker, runtimes, [100, 1000, 10_000])],

@@ -1,4 +1,3 @@
-import {spawnSync} from 'node:child_process'
 import {join} from 'node:path'
 
 import type {Broker} from '../../test/helpers/broker/index.js'
@@ -47,29 +46,5 @@ export async function measureStartup(broker: Broker, runtimes: readonly NodejsRu
   return formatTable(
     [...header, 'Cold start : baseline', 'rmqctl : baseline', 'rmqctl : rabbitmqctl', 'rmqctl memory'],
     rows,
-  )
-}
-
-/** Compares the single executable with the installed package, on the same Node.js version. */
-export function measureStandalone(broker: Broker, runtime: NodejsRuntime): string {
-  if (!process.env.RMQCTL_TEST_NODEJS_26) return 'Not measured: `RMQCTL_TEST_NODEJS_26` is not set.'
-  const directory = join(broker.folder, 'standalone')
-  const script = join(import.meta.dirname, '../standalone.js')
-  const {status} = spawnSync(runtime.file, [script, directory], {stdio: ['ignore', 'ignore', 'inherit']})
-  if (status !== 0) throw new Error(`scripts/standalone.js exited with ${status}.`)
-  const env = buildEnv(broker.url, broker.folder)
-  const {installed, single} = timeCommands(
-    {installed: [runtime.file, program, ...listArgs], single: [join(directory, 'rmqctl'), ...listArgs]},
-    {runs: 20, env},
-  )
-  const formatRow = (label: string, installedSeconds: number, standaloneSeconds: number) => [
-    label,
-    formatAsMs(installedSeconds),
-    formatAsMs(standaloneSeconds),
-    formatRatio(standaloneSeconds, installedSeconds),
-  ]
-  return formatTable(
-    ['Metric', 'npm package', 'Standalone', 'Standalone : npm package'],
-    [formatRow('Elapsed time', installed.median, single.median), formatRow('CPU time', installed.cpu, single.cpu)],
   )
 }
