@@ -113,6 +113,10 @@ const project = (suite: string, release: BrokerVersion) => ({
   },
 })
 
+export const suiteProjects = Object.entries(suites).flatMap(([suite, on]) =>
+  on.map((version) => project(suite, version)),
+)
+
 /** Each state of test/compatibility/ has a project, so that they run in parallel. */
 const stateProject = (state: State) => ({
   test: {
@@ -132,9 +136,6 @@ export default defineConfig({
     // Each worker runs brokers of its own, and mostly waits for their statistics.
     maxWorkers: availableParallelism() + 1,
     reporters,
-    projects: [
-      ...Object.entries(suites).flatMap(([suite, on]) => on.map((release) => project(suite, release))),
-      ...states.map(stateProject),
-    ],
+    projects: [...suiteProjects, ...states.map(stateProject)],
   },
 })

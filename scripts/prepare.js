@@ -10,7 +10,7 @@ import {build, inRoot, install} from './setup.js'
 
 install()
 build()
-if (['pack', 'publish'].includes(process.env.npm_command)) {
+if (['pack', 'publish'].includes(process.env.npm_command ?? '')) {
   const file = inRoot('package.json')
   const man = readdirSync(inRoot('dist/man')).map((name) => `dist/man/${name}`)
   writeFileSync(file, `${JSON.stringify({...JSON.parse(readFileSync(file, 'utf8')), man}, null, 2)}\n`)

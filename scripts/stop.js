@@ -6,7 +6,7 @@ if (existsSync(join(root, '.demo'))) {
   install()
   const {register} = await import('tsx/esm/api')
   register()
-  const {stop} = await import('./demo/stop.ts')
+  const {stop} = await import('./demo/stop.js')
   await stop()
 } else {
   console.error('No demo broker is running.')

@@ -22,19 +22,19 @@ export async function measureChanges(broker: Broker, nodePath: string): Promise<
   const quotedLines = Array.from({length: changeCount}, (_, i) => buildArgs(i).map((arg) => `'${arg}'`))
   writeFileSync(batchFile, quotedLines.map((line) => `${line.join(' ')}\n`).join(''))
   const singleTimings = timeCommands(
-    {ours: [nodePath, program, ...buildArgs(0)], theirs: buildRabbitmqctlArgv(broker, ...buildArgs(0))},
+    {rmqctl: [nodePath, program, ...buildArgs(0)], rabbitmqctl: buildRabbitmqctlArgv(broker, ...buildArgs(0))},
     {runs: 10, env},
   )
   const loop = writeBareLoop(broker)
   const batch = [nodePath, program, 'batch', '--parallel', `${concurrency}`, batchFile]
   const batchTimings = timeCommands({bare: [nodePath, loop.file], batch}, {runs: 10, env})
   const bareRate = changeCount / batchTimings.bare.median
-  const rabbitmqctlRate = 1 / singleTimings.theirs.median
+  const rabbitmqctlRate = 1 / singleTimings.rabbitmqctl.median
   const rates: Array<[name: string, aSecond: number]> = [
     [`undici loop, ${changeCount} changes`, bareRate],
     ['undici loop, excluding Node.js start-up', changeCount / loop.median()],
     [`rmqctl batch, ${changeCount} lines`, changeCount / batchTimings.batch.median],
-    ['rmqctl, one process per change', 1 / singleTimings.ours.median],
+    ['rmqctl, one process per change', 1 / singleTimings.rmqctl.median],
     ['rabbitmqctl, one process per change', rabbitmqctlRate],
   ]
   const rows = rates.map(([name, rate]) => [
@@ -65,9 +65,9 @@ const body = JSON.stringify({configure: '.*', write: '.*', read: '.*'})
 const pool = new Pool('${broker.url}', {connections: ${concurrency}})
 const change = async (i) => {
   const path = '/api/permissions/%2F/' + users[i % users.length]
-  const answer = await pool.request({method: 'PUT', path, headers, body})
-  await answer.body.dump()
-  if (answer.statusCode >= 300) throw new Error('The broker returned ' + answer.statusCode + '.')
+  const response = await pool.request({method: 'PUT', path, headers, body})
+  await response.body.dump()
+  if (response.statusCode >= 300) throw new Error('The broker returned ' + response.statusCode + '.')
 }
 const work = async (first) => {
   for (let i = first; i < ${changeCount}; i += ${concurrency}) await change(i)

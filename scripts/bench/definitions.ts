@@ -58,7 +58,7 @@ export async function measureDefinitions(broker: Broker, nodePath: string, size:
   const applyTiming = timeOnce(buildRmqctlArgv('apply'), env)
   const exportFile = join(broker.folder, 'export.json')
   const diffTimings = timeCommands(
-    {theirs: buildRabbitmqctlArgv(broker, 'export_definitions', exportFile), ours: [...buildRmqctlArgv('diff')]},
+    {rabbitmqctl: buildRabbitmqctlArgv(broker, 'export_definitions', exportFile), rmqctl: [...buildRmqctlArgv('diff')]},
     {runs: 5, env},
   )
   const diffMemoryMb = measurePeakMemoryMb(buildRmqctlArgv('diff'), env)
@@ -78,7 +78,12 @@ export async function measureDefinitions(broker: Broker, nodePath: string, size:
     ['Operation', 'rmqctl', 'rabbitmqctl', 'rmqctl : rabbitmqctl', 'rmqctl memory'],
     [
       formatRow('`apply` to an empty virtual host, `import_definitions`', applyTiming, importTiming, applyMemoryMb),
-      formatRow('`diff` without differences, `export_definitions`', diffTimings.ours, diffTimings.theirs, diffMemoryMb),
+      formatRow(
+        '`diff` without differences, `export_definitions`',
+        diffTimings.rmqctl,
+        diffTimings.rabbitmqctl,
+        diffMemoryMb,
+      ),
     ],
   )
 }

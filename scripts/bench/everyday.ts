@@ -73,12 +73,12 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
       if (createdPath) prepare[argv.join(' ')] = [...curlDelete, `${broker.url}/api${createdPath}`]
     }
   }
-  const secondsOf = timeAll(argvs, {runs: 10, env, prepare})
+  const getSeconds = timeAll(argvs, {runs: 10, env, prepare})
   const rows = commands.map(([line, adminLine, createdPath]) => {
     const args = line.split(' ')
     const times = runtimes.flatMap(({file}) => [
-      formatBuilds((build) => formatAsMs(secondsOf([file, build, ...args]))),
-      formatBuilds((build) => formatRatio(secondsOf([file, build, ...args]), secondsOf([file, script]))),
+      formatBuilds((build) => formatAsMs(getSeconds([file, build, ...args]))),
+      formatBuilds((build) => formatRatio(getSeconds([file, build, ...args]), getSeconds([file, script]))),
     ])
     const measureMemory = (file: string, build: string) => {
       if (createdPath) execFileSync('curl', [...curlDelete.slice(1), `${broker.url}/api${createdPath}`])
@@ -87,10 +87,10 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
     const memory = formatBuilds((build) =>
       formatMegabytes(Math.max(...runtimes.map(({file}) => measureMemory(file, build)))),
     )
-    const [adminTime = 'not installed'] = buildAdminArgvs(broker, adminLine).map(secondsOf).map(formatAsMs)
+    const [adminTime = 'not installed'] = buildAdminArgvs(broker, adminLine).map(getSeconds).map(formatAsMs)
     return [`\`${args.find((arg) => arg !== 'diagnostics')}\``, ...times, memory, adminTime]
   })
-  const scriptTimes = runtimes.flatMap(({file}) => [formatAsMs(secondsOf([file, script])), ''])
+  const scriptTimes = runtimes.flatMap(({file}) => [formatAsMs(getSeconds([file, script])), ''])
   const header = runtimes.flatMap((runtime) => [`Node.js ${majorVersion(runtime)}`, 'Ratio to baseline'])
   return formatTable(
     ['Command', ...header, 'Peak memory', 'rabbitmqadmin v2'],
@@ -117,14 +117,14 @@ export async function measureDescribeQueue(broker: Broker, {file}: NodejsRuntime
       await declareQueues(broker, from, Math.min(from + 500, size))
     declaredCount = size
     await sleep(statisticsDelayMs)
-    const secondsOf = timeAll([...builds.map(toArgv), listArgv, ...adminArgvs], {runs: 10, env})
-    const [adminTime = 'not installed'] = adminArgvs.map(secondsOf).map(formatAsMs)
+    const getSeconds = timeAll([...builds.map(toArgv), listArgv, ...adminArgvs], {runs: 10, env})
+    const [adminTime = 'not installed'] = adminArgvs.map(getSeconds).map(formatAsMs)
     rows.push([
       size.toLocaleString('en'),
-      formatBuilds((build) => formatAsMs(secondsOf(toArgv(build)))),
+      formatBuilds((build) => formatAsMs(getSeconds(toArgv(build)))),
       formatBuilds((build) => `${measureUsage(toArgv(build), env).requestCount}`),
       formatBuilds((build) => formatMegabytes(measurePeakMemoryMb(toArgv(build), env))),
-      formatAsMs(secondsOf(listArgv)),
+      formatAsMs(getSeconds(listArgv)),
       adminTime,
     ])
   }

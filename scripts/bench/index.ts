@@ -32,10 +32,13 @@ export async function bench(filters: readonly string[]): Promise<number> {
   const broker = await startBroker()
   const sections: Array<[title: string, measure: () => string | Promise<string>]> = [
     ['Start-up, one queue', () => measureStartup(broker, runtimes)],
-    ['Everyday commands', () => measureOnOwnBroker((own) => measureEveryday(own, runtimes.slice(0, -1)))],
+    [
+      'Everyday commands',
+      () => measureOnDedicatedBroker((dedicated) => measureEveryday(dedicated, runtimes.slice(0, -1))),
+    ],
     [
       `describe_queue, Node.js ${majorVersion(defaultRuntime)}`,
-      () => measureOnOwnBroker((own) => measureDescribeQueue(own, defaultRuntime)),
+      () => measureOnDedicatedBroker((dedicated) => measureDescribeQueue(dedicated, defaultRuntime)),
     ],
     [`Changes, Node.js ${majorVersion(defaultRuntime)}`, () => measureChanges(broker, defaultRuntime.file)],
     ['Lists', () => measureListing(broker, runtimes, [100, 1000, 10_000])],
@@ -44,7 +47,7 @@ export async function bench(filters: readonly string[]): Promise<number> {
       () => measureDefinitions(broker, defaultRuntime.file, 10_000),
     ],
     ['Large list from a simulated broker', () => measureStubListing(broker, runtimes, 100_000)],
-    ['Conversion to quorum queues', () => measureConversionOnOwnBroker(defaultRuntime)],
+    ['Conversion to quorum queues', () => measureConversionOnDedicatedBroker(defaultRuntime)],
   ]
   try {
     const [before = '', afterMarker = ''] = readFileSync(pagePath, 'utf8').split(beginMarker)
@@ -66,13 +69,13 @@ export async function bench(filters: readonly string[]): Promise<number> {
 }
 
 /** For sections that run rabbitmqadmin v2, or leave objects behind. */
-async function measureOnOwnBroker(measure: (broker: Broker) => Promise<string>): Promise<string> {
+async function measureOnDedicatedBroker(measure: (broker: Broker) => Promise<string>): Promise<string> {
   const broker = await startBroker({version: '4.2.5', hasDefaultIntervals: true})
   return `RabbitMQ ${broker.release}.\n\n${await measure(broker).finally(() => broker.stop())}`
 }
 
 /** The other sections leave 10,000 queues on their broker, which would slow down the floor. */
-async function measureConversionOnOwnBroker({file}: NodejsRuntime): Promise<string> {
+async function measureConversionOnDedicatedBroker({file}: NodejsRuntime): Promise<string> {
   const workloads = [0, 10].flatMap((messagesPerQueue) =>
     [200, 1000].map((queueCount) => ({queueCount, messagesPerQueue})),
   )

@@ -1,4 +1,4 @@
-import {Worker} from 'node:worker_threads'
+import {fork} from 'node:child_process'
 
 import type {Broker} from '../../test/helpers/broker/index.js'
 import {type Timing, type TimingOptions, timeCommands} from './hyperfine.js'
@@ -61,9 +61,8 @@ export async function measureStubListing(
   })
   const [sampleQueue] = (await response.json()) as object[]
   const queues = Array.from({length: size}, (_, i) => ({...sampleQueue, name: `orders.${i}`}))
-  const server = new Worker(new URL('stub_server.js', import.meta.url), {
-    workerData: {headers: Object.fromEntries(response.headers), body: JSON.stringify(queues)},
-  })
+  const server = fork(new URL('stub_server.ts', import.meta.url))
+  server.send({headers: Object.fromEntries(response.headers), body: JSON.stringify(queues)})
   try {
     const port = await new Promise<number>((resolve) => server.once('message', resolve))
     const url = `http://127.0.0.1:${port}`
@@ -81,7 +80,7 @@ export async function measureStubListing(
     ])
     return formatTable(['Queues', 'Node.js', 'rmqctl', 'curl', 'rmqctl memory'], rows)
   } finally {
-    await server.terminate()
+    server.kill()
   }
 }
 

@@ -20,25 +20,25 @@ export async function measureStartup(broker: Broker, runtimes: readonly NodejsRu
   await declareQueues(broker, 0, 1)
   const rows = runtimes.map((runtime) => {
     const {file} = runtime
-    const {bare, ten, first, ours, rabbitmqctl} = timeCommands(
+    const {bare, baseline, coldStart, rmqctl, rabbitmqctl} = timeCommands(
       {
         bare: [file, '-e', '0'],
-        ten: [file, script],
-        first: ['env', `XDG_CACHE_HOME=${coldCacheDirectory}`, file, program, ...listArgs],
-        ours: [file, program, ...listArgs],
+        baseline: [file, script],
+        coldStart: ['env', `XDG_CACHE_HOME=${coldCacheDirectory}`, file, program, ...listArgs],
+        rmqctl: [file, program, ...listArgs],
         rabbitmqctl: buildRabbitmqctlArgv(broker, ...listArgs),
       },
-      {runs: 20, env, prepare: {first: ['rm', '-rf', coldCacheDirectory]}},
+      {runs: 20, env, prepare: {coldStart: ['rm', '-rf', coldCacheDirectory]}},
     )
-    const formatRatios = (measured: Timing, baseline: Timing) =>
-      `${formatRatio(measured.median, baseline.median)} (${formatRatio(measured.cpu, baseline.cpu)})`
+    const formatRatios = (measured: Timing, reference: Timing) =>
+      `${formatRatio(measured.median, reference.median)} (${formatRatio(measured.cpu, reference.cpu)})`
     const memory = formatMegabytes(measurePeakMemoryMb([file, program, ...listArgs], env))
     return [
       majorVersion(runtime),
-      ...[bare, ten, first, ours, rabbitmqctl].map(({median}) => formatAsMs(median)),
-      formatRatios(first, ten),
-      formatRatios(ours, ten),
-      formatRatios(ours, rabbitmqctl),
+      ...[bare, baseline, coldStart, rmqctl, rabbitmqctl].map(({median}) => formatAsMs(median)),
+      formatRatios(coldStart, baseline),
+      formatRatios(rmqctl, baseline),
+      formatRatios(rmqctl, rabbitmqctl),
       memory,
     ]
   })

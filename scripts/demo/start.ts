@@ -15,7 +15,7 @@ function startDaemon() {
   locateInstallationOrExit()
   removeStateFiles()
   console.error('Starting the demo broker …')
-  mkdirSync(stateFiles.folder, {recursive: true, mode: 0o700})
+  mkdirSync(stateFiles.directory, {recursive: true, mode: 0o700})
   writeFileSync(stateFiles.config, '', {mode: 0o600})
   const log = openSync(stateFiles.log, 'a')
   const child = spawn(process.execPath, ['--import', 'tsx', daemonScript], {
@@ -82,7 +82,7 @@ RabbitMQ ${broker.release} is still running as ${broker.node}:
   ${broker.url} (user ${broker.username}, password ${broker.password}), ${broker.amqpUrl}
 Next steps:
   npm start -- list_queues -p demo name messages     run one command (npm --silent start hides npm's output)
-  npm run troubles                                   simulate failures to diagnose with npm start -- doctor
+  npm run demo:failures                              simulate failures to diagnose with npm start -- doctor
   npm stop                                           stop the broker and remove its data
 To run rmqctl directly, install it with "npm install -g ." (without root, add "--prefix ~/.local")
 and save this broker as a profile:
@@ -96,7 +96,7 @@ and save this broker as a profile:
  *
  * @param hasAlarm whether to raise a memory alarm as well
  */
-export async function trouble(hasAlarm: boolean) {
+export async function simulateFailures(hasAlarm: boolean) {
   const broker = await ensureDemoBroker()
   const cleanups = [await setUpFailureScenarios(broker, 'night')]
   if (hasAlarm) cleanups.unshift(await raiseMemoryAlarm(broker))

@@ -9,7 +9,7 @@ const stateDirectory = join(root, '.demo')
 
 /** The files that describe the demo broker to later commands. */
 export const stateFiles = {
-  folder: stateDirectory,
+  directory: stateDirectory,
   /** The PID of the daemon that runs the broker. */
   pid: join(stateDirectory, 'pid'),
   /** A `BrokerInfo`, written once the broker is ready. */

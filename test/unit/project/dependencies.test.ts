@@ -3,10 +3,8 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {describe, expect, it, onTestFinished} from 'vitest'
-
+import {collectLicenses} from '../../../scripts/licenses.js'
 import {root} from '../../helpers/paths.js'
-
-const {collectLicenses} = await import(new URL('../../../scripts/licenses.js', import.meta.url).href)
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8')
 const licenses = read('dist/THIRD_PARTY_LICENSES.txt')
@@ -43,7 +41,7 @@ describe('the packages in the bundle', () => {
     mkdirSync(directory, {recursive: true})
     writeFileSync(join(directory, 'package.json'), '{"name": "bare"}')
     writeFileSync(join(directory, 'LICENSE'), '\n')
-    const chunks = [{modules: {[join(directory, 'index.js')]: {renderedLength: 1}}}]
+    const chunks = [{fileName: 'main.cjs', modules: {[join(directory, 'index.js')]: {renderedLength: 1}}}]
     expect(() => collectLicenses(project, chunks)).toThrow('bare has no licence text')
   })
 })

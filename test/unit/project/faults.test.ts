@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-const {faultsPage} = await import(new URL('../../../scripts/faults.js', import.meta.url).href)
+import {faultsPage} from '../../../scripts/faults_page.js'
 
-const met = (kind: string, message: string, status = 'passed') => ({
+const met = (kind: 'read' | 'change', message: string, status = 'passed') => ({
   status,
   meta: {fault: {fault: 'a | b', kind, exitCode: 69, message, state: 'unchanged'}},
 })

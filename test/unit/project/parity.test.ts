@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-const {parityPage} = await import(new URL('../../../scripts/parity.js', import.meta.url).href)
+import {type CatalogueCommand, parityPage} from '../../../scripts/parity_page.js'
 
-const catalogue = [
+const catalogue: CatalogueCommand[] = [
   {name: 'grow', tools: ['rabbitmq-queues'], class: 'partial', releases: ['3.10.8', '4.3.6']},
   {name: 'grow', tools: ['rabbitmq-streams'], class: 'none', releases: ['4.3.6']},
   {name: 'list_users', tools: ['rabbitmqctl', 'rabbitmq-diagnostics'], class: 'full', releases: ['3.10.8', '4.3.6']},

@@ -2,9 +2,9 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {renderSvg} from '../../../scripts/pictures/svg.js'
+import {renderSvg} from '../../../scripts/screenshots/svg.js'
 
-it('the picture below a command in README shows that command', () => {
+it('the screenshot below a command in README shows that command', () => {
   const read = (file: string) => readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')
   const all = [...read('README.md').matchAll(/```sh\n(\S.*)\n```\n\n!\[[^\]]*\]\((.*)\)/g)]
   expect(all).not.toHaveLength(0)

@@ -11,18 +11,18 @@ import {startTraffic} from './traffic.js'
 
 const imageDirectory = join(import.meta.dirname, '../../docs/images')
 
-const pictures = [
+const screenshots = [
   {
     name: 'list_queues',
     title: 'rmqctl list_queues on a terminal: the longest queues of a cluster',
-    words: 'list_queues --all-vhosts --sort messages --reverse vhost name type messages consumers memory state',
+    commandLine: 'list_queues --all-vhosts --sort messages --reverse vhost name type messages consumers memory state',
     size: {columns: 112, rows: 24},
     donePattern: /\n\$$/,
   },
   {
     name: 'top',
     title: 'rmqctl top: totals, rates, nodes and the longest queues, with their messages in the last five minutes',
-    words: 'top',
+    commandLine: 'top',
     size: {columns: 112, rows: 19},
     donePattern: /q quit/,
   },
@@ -51,17 +51,17 @@ async function startCluster(nodes: Broker[]) {
 
 /** Types a command into a shell and renders the screen as an SVG file. */
 async function captureScreen(
-  {name, title, words, size, donePattern}: (typeof pictures)[number],
+  {name, title, commandLine, size, donePattern}: (typeof screenshots)[number],
   env: Record<string, string>,
 ) {
   const terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env, ...size})
   try {
     await terminal.waitFor(/\$/)
-    await terminal.type(`rmqctl ${words}`)
+    await terminal.type(`rmqctl ${commandLine}`)
     await terminal.press('Enter')
     await terminal.waitFor(donePattern)
     const screen = await terminal.screen('-e')
-    // The shell's next prompt is not part of the picture.
+    // The shell's next prompt is not part of the screenshot.
     writeFileSync(join(imageDirectory, `${name}.svg`), renderSvg(screen.replace(/\n.*\$$/, ''), title))
     console.log(`docs/images/${name}.svg`)
   } finally {
@@ -69,7 +69,7 @@ async function captureScreen(
   }
 }
 
-export async function takePictures() {
+export async function takeScreenshots() {
   const {nodes, bin, workDirectory, stop} = await createSimulatedHosts('4.3', 3)
   mkdirSync(imageDirectory, {recursive: true})
   try {
@@ -80,7 +80,7 @@ export async function takePictures() {
     console.log('Sending messages for five minutes …')
     await startTraffic(nodes, 310)
     const env = {PATH: `${bin}:${process.env.PATH}`, HOME: workDirectory, PS1: '$ ', RMQCTL_URL: firstNode.url}
-    for (const picture of pictures) await captureScreen(picture, env)
+    for (const screenshot of screenshots) await captureScreen(screenshot, env)
   } finally {
     await stop()
   }

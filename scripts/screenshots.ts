@@ -1,0 +1,7 @@
+/**
+ * Writes the screenshots of the README, `docs/images/*.svg`. They show what rmqctl prints in a terminal, on a temporary
+ * cluster with clients. This takes seven minutes, because `top` shows how many messages there were in the last five.
+ */
+import {takeScreenshots} from './screenshots/capture.js'
+
+await takeScreenshots()
