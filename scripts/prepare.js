@@ -1,17 +1,13 @@
 /**
- * npm runs this in a clone: before it installs the program from there, and before it packs it. It installs the packages that the
- * build needs, and builds.
+ * Installs the dependencies of a clone and builds it. npm runs this before it installs or packs the clone.
  *
- * While npm packs, package.json lists the manual pages, since npm installs only those. Afterwards, `postpack` removes the list.
+ * npm also runs it for `npm install` in an unpacked tarball, as in `oclif pack`. The tarball is already built, and contains
+ * neither the sources nor any other script.
  */
-import {readdirSync, readFileSync, writeFileSync} from 'node:fs'
+import {existsSync} from 'node:fs'
 
-import {build, inRoot, install} from './setup.js'
-
-install()
-build()
-if (['pack', 'publish'].includes(process.env.npm_command ?? '')) {
-  const file = inRoot('package.json')
-  const man = readdirSync(inRoot('dist/man')).map((name) => `dist/man/${name}`)
-  writeFileSync(file, `${JSON.stringify({...JSON.parse(readFileSync(file, 'utf8')), man}, null, 2)}\n`)
+if (existsSync(new URL('../src', import.meta.url))) {
+  const {build, install} = await import('./setup.js')
+  install()
+  build()
 }

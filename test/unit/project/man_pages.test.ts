@@ -14,6 +14,11 @@ describe('the manual pages', () => {
     expect(man.toSorted()).toEqual([...names, 'rmqctl.1', 'rmqctl.toml.5'].sort())
   })
 
+  // npm ignores `directories.man` when it installs a tarball.
+  it('are all listed under `man` in package.json, so that npm installs them', () => {
+    expect(read('package.json').man.toSorted()).toEqual(man.map((name) => `dist/man/${name}`).sort())
+  })
+
   it('of rmqctl names the variables that it reads', () => {
     const text = readFileSync(`${root}/dist/man/rmqctl.1`, 'utf8')
     const [, variables = ''] = text.split('.SH ENVIRONMENT')
