@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {accessFlags, definitionFileArgs, scopeFlags, toAccessOptions, toScopeOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
-import {abortAndReport, assertAbortIsAlone} from '../cli/plans/abort.js'
+import {abortAndReport} from '../cli/plans/abort.js'
 import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan_runner.js'
 import {UsageError} from '../lib/errors.js'
 import type {DesiredState} from '../operations/definitions/load/desired_state.js'
@@ -39,7 +39,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
       summary: 'Recreate queues and exchanges that cannot be changed in place, preserving their messages and bindings',
     }),
     ...planFlags,
-    ...recoveryFlags,
+    ...recoveryFlags(...Object.keys(scopeFlags), 'replace', 'expect'),
     expect: Flags.string({
       helpValue: '<plan.json>',
       summary: 'Apply only if the plan matches this file, the output of diff --formatter json',
@@ -59,8 +59,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
   })
 
   protected override validate() {
-    if (this.flags.abort) assertAbortIsAlone(this, [...Object.keys({...planFlags, ...scopeFlags}), 'replace', 'expect'])
-    else if (!this.args.file) throw UsageError.notEnoughArguments()
+    if (!this.flags.abort && !this.args.file) throw UsageError.notEnoughArguments()
   }
 
   get #loadOptions() {

@@ -18,7 +18,11 @@ export default class Completion extends BaseCommand<typeof Completion> {
   static override access = 'no broker'
   static override section = 'Help'
   static override args = {
-    shell: Args.string({required: true, description: 'Shell: bash, zsh, fish or powershell'}),
+    shell: Args.string({
+      options: Object.keys(completionScripts),
+      required: true,
+      description: 'Shell: bash, zsh, fish or powershell',
+    }),
   }
   static override flags = {
     for: Flags.string({helpValue: '<tool>', summary: 'Name of the rmqctl symlink to complete, such as rabbitmqctl'}),
@@ -26,9 +30,6 @@ export default class Completion extends BaseCommand<typeof Completion> {
   static override effect = 'read' as const
 
   protected override validate() {
-    const {shell} = this.args
-    if (!Object.hasOwn(completionScripts, shell))
-      throw new UsageError(`unknown shell '${shell}', use one of ${Object.keys(completionScripts).join(', ')}`)
     const {for: link = 'rmqctl'} = this.flags
     if (identifyTool(link).name !== link)
       throw new UsageError(`'${link}' is not a supported symlink name, such as rabbitmqctl`)

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
-import {abortAndReport, assertAbortIsAlone} from '../cli/plans/abort.js'
+import {abortAndReport} from '../cli/plans/abort.js'
 import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan_runner.js'
 import {parseMatchFlag} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts.js'
@@ -32,13 +32,16 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
   static override flags = {
     ...vhost,
-    'all-vhosts': Flags.boolean({summary: 'Convert the queues of all virtual hosts, one after the other'}),
+    'all-vhosts': Flags.boolean({
+      exclusive: ['vhost'],
+      summary: 'Convert the queues of all virtual hosts, one after the other',
+    }),
     match: Flags.string({
       helpValue: '<regexp>',
       summary: 'Convert only queues whose names match a regular expression',
     }),
     ...planFlags,
-    ...recoveryFlags,
+    ...recoveryFlags(),
   }
   static override verifyWith = 'list_queues'
   static override isExtension = true
@@ -65,9 +68,6 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
 
   protected override validate() {
     parseMatchFlag(this.flags.match)
-    if (this.flags.abort) assertAbortIsAlone(this, Object.keys(planFlags))
-    if (this.flags['all-vhosts'] && this.explicitVhost !== undefined)
-      throw new UsageError('--vhost and --all-vhosts are mutually exclusive')
     if (this.flags['all-vhosts'] && this.args.queue)
       throw new UsageError('--all-vhosts does not accept queue names: use --match')
   }

@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {declareLinkExits, declareLinkFlags, toLinkValue, upstreamSettings, validateChoices} from '../cli/flags/links.js'
+import {declareLinkExits, declareLinkFlags, toLinkValue, upstreamSettings} from '../cli/flags/links.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {UsageError} from '../lib/errors.js'
 import {declareLink} from '../operations/links/declare.js'
 import {upstream} from '../operations/links/upstream.js'
 
@@ -23,11 +22,6 @@ export default class DeclareFederationUpstream extends ActionCommand<typeof Decl
   static override args = {name: Args.string({required: true, description: 'Name of the upstream'})}
   static override flags = {...vhost, ...upstreamSettings, ...declareLinkFlags, ...timeout}
   static override exits = declareLinkExits
-
-  protected override validate() {
-    if (!this.flags.uri) throw new UsageError('--uri is required')
-    validateChoices(this.flags)
-  }
 
   protected override banner() {
     return `Declaring federation upstream '${this.args.name}' in vhost '${this.flags.vhost}' ...`

@@ -40,7 +40,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       helpValue: '<count>',
       summary: 'Maximum number of messages (default: 1)',
     }),
-    remove: Flags.boolean({summary: 'Remove the messages from the queue after printing them'}),
+    remove: Flags.boolean({exclusive: ['reject'], summary: 'Remove the messages from the queue after printing them'}),
     reject: Flags.boolean({
       summary: 'Reject the messages: they are dead-lettered if the queue has a dead-letter exchange, otherwise dropped',
     }),
@@ -49,11 +49,18 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
         'Allow fetching from a quorum queue whose delivery limit cannot be raised, removing messages that cannot be restored exactly from JSON, removing from a quorum queue without a delivery limit, or rejecting while the dead-letter queue is down',
     }),
     'output-file': Flags.string({
+      exclusive: ['raw', 'truncate'],
       helpValue: '<file>',
       summary: 'Write the messages to a new file for publish_message --from, instead of printing them',
     }),
     raw: Flags.boolean({summary: 'Print only the payloads, byte for byte'}),
-    truncate: Flags.integer({min: 0, helpValue: '<bytes>', summary: 'Show only the first bytes of each payload'}),
+    truncate: Flags.integer({
+      // It would discard part of each removed message.
+      exclusive: ['remove', 'reject'],
+      min: 0,
+      helpValue: '<bytes>',
+      summary: 'Show only the first bytes of each payload',
+    }),
     ...timeout,
   }
   static override defaultFormatter = 'table' as const
@@ -64,16 +71,12 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   #file: BackupFile | undefined
 
   protected override validate() {
-    const {remove, reject, truncate} = this.flags
-    if (remove && reject) throw new UsageError('--remove and --reject are mutually exclusive')
-    if ((remove || reject) && truncate !== undefined)
-      throw new UsageError('--truncate would discard part of each removed message')
+    const {remove, reject, formatter} = this.flags
     if (remove || reject) assertUnbuffered(this.io)
     const path = this.flags['output-file']
     if (path === '' || path === '-') throw new UsageError('--output-file requires a file name')
-    const conflicts = ['raw', 'truncate', ...(this.printer.formatterName === 'json_stream' ? [] : ['formatter'])]
-    const conflict = conflicts.find((name) => this.invocation.options.has(name))
-    if (path && conflict) throw new UsageError(`--output-file writes whole messages as JSON: omit --${conflict}`)
+    if (path && formatter !== undefined && this.printer.formatterName !== 'json_stream')
+      throw new UsageError('--output-file writes whole messages as JSON: omit --formatter')
     if (path) BackupFile.assertCreatable(path)
   }
 

@@ -38,8 +38,6 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     const sources = [args.payload, flags.file, flags.from].filter((source) => source !== undefined)
     if (sources.length === 0) throw UsageError.notEnoughArguments()
     if (sources.length > 1) throw new UsageError('specify exactly one of <payload>, --file and --from')
-    if (flags.from !== undefined && flags['each-line'])
-      throw new UsageError('--from and --each-line are mutually exclusive')
     if (flags.from === undefined && !flags.exchange && flags['routing-key'] === undefined)
       throw new UsageError('the default exchange requires a queue name: set --routing-key or --exchange')
   }

@@ -4,7 +4,6 @@ import {trustJournalFlag} from '../cli/flags/trust_journal.js'
 import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {parseExecFlag, resolveNodeCommands} from '../cli/via/node_commands.js'
 import {AlreadyReported, NothingChanged, TimedOut, ToolError, UsageError} from '../lib/errors.js'
-import {shellQuote} from '../lib/shell_quote.js'
 import {formatList} from '../lib/text.js'
 import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {isKnownVersion, knownSeries} from '../operations/diagnostics/upgrade/versions.js'
@@ -42,6 +41,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   static override access = 'the administrator tag'
   static override flags = {
     exec: Flags.string({
+      required: true,
       helpValue: '<command>',
       summary: 'Command that restarts one node, with {node} or {host}; it is run without a shell',
     }),
@@ -50,6 +50,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       summary: 'Version that the command installs, such as 4.2 or 4.2.5; check_upgrade must pass for it',
     }),
     'enable-feature-flags': Flags.boolean({
+      dependsOn: ['upgrade-to'],
       summary: 'After the upgrade, enable all stable feature flags, which cannot be undone',
     }),
     'allow-data-loss': Flags.boolean({
@@ -57,7 +58,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     }),
     timeout: Flags.integer({
       char: 't',
-      min: 0,
+      min: 1,
       helpValue: '<seconds>',
       summary: `Time for each node to become safe to stop, and again to return (default: ${defaultTimeoutSeconds})`,
     }),
@@ -79,17 +80,10 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
 
   protected override validate() {
     const {exec, 'upgrade-to': targetVersion, timeout = defaultTimeoutSeconds} = this.flags
-    if (exec === undefined)
-      throw new UsageError(
-        `--exec is required, for example --exec ${shellQuote('ssh {host} sudo systemctl restart rabbitmq-server')}.`,
-      )
     if (this.invocation.options.has('node'))
       throw new UsageError('rolling_restart restarts all nodes: omit --node, and choose the cluster with --url.')
     if (targetVersion !== undefined && !isKnownVersion(targetVersion))
       throw new UsageError(`unknown RabbitMQ version ${targetVersion}. Known series: ${formatList(knownSeries)}.`)
-    if (this.flags['enable-feature-flags'] && targetVersion === undefined)
-      throw new UsageError('--enable-feature-flags needs --upgrade-to.')
-    if (timeout === 0) throw new UsageError('--timeout must be at least 1 second.')
     const template = parseExecFlag(exec)
     this.#options = {
       template,

@@ -58,6 +58,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       summary: 'Print messages that are delivered to consumers, from one queue or from any',
     }),
     exchange: Flags.string({
+      exclusive: ['published', 'delivered', 'enable'],
       helpValue: '<exchange[:key]>',
       summary: 'Print messages sent to an exchange, optionally for one routing key; does not require tracing',
     }),
@@ -68,9 +69,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   static override effect = 'write' as const
 
   protected override validate() {
-    const {exchange, published, delivered, enable, formatter} = this.flags
-    if (exchange !== undefined && (published !== undefined || delivered !== undefined || enable))
-      throw new UsageError('--exchange needs no tracing: omit --published, --delivered and --enable')
+    const {formatter} = this.flags
     if (formatter !== undefined && !/^(string|json|json_stream)$/i.test(formatter))
       throw new UsageError('trace_tail does not support this formatter: omit it, or use --formatter json')
   }

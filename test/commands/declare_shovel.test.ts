@@ -62,10 +62,10 @@ describe('declare_shovel', () => {
   })
 
   it.each([
-    ['--src-queue a', 64, 'exactly one of --dest-queue'],
-    ['--src-queue a --src-exchange events --dest-queue b', 64, 'exactly one of --src-queue'],
-    ['--src-queue a --dest-queue b --dest-exchange-key k', 64, '--dest-exchange-key needs --dest-exchange'],
-    ['--src-queue a --dest-address b', 64, '--dest-address needs --dest-uri'],
+    ['--src-queue a', 64, 'exactly one of --dest-address, --dest-exchange, --dest-queue is required'],
+    ['--src-queue a --src-exchange events --dest-queue b', 64, '--src-queue cannot be combined with --src-exchange'],
+    ['--src-queue a --dest-queue b --dest-exchange-key k', 64, '--dest-exchange-key requires --dest-exchange'],
+    ['--src-queue a --dest-address b', 64, '--dest-address requires --dest-uri'],
     ['--src-queue a --dest-exchange=', 64, 'instead of the default exchange'],
     ['--src-queue a --dest-queue b --ack-mode never', 64, '--ack-mode must be one of'],
     ['--src-queue x --dest-queue b', 65, "there is no queue 'x'"],

@@ -49,8 +49,8 @@ describe('rolling_restart', () => {
       [['--exec', 'x {node}', '-n', 'rabbit@mq1'], 'restarts all nodes'],
       [['--exec', 'x {node}', '-p', 'orders'], 'omit --vhost'],
       [['--exec', 'x {node}', '--upgrade-to', '9.9'], 'unknown RabbitMQ version 9.9'],
-      [['--exec', 'x {node}', '--enable-feature-flags'], 'needs --upgrade-to'],
-      [['--exec', 'x {node}', '--timeout', '0'], 'at least 1 second'],
+      [['--exec', 'x {node}', '--enable-feature-flags'], 'requires --upgrade-to'],
+      [['--exec', 'x {node}', '--timeout', '0'], 'invalid value for --timeout: 0'],
     ])('rejects %j', async (args, message) => {
       expect(await run('rolling_restart', ...args)).toMatchObject({
         exitCode: 64,

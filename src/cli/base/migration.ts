@@ -4,7 +4,6 @@ import type {InferredFlags} from '@oclif/core/interfaces'
 import {keyOf} from '../../client/api/snapshot.js'
 import {resolveCluster} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
-import {UsageError} from '../../lib/errors.js'
 import {formatList} from '../../lib/text.js'
 import {queue, vhost as vhosts} from '../../operations/definitions/kinds/index.js'
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
@@ -23,13 +22,14 @@ import {PlanRunner, planExits} from '../plans/plan_runner.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 
 export const clusterFlags = {
-  from: Flags.string({helpValue: '<cluster>', summary: 'Old cluster: a profile or a URL'}),
+  from: Flags.string({required: true, helpValue: '<cluster>', summary: 'Old cluster: a profile or a URL'}),
   to: Flags.string({helpValue: '<cluster>', summary: 'New cluster: a profile or a URL (default: the current profile)'}),
   ...vhost,
 }
 
 export const queueTypeFlag = {
   'queue-type': Flags.string({
+    options: ['quorum', 'classic'],
     helpValue: '<type>',
     summary: 'Queue type for durable classic queues on the new cluster: quorum or classic (default: unchanged)',
   }),
@@ -59,12 +59,6 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     return {}
   }
 
-  protected override validate() {
-    const {from, 'queue-type': type = 'quorum'} = this.flags
-    if (type !== 'quorum' && type !== 'classic') throw new UsageError('--queue-type must be quorum or classic')
-    if (from === undefined) throw new UsageError('--from is required: specify the old cluster')
-  }
-
   protected override resolveSettings(): Promise<Settings> {
     const {to} = this.flags
     return to === undefined ? super.resolveSettings() : resolveCluster(to, this.flags, this.context)
@@ -73,7 +67,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected override async prepare() {
     await super.prepare()
     const flags = {...this.flags, vhost: undefined, node: undefined}
-    this.old = await OldCluster.connect(this.context, String(this.flags.from), flags)
+    this.old = await OldCluster.connect(this.context, this.flags.from, flags)
   }
 
   /** What the command's shovels need. By default it starts none. */

@@ -5,7 +5,6 @@ import {readProfiles} from '../../config/profiles.js'
 import {findExplicitConfig} from '../../config/sources.js'
 import {operatorPolicyKeys, policySettings} from '../../operations/definitions/kinds/known_settings.js'
 import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
-import {linkChoices} from '../../operations/links/choices.js'
 import type {Context} from '../../output/context.js'
 import {formatterNames} from '../../output/formatters/index.js'
 import type {CommandClass} from '../parser/command_class.js'
@@ -86,7 +85,6 @@ const queueTypes = ['classic', 'quorum', 'stream']
 
 /** Fixed values, by argument or flag name, optionally preceded by the command. */
 const staticValues: Record<string, readonly string[]> = {
-  ...linkChoices,
   'apply-to': ['all', 'classic_queues', 'exchanges', 'queues', 'quorum_queues', 'streams'],
   component_name: ['federation-upstream', 'federation-upstream-set', 'shovel'],
   'default-queue-type': queueTypes,
@@ -114,6 +112,8 @@ export async function completeValue(query: ValueQuery): Promise<Completions> {
   const {id, Class, name, placeholder, isArgument} = query
   if (name === 'formatter' && Class?.supportsNagios) return toCompletions([...formatterNames, 'nagios'])
   if (isArgument && 'isJson' in (Class?.args[name] ?? {})) return completeJsonFile(query.prefix)
+  const definition = isArgument ? Class?.args[name] : Class?.flags?.[name]
+  if (definition && 'options' in definition && definition.options) return toCompletions(definition.options)
   const values = staticValues[`${id} ${name}`] ?? staticValues[name]
   if (values) return toCompletions(values)
   const policyKeys = policyKeysByCommand[id]

@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import type {InferredFlags} from '@oclif/core/interfaces'
+import type {InferredFlags, OptionFlag} from '@oclif/core/interfaces'
 
 import {toLocalUri} from '../../client/api/shovels.js'
 import {UsageError} from '../../lib/errors.js'
@@ -8,9 +8,18 @@ import {linkChoices} from '../../operations/links/choices.js'
 import {resolveUris} from '../../operations/links/uris.js'
 import {repeatable} from '../parser/flags.js'
 
-const uriFlag = (summary: string) =>
-  repeatable({helpValue: '<uri>', summary: `${summary}; can be repeated, and may use \${env:NAME} or \${file:PATH}`})
-const textFlag = (placeholder: string, summary: string) => Flags.string({helpValue: `<${placeholder}>`, summary})
+const uriHelp = (summary: string) => ({
+  helpValue: '<uri>',
+  summary: `${summary}; can be repeated, and may use \${env:NAME} or \${file:PATH}`,
+})
+
+type Rules = Partial<Pick<OptionFlag<string>, 'dependsOn' | 'exactlyOne' | 'options'>>
+
+const textFlag = (placeholder: string, summary: string, rules?: Rules) =>
+  Flags.string({helpValue: `<${placeholder}>`, summary, ...rules})
+
+const oneSource = {exactlyOne: ['src-queue', 'src-exchange', 'src-address']}
+const oneDestination = {exactlyOne: ['dest-queue', 'dest-exchange', 'dest-address']}
 
 const prefetchFlag = Flags.integer({
   min: 1,
@@ -21,6 +30,7 @@ const prefetchFlag = Flags.integer({
 
 const sharedSettings = {
   'ack-mode': Flags.string({
+    options: linkChoices['ack-mode'],
     default: 'on-confirm',
     helpValue: '<mode>',
     summary: 'When to acknowledge: on-confirm (default), or on-publish or no-ack, which lose messages on a failure',
@@ -39,24 +49,30 @@ export const declareLinkExits = {differs: 'Messages may be lost, so it needs --a
 
 /** Each flag is named after the key that it sets. */
 export const shovelSettings = {
-  'src-uri': uriFlag('AMQP URI of the source (default: this virtual host)'),
-  'src-queue': textFlag('queue', 'Queue to consume from'),
-  'src-exchange': textFlag('exchange', 'Exchange to consume from, through a temporary queue'),
-  'src-exchange-key': textFlag('key', 'Binding key for --src-exchange, such as # for all messages of a topic exchange'),
-  'src-address': textFlag('address', 'AMQP 1.0 address to consume from'),
+  'src-uri': repeatable(uriHelp('AMQP URI of the source (default: this virtual host)')),
+  'src-queue': textFlag('queue', 'Queue to consume from', oneSource),
+  'src-exchange': textFlag('exchange', 'Exchange to consume from, through a temporary queue', oneSource),
+  'src-exchange-key': textFlag(
+    'key',
+    'Binding key for --src-exchange, such as # for all messages of a topic exchange',
+    {dependsOn: ['src-exchange']},
+  ),
+  'src-address': textFlag('address', 'AMQP 1.0 address to consume from', {...oneSource, dependsOn: ['src-uri']}),
   'src-prefetch-count': prefetchFlag,
-  'dest-uri': uriFlag('AMQP URI of the destination (default: this virtual host)'),
-  'dest-queue': textFlag('queue', 'Queue to publish to'),
-  'dest-exchange': textFlag('exchange', 'Exchange to publish to'),
-  'dest-exchange-key': textFlag('key', 'Routing key for --dest-exchange (default: the original routing key)'),
-  'dest-address': textFlag('address', 'AMQP 1.0 address to publish to'),
+  'dest-uri': repeatable(uriHelp('AMQP URI of the destination (default: this virtual host)')),
+  'dest-queue': textFlag('queue', 'Queue to publish to', oneDestination),
+  'dest-exchange': textFlag('exchange', 'Exchange to publish to', oneDestination),
+  'dest-exchange-key': textFlag('key', 'Routing key for --dest-exchange (default: the original routing key)', {
+    dependsOn: ['dest-exchange'],
+  }),
+  'dest-address': textFlag('address', 'AMQP 1.0 address to publish to', {...oneDestination, dependsOn: ['dest-uri']}),
   'dest-add-forward-headers': Flags.boolean({summary: 'Add a header that records the origin of each message'}),
   ...sharedSettings,
 }
 
 /** Each flag is named after the key that it sets. */
 export const upstreamSettings = {
-  uri: uriFlag('AMQP URI of the upstream (required)'),
+  uri: Flags.string({required: true, multiple: true, ...uriHelp('AMQP URI of the upstream')}),
   exchange: textFlag('exchange', 'Upstream exchange (default: the name of the federated exchange)'),
   queue: textFlag('queue', 'Upstream queue (default: the name of the federated queue)'),
   'prefetch-count': prefetchFlag,
@@ -72,36 +88,27 @@ export const upstreamSettings = {
     summary: "For exchanges: delete the link's queue on the upstream after this time without a connection",
   }),
   'message-ttl': Flags.integer({min: 0, helpValue: '<ms>', summary: "For exchanges: message TTL in the link's queue"}),
-  'queue-type': textFlag('type', "For exchanges: type of the link's queue, classic or quorum"),
-  'resource-cleanup-mode': textFlag('mode', "For exchanges: when to delete the link's queue, default or never"),
+  'queue-type': textFlag('type', "For exchanges: type of the link's queue, classic or quorum", {
+    options: linkChoices['queue-type'],
+  }),
+  'resource-cleanup-mode': textFlag('mode', "For exchanges: when to delete the link's queue, default or never", {
+    options: linkChoices['resource-cleanup-mode'],
+  }),
   ...sharedSettings,
-}
-
-/** @throws UsageError (64) if a flag with a fixed set of values has another */
-export function validateChoices(flags: Record<string, unknown>): void {
-  for (const [name, choices] of Object.entries(linkChoices))
-    if (flags[name] !== undefined && !choices.includes(String(flags[name])))
-      throw new UsageError(`--${name} must be one of ${choices.join(', ')}`)
 }
 
 type ShovelFlags = InferredFlags<typeof shovelSettings> & {vhost: string}
 
 const sides = ['src', 'dest'] as const
 
-/** @throws UsageError (64) unless the flags name one source and one destination */
+/** @throws UsageError (64) if the source or the destination is empty, or is the default exchange */
 export function validateShovel(flags: ShovelFlags): void {
-  validateChoices(flags)
   for (const side of sides) {
     const [queue, exchange, address] = [`${side}-queue`, `${side}-exchange`, `${side}-address`] as const
-    const [flag, ...others] = [queue, exchange, address].filter((name) => flags[name] !== undefined)
-    if (!flag || others.length > 0)
-      throw new UsageError(`specify exactly one of --${queue}, --${exchange} and --${address}`)
     if (flags[exchange] === '' || flags[exchange] === 'amq.default')
       throw new UsageError(`use --${queue} instead of the default exchange`)
-    if (flags[flag] === '') throw new UsageError(`--${flag} must not be empty`)
-    if (flags[`${exchange}-key`] !== undefined && flag !== exchange)
-      throw new UsageError(`--${exchange}-key needs --${exchange}`)
-    if (flag === address && !flags[`${side}-uri`]) throw new UsageError(`--${address} needs --${side}-uri`)
+    const emptyFlag = [queue, address].find((name) => flags[name] === '')
+    if (emptyFlag) throw new UsageError(`--${emptyFlag} must not be empty`)
   }
 }
 

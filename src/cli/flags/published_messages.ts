@@ -33,7 +33,7 @@ export const publishFlags = {
   property: pairsFlag('AMQP property such as content_type=application/json; can be repeated'),
   transient: Flags.boolean({summary: 'Publish as a transient (non-persistent) message'}),
   file: Flags.string({helpValue: '<file>', summary: 'Read the payload from a file'}),
-  'each-line': Flags.boolean({summary: 'Publish each line of the payload as a separate message'}),
+  'each-line': Flags.boolean({exclusive: ['from'], summary: 'Publish each line of the payload as a separate message'}),
   from: Flags.string({helpValue: '<file>', summary: 'Publish messages from JSON lines; - reads standard input'}),
   'allow-data-loss': Flags.boolean({
     summary:

@@ -1,6 +1,6 @@
 import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import {describeMessages} from '../../client/api/queue_counts.js'
-import {NothingChanged, ToolError, UsageError} from '../../lib/errors.js'
+import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {preflight} from '../../operations/preflight.js'
 import {type AbortedItem, abortRuns} from '../../operations/recreate/abort.js'
@@ -122,10 +122,4 @@ const resultTexts = {
 function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): string {
   const locations = queues.map((queue) => `${describeMessages(queue.messages)} in ${quoteName(queue.name)}`).join(', ')
   return `${kind} ${quoteName(name)} in vhost ${quoteName(vhost)} ${resultTexts[result]}${locations && `: ${locations}`}${error ? `\n  ${escapeLineForTerminal(error)}` : ''}`
-}
-
-/** @throws UsageError if --abort comes with a flag that only a plan has */
-export function assertAbortIsAlone({invocation}: ConnectedCommand, planFlagNames: readonly string[]): void {
-  const flag = planFlagNames.find((name) => name !== 'dry-run' && invocation.options.has(name))
-  if (flag) throw new UsageError(`--abort and --${flag} are mutually exclusive`)
 }

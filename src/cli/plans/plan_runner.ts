@@ -36,13 +36,14 @@ export const planFlags = {
   }),
 }
 
-/** For the commands that replace queues. */
-export const recoveryFlags = {
+/** For the commands that replace queues. @param planOnlyFlags their other flags that --abort would ignore */
+export const recoveryFlags = (...planOnlyFlags: string[]) => ({
   ...trustJournalFlag,
   abort: Flags.boolean({
+    exclusive: [...Object.keys(planFlags).filter((name) => name !== 'dry-run'), ...planOnlyFlags],
     summary: 'Roll back an interrupted replacement where possible, unblock its users, and show where its messages are',
   }),
-}
+})
 
 /** The meanings of exit codes for the help of these commands. */
 export const planExits = {

@@ -45,7 +45,6 @@ export default class Start extends MigrationCommand<typeof Start> {
   #address!: URL
 
   protected override validate() {
-    super.validate()
     const url = this.flags['from-amqp']
     if (url !== undefined && !(/^amqps?:\/\/[^/?#]/.test(url) && URL.canParse(url)))
       throw new UsageError('--from-amqp must be an AMQP URI with a host, such as amqps://mq1:5671')

@@ -25,7 +25,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     ...clusterFlags,
     match: Flags.string({helpValue: '<regexp>', summary: 'Switch the queues whose names match a regular expression'}),
     all: Flags.boolean({summary: 'Switch all queues of the virtual host'}),
-    rollback: Flags.boolean({summary: 'Switch the queues back to the old cluster'}),
+    rollback: Flags.boolean({exclusive: ['gradual'], summary: 'Switch the queues back to the old cluster'}),
     gradual: Flags.boolean({
       summary: 'Give consumers on the old cluster priority, so that application instances can move one at a time',
     }),
@@ -35,11 +35,9 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   static override effect = 'write' as const
 
   protected override validate() {
-    super.validate()
-    const {match, all, rollback, gradual} = this.flags
+    const {match, all} = this.flags
     if (Number(this.args.queue !== undefined) + Number(match !== undefined) + Number(all) !== 1)
       throw new UsageError('specify exactly one of queue names, --match and --all')
-    if (rollback && gradual) throw new UsageError('--rollback and --gradual are mutually exclusive')
     parseMatchFlag(match)
   }
 

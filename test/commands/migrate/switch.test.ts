@@ -141,7 +141,7 @@ describe('migrate switch', () => {
   it.each([
     [[], 64, 'specify exactly one of queue names, --match and --all'],
     [['a', '--all'], 64, 'specify exactly one of queue names, --match and --all'],
-    [['--all', '--rollback', '--gradual'], 64, '--rollback and --gradual are mutually exclusive'],
+    [['--all', '--rollback', '--gradual'], 64, '--rollback cannot be combined with --gradual'],
     [['--match', '^'], 64, "--match '^' matches every name"],
     [['--all', '-p', 'typo'], 65, "no queue in vhost 'typo' is connected"],
     [['nosuch'], 65, "'nosuch' in vhost '/' is not connected: run migrate start."],

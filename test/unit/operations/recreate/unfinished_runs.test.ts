@@ -210,8 +210,8 @@ describe('with an interrupted run', () => {
     it.each([
       ['--dry-run', 0, /^Dry run: nothing was changed\. It would abort the replacement of 'orders'/],
       ['--vhost web', 0, /^Note: the replacement of 'orders' in vhost '\/' is also unfinished, but was not selected/],
-      ['--disconnect', 64, /^Error: --abort and --disconnect are mutually exclusive/],
-      ['--allow-data-loss', 64, /^Error: --abort and --allow-data-loss are mutually exclusive/],
+      ['--disconnect', 64, /^Error: --abort cannot be combined with --disconnect/],
+      ['--allow-data-loss', 64, /^Error: --abort cannot be combined with --allow-data-loss/],
     ])('writes nothing with %s', async (args, exitCode, stderr) => {
       interrupt()
       expect(await abort(...args.split(' '))).toMatchObject({exitCode, stderr: expect.stringMatching(stderr)})
