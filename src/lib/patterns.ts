@@ -58,14 +58,16 @@ export class PatternSet {
     const patterns = this.#patterns
     const results = new Uint8Array(patterns.length)
     let index = 0
+    let stalledMs = 0
     const resume = () => {
       for (; index < patterns.length; index++) results[index] = outcomes.indexOf(tryTest(patterns[index], name))
     }
     while (index < patterns.length && !this.#budget.isExhausted) {
       const start = index
       const usedMs = this.#budget.charge(name, () => (this.#needsTimeout(name) ? runWithTimeout(resume) : resume()))
-      // On a busy machine, the timeout can expire although the pattern has hardly run.
-      if (index > start || usedMs < matchTimeoutMs / 5) continue
+      // On a busy machine, the timeout can expire although the pattern has hardly run, so its attempts add up.
+      stalledMs = index > start ? 0 : stalledMs + usedMs
+      if (stalledMs < matchTimeoutMs / 5) continue
       patterns[index] = undefined
       this.#stepsByLength.clear()
     }

@@ -1,4 +1,4 @@
-import {describe, expect, it} from 'vitest'
+import {describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {matchBinding} from '../../../src/client/api/binding_match.js'
 import {compileBytePattern, compileBytePatterns, isValidBytePattern} from '../../../src/client/api/byte_pattern.js'
@@ -23,6 +23,12 @@ describe('a pattern', {timeout: 60_000}, () => {
   ])('is unknown with %s, unlike its neighbours', (_, pattern) => {
     expect(() => compileBytePattern(pattern)(name)).toThrow('is too complex to evaluate')
     expect([0, 1, 2].map(compileBytePatterns(['^a', pattern, '^b'])(name))).toEqual([true, undefined, false])
+  })
+
+  it('leaves time for its neighbours if the process gets a tenth of a processor', () => {
+    const cpuUsage = vi.spyOn(process, 'cpuUsage').mockReturnValue({user: 10_000, system: 0})
+    onTestFinished(() => cpuUsage.mockRestore())
+    expect([0, 1, 2].map(compileBytePatterns(['^a', '^(a+)+$', '^b'])(name))).toEqual([true, undefined, false])
   })
 
   it.each([20, 50])('shares its time limit with 1,000 others, for 10,000 names of %i letters', (length) => {
