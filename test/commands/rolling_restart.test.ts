@@ -384,7 +384,8 @@ Notes:
 
     it('waits for the statistics to show that new messages are persistent', async () => {
       afterRestartOf('mq1', () => {
-        const refreshedAt = Date.now() + 300_000
+        // Each simulated second costs a round of requests.
+        const refreshedAt = Date.now() + 45_000
         cluster.addQueue('q', 'classic', {
           node: 'rabbit@mq2',
           messages: 3,
@@ -393,7 +394,10 @@ Notes:
           },
         })
       })
-      expect(await restartAll()).toMatchObject({exitCode: 0})
+      expect(await restartAll()).toMatchObject({
+        exitCode: 0,
+        stderr: expect.stringMatching(/waiting until .* would lose 3 messages/),
+      })
     })
 
     it.each<[string, () => unknown]>([
