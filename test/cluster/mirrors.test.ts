@@ -26,8 +26,7 @@ describe('a cluster of two nodes', () => {
   let two: Broker
 
   beforeAll(async () => {
-    // The synchronisation takes three seconds or more, so a command can stop it in time.
-    cluster = await startCluster({version: release, size: 2, config: ['mirroring_sync_max_throughput = 500KB']})
+    cluster = await startCluster({version: release, size: 2})
     ;[one, two] = cluster.nodes as [Broker, Broker]
     await fill({[small]: 10, [large]: 20_000})
     await mirrorAnew()
@@ -59,6 +58,12 @@ describe('a cluster of two nodes', () => {
     const definition = {'ha-mode': 'all', 'ha-sync-mode': 'manual', 'ha-sync-batch-size': 1}
     await callApi(one, 'PUT', '/policies/%2F/ha', {pattern: '.*', definition})
     await waitForBroker('mirror the queues', have(1))
+  }
+
+  /** Limits the synchronisations that start from now on. 0 removes the limit. */
+  async function limitSynchronisation(bytesPerSecond: number) {
+    const expression = `application:set_env(rabbit, mirroring_sync_max_throughput, ${bytesPerSecond}).`
+    expect(await runRabbitmqctl(one, ['eval', expression])).toMatchObject({exitCode: 0})
   }
 
   /** Reads all mirrors of a queue and the synchronised ones from rabbitmqctl. */
@@ -101,17 +106,15 @@ describe('a cluster of two nodes', () => {
   })
 
   it('cancel_sync_queue makes a waiting sync_queue fail, but not the next one', async () => {
-    let isWaiting = true
-    const waiting = runRmqctl(one, ['sync_queue', large]).finally(() => {
-      isWaiting = false
-    })
-    // The state in the API may be five seconds old. So the test cancels repeatedly until the synchronisation ends.
-    while (isWaiting) {
-      const outcome = await runRmqctl(two, ['cancel_sync_queue', '-q', large])
-      expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^(not_syncing\n)?$/)})
-    }
+    // At this rate the synchronisation would take 200 seconds, so it cannot finish before it is cancelled.
+    await limitSynchronisation(10_000)
+    const waiting = runRmqctl(one, ['sync_queue', large])
+    const isSyncing = async () => (await callApi(two, 'GET', `/queues/%2F/${large}`)).body.state === 'syncing'
+    await waitForBroker('start to synchronise', isSyncing)
+    expect(await runRmqctl(two, ['cancel_sync_queue', '-q', large])).toMatchObject({exitCode: 0, stdout: ''})
     expect(await waiting).toMatchObject({exitCode: 69})
     expect(await mirrors(large)).toEqual({all: 1, synchronised: 0})
+    await limitSynchronisation(0)
     expect(await runRmqctl(one, ['sync_queue', '-q', large])).toEqual({exitCode: 0, stdout: '', stderr: ''})
     expect(await mirrors(large)).toEqual({all: 1, synchronised: 1})
   })
