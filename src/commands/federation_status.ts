@@ -4,6 +4,7 @@ import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
 import * as session from '../client/api/session.js'
+import {assertNotHidden} from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
 
 export default class FederationStatus extends ApiCommand<typeof FederationStatus> {
@@ -43,6 +44,7 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
     const links = all
       .filter(({node, vhost}) => node === this.flags.node && (explicitVhost === undefined || vhost === explicitVhost))
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
+    if (explicitVhost !== undefined && links.length === 0) await assertNotHidden(this.client, explicitVhost)
     const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) this.io.warn(formatPermissionNote(user.name, 'links'))
     if (this.io.stdout.isInteractive) this.printer.defaultFormatter = 'aligned'

@@ -4,6 +4,7 @@ import {formatPermissionNote, toLinkRows, toShovelRecord} from '../cli/views/lin
 import * as session from '../client/api/session.js'
 import * as shovels from '../client/api/shovels.js'
 import {nodeSupports} from '../client/api/versions.js'
+import {assertNotHidden, noAccessError} from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
 
 export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
@@ -29,19 +30,23 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
     // Before 3.13.2 rabbitmqctl lists only the shovels of the node itself.
     const isNodeLocal = all.length > 0 && !(await nodeSupports(this.client, 'cliClusterWideShovels'))
     const listed = isNodeLocal ? all.filter(({node}) => node === this.flags.node) : all
-    await this.#warnOfHiddenShovels()
     const {explicitVhost} = this
     const links = listed
       .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
+    if (explicitVhost !== undefined && links.length === 0) await assertNotHidden(this.client, explicitVhost)
+    await this.#reportHiddenShovels()
     await this.printer.printRows(toLinkRows(links.map(toShovelRecord), this.printer.formatterName))
   }
 
-  async #warnOfHiddenShovels() {
+  async #reportHiddenShovels() {
     const user = await session.whoami(this.client)
     const hidden = session.isAdministrator(user) ? await shovels.listInaccessibleVhosts(this.client) : undefined
     if (!hidden) return this.io.warn(formatPermissionNote(user.name, 'shovels'))
     if (hidden.length === 0) return
+    // Unlike other objects, shovels are hidden even from an administrator.
+    if (this.explicitVhost !== undefined && hidden.includes(this.explicitVhost))
+      throw noAccessError(user.name, this.explicitVhost)
     const names = hidden.map((vhost) => `'${vhost}'`).join(', ')
     this.io.warn(`Note: the shovels in ${names} are hidden, because user '${user.name}' has no permissions there.`)
   }

@@ -188,4 +188,15 @@ describe('shovel_status', () => {
     arrange([])
     expect(await run('diagnostics', 'shovel_status')).toMatchObject({exitCode: 0, stdout: banner})
   })
+
+  it('refuses a virtual host in which an administrator has no permissions', async () => {
+    mockOverview()
+    get().reply(200, [])
+    management().get('/api/exchanges/orders/amq.default').query(true).reply(200, {name: ''})
+    allowVhosts(['/'], ['/', 'orders'])
+    expect(await run('shovel_status', '-p', 'orders')).toMatchObject({
+      exitCode: 77,
+      stderr: "Error: user 'guest' has no access to virtual host 'orders'.\n",
+    })
+  })
 })

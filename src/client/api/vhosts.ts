@@ -324,6 +324,27 @@ export const isHiddenOrMissing = (client: HttpClient, name: string): Promise<boo
   )
 
 /**
+ * Checks that a list is not empty merely because the user has no access to a virtual host:
+ * `GET /api/exchanges/{vhost}/amq.default`. A virtual host that is known not to exist passes, as in other lists.
+ *
+ * @throws ToolError (77) if the user has or may have no access
+ */
+export async function assertNotHidden(client: HttpClient, name: string): Promise<void> {
+  try {
+    await client.get(path`/exchanges/${name}/amq.default`, {...noStatistics, columns: 'name'})
+  } catch (error) {
+    if (error instanceof InvalidName) return
+    if (!HttpError.is(error, 401, 404)) throw error
+    const cause = await explainNotFound(client, name)
+    if (!(cause instanceof VhostNotFound)) throw cause
+  }
+}
+
+/** Creates the error (77) for a virtual host that exists, but in which the user has no permissions. */
+export const noAccessError = (username: string, name: string) =>
+  new ToolError(`user '${username}' has no access to virtual host '${name}'.`, 'noPermission')
+
+/**
  * Determines the cause of a 404 for a virtual host: `GET /api/whoami`, and `GET /api/vhosts` for a monitoring user. The
  * API also responds with 404 if the user has no access (4.3.6), so the two cases can be told apart only for some users.
  *
@@ -334,7 +355,7 @@ export async function explainNotFound(client: HttpClient, name: string): Promise
   if (session.isAdministrator(user)) return new VhostNotFound(name)
   if (session.canMonitor(user)) {
     if (!(await isListed(client, name))) return new VhostNotFound(name)
-    return new ToolError(`user '${user.name}' has no access to virtual host '${name}'.`, 'noPermission')
+    return noAccessError(user.name, name)
   }
   return new ToolError(
     `virtual host '${name}' does not exist, or user '${user.name}' has no access to it.`,

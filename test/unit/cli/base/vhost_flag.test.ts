@@ -60,3 +60,27 @@ describe('--vhost', () => {
     })
   }
 })
+
+describe.each([
+  ['shovel_status', '/api/shovels'],
+  ['federation_status', '/api/federation-links'],
+])('%s with --vhost', (command, path) => {
+  const refusal = {exitCode: 77, stderr: "Error: user 'guest' has no access to virtual host 'orders'.\n"}
+
+  it.each([
+    ['refuses a forbidden virtual host', 401, [{name: 'orders'}], refusal],
+    ['refuses a virtual host that the API reports as missing to this user', 404, [{name: 'orders'}], refusal],
+    ['lists nothing in a missing virtual host', 404, [], {exitCode: 0}],
+    ['lists nothing in an empty virtual host', 200, undefined, {exitCode: 0}],
+  ])('%s', async (_, status, vhosts, outcome) => {
+    mockOverview()
+    mockWhoami(['monitoring'])
+    const api = management().get(path).reply(200, [])
+    api
+      .get('/api/exchanges/orders/amq.default')
+      .query(true)
+      .reply(status, {reason: 'User not authorised to access virtual host'})
+    if (vhosts) api.get('/api/vhosts').query(true).reply(200, vhosts)
+    expect(await run(command, '-p', 'orders')).toMatchObject(outcome)
+  })
+})
