@@ -44,7 +44,7 @@ export const formatRunningState = (node: string, isRunning: boolean) =>
  * @param qualifier such as `TCP only`, appended in parentheses
  */
 export function createReachableResult(node: string, listeners: readonly Listener[], qualifier?: string) {
-  const summary = `Successfully connected to ports ${formatPorts(listeners)} on node ${node}`
+  const summary = `Successfully connected to ports ${formatPorts(listeners.map(({port}) => port))} on node ${node}`
   const message = qualifier ? `${summary} (${qualifier})` : `${summary}.`
   return {passed: true, message, silent: message, object: {result: 'ok', node, listeners: listeners.map(toListenerMap)}}
 }

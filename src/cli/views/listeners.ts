@@ -54,8 +54,4 @@ export const toListenerRow = (listener: Listener): Row => [
   ['purpose', describePurpose(listener)],
 ]
 
-export const formatPorts = (listeners: readonly Listener[]) =>
-  listeners
-    .map(({port}) => port)
-    .sort((a, b) => a - b)
-    .join(', ')
+export const formatPorts = (ports: readonly number[]) => ports.toSorted((a, b) => a - b).join(', ')

@@ -77,6 +77,28 @@ export async function getBootState(client: HttpClient, name: string): Promise<'b
   return protocols.some((protocol) => /^clustering/.test(protocol)) ? 'booted' : 'booting'
 }
 
+/** Health checks that cannot pass, and therefore list what the serving node listens on. */
+const failingChecks = {ports: '/port-listener/0', protocols: '/protocol-listener/none'}
+
+/**
+ * Like `listListeners`. Without statistics, returns only the ports or the protocols, and only for the serving node:
+ * `GET /api/health/checks/port-listener/{port}` or `GET /api/health/checks/protocol-listener/{protocol}`.
+ */
+export async function listListenersOr<K extends keyof typeof failingChecks>(
+  client: HttpClient,
+  node: string,
+  field: K,
+) {
+  try {
+    return {listeners: await listListeners(client, node)}
+  } catch (error) {
+    if (!(error instanceof StatisticsDisabled) || (await client.getServingNode()).node !== node) throw error
+    const values = (await health.runCheckIfSupported(client, failingChecks[field]))?.[field]
+    if (!values) throw error
+    return {values}
+  }
+}
+
 /** Without statistics, only the serving node reports its protocols, in the result of a health check. */
 async function listProtocols(client: HttpClient, node: string): Promise<string[]> {
   try {

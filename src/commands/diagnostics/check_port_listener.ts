@@ -25,14 +25,20 @@ export default class CheckPortListener extends CheckCommand<typeof CheckPortList
   protected override async probe() {
     const {node = ''} = this.flags
     const {port} = this.args
-    const listeners = sortListeners(await cluster.listListeners(this.client, node))
-    if (listeners.some((listener) => `${listener.port}` === port)) {
+    const found = await cluster.listListenersOr(this.client, node, 'ports')
+    const listeners = sortListeners(found.listeners ?? [])
+    const ports = found.values ?? listeners.map((listener) => listener.port)
+    if (ports.map(String).includes(port)) {
       const message = `A listener for port ${port} is running on node ${node}.`
       return {passed: true, message, silent: message, object: {result: 'ok', node, port}}
     }
-    const message = `No listener for port ${port} is active on node ${node}. Found listeners that use the following ports: ${formatPorts(listeners)}`
-    const ports = listeners.map((listener) => listener.port)
-    const object = {result: 'error', missing: port, ports, listeners: listeners.map(toListenerMap)}
+    const message = `No listener for port ${port} is active on node ${node}. Found listeners that use the following ports: ${formatPorts(ports)}`
+    const object = {
+      result: 'error',
+      missing: port,
+      ports,
+      ...(found.listeners && {listeners: listeners.map(toListenerMap)}),
+    }
     return {passed: false, message, silent: message, object}
   }
 }

@@ -23,15 +23,21 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
   protected override async probe() {
     const {node = ''} = this.flags
     const protocol = normalizeProtocol(this.args.protocol)
-    const listeners = sortListeners(await cluster.listListeners(this.client, node))
-    const protocols = listeners.map((listener) => listener.protocol)
+    const found = await cluster.listListenersOr(this.client, node, 'protocols')
+    const listeners = sortListeners(found.listeners ?? [])
+    const protocols = found.values ?? listeners.map((listener) => listener.protocol)
     if (protocols.includes(protocol)) {
       const message = `A listener for protocol ${protocol} is running on node ${node}.`
       return {passed: true, message, silent: message, object: {result: 'ok', node, protocol}}
     }
     const protocolList = protocols.toSorted(compareBytes).join(', ')
     const message = `Error:\nNo listener for protocol ${protocol} is active on node ${node}. Found listeners for the following protocols: ${protocolList}`
-    const object = {result: 'error', missing: protocol, protocols, listeners: listeners.map(toListenerMap)}
+    const object = {
+      result: 'error',
+      missing: protocol,
+      protocols,
+      ...(found.listeners && {listeners: listeners.map(toListenerMap)}),
+    }
     return {passed: false, message, silent: message, object}
   }
 }

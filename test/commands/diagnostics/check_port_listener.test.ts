@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {mockListeners, mockNodes, mockOverview, mockWhoami, origin} from '../../helpers/management.js'
+import {management, mockListeners, mockNodes, mockOverview, mockWhoami, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_port_listener']
@@ -66,11 +66,31 @@ describe('check_port_listener', () => {
       'Error: the management API does not report listeners, because statistics are disabled by management_agent.disable_metrics_collector or management.disable_stats.\n',
     ],
   ] as const) {
-    it(`says why a user with the tag ${tags} cannot see the listeners`, async () => {
+    it(`says why a user with the tag ${tags} cannot see the listeners of another node`, async () => {
       mockOverview()
       mockListeners('hidden')
       mockWhoami([tags])
-      expect(await run(...words, '5672', '-q')).toEqual({exitCode, stdout: '', stderr})
+      mockNodes({'rabbit@two': true})
+      expect(await run(...words, '5672', '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
+        exitCode,
+        stdout: '',
+        stderr,
+      })
     })
   }
+
+  it.each([
+    ['5672', 0, {result: 'ok'}],
+    ['1883', 69, {missing: '1883', ports: [15672, 5672]}],
+  ])('checks %s on the serving node without statistics', async (port, exitCode, object) => {
+    mockOverview()
+    mockListeners('hidden')
+    mockWhoami(['monitoring'])
+    management()
+      .get('/api/health/checks/port-listener/0')
+      .reply(503, {status: 'failed', reason: 'No active listener', ports: [15672, 5672]})
+    const outcome = await run(...words, port, '--formatter', 'json')
+    expect(outcome.exitCode).toBe(exitCode)
+    expect(JSON.parse(outcome.stdout + outcome.stderr)).toMatchObject(object)
+  })
 })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {mockListeners, mockNodes, mockOverview, origin} from '../../helpers/management.js'
+import {management, mockListeners, mockNodes, mockOverview, mockWhoami, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_protocol_listener']
@@ -71,5 +71,20 @@ describe('check_protocol_listener', () => {
       stderr:
         'Error:\nNo listener for protocol amqp is active on node rabbit@two. Found listeners for the following protocols: clustering, mqtt\n',
     })
+  })
+
+  it.each([
+    ['AMQP091', 0, {result: 'ok'}],
+    ['mqtt', 69, {missing: 'mqtt', protocols: ['amqp', 'http']}],
+  ])('checks %s on the serving node without statistics', async (protocol, exitCode, object) => {
+    mockOverview()
+    mockListeners('hidden')
+    mockWhoami(['monitoring'])
+    management()
+      .get('/api/health/checks/protocol-listener/none')
+      .reply(503, {status: 'failed', reason: 'No active listener', protocols: ['amqp', 'http']})
+    const outcome = await run(...words, protocol, '--formatter', 'json')
+    expect(outcome.exitCode).toBe(exitCode)
+    expect(JSON.parse(outcome.stdout + outcome.stderr)).toMatchObject(object)
   })
 })
