@@ -234,3 +234,24 @@ describe('options that people know from other tools', () => {
     expect((await runAs('rmqctl', {}, '--dry-run', 'list_queues', '--watch', '0')).exitCode).toBe(64)
   })
 })
+
+describe('the sentence for an empty list', () => {
+  it.each([
+    ['list_policies --all-vhosts', 'No policies in any virtual host.'],
+    ['list_policies -p orders --match a', 'No matching policies in vhost "orders".'],
+    ['list_bindings -p orders', 'No bindings in vhost orders.'],
+    ['list_user_permissions guest -p orders', 'No permissions for user "guest" in vhost orders.'],
+    ['list_vhost_limits --global', 'No limits for any vhost.'],
+    ['shovel_status', 'Nothing to list.'],
+  ])('of %s is: %s', async (line, sentence) => {
+    const responses: Record<string, object> = {
+      '/api/overview': {node: 'rabbit@one', rabbitmq_version: '4.2.5'},
+      '/api/whoami': {name: 'guest', tags: ['administrator']},
+    }
+    management()
+      .persist()
+      .get(/./)
+      .reply(200, ({url}: Request) => responses[new URL(url).pathname] ?? [])
+    expect((await runAs('rmqctl', {NO_COLOR: '1'}, ...line.split(' '))).stdout).toContain(`\n${sentence}`)
+  })
+})
