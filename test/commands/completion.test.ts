@@ -33,7 +33,7 @@ describe('completion', () => {
   it('refuses unknown shells, and names that no link can have', async () => {
     expect(await run('completion', 'tcsh')).toMatchObject({
       exitCode: 64,
-      stderr: expect.stringContaining("the argument must be one of bash, zsh, fish, powershell"),
+      stderr: expect.stringContaining('the argument must be one of bash, zsh, fish, powershell'),
     })
     expect(await run('completion', 'bash', '--for', '$(touch x)')).toMatchObject({
       exitCode: 64,
