@@ -9,7 +9,7 @@ import {findRabbitmqadminV2} from '../../test/helpers/rabbitmqadmin_v2.js'
 import {type Timing, type TimingOptions, timeCommands} from './hyperfine.js'
 import {measurePeakMemoryMb, measureUsage} from './peak_memory.js'
 import {majorVersion, type NodejsRuntime} from './runtimes.js'
-import {buildEnv, declareQueues, formatAuthorization, program, writeBaselineScript} from './subjects.js'
+import {buildEnv, buildRabbitmqctlArgv, declareQueues, formatAuthorization, program} from './subjects.js'
 import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
 
 /** Each command line, its closest counterpart in rabbitmqadmin v2, and the object to delete before each run. */
@@ -51,10 +51,9 @@ function timeAll(argvs: string[][], options: TimingOptions) {
   return (argv: string[]) => (timings[argv.join(' ')] as Timing).median
 }
 
-/** Measures the everyday commands against the ten-line script on the same Node.js version, and rabbitmqadmin v2. */
+/** Measures the everyday commands against rabbitmqctl and rabbitmqadmin v2. */
 export async function measureEveryday(broker: Broker, runtimes: readonly NodejsRuntime[]): Promise<string> {
   const env = buildEnv(broker.url, broker.folder)
-  const script = writeBaselineScript(broker)
   await declareQueues(broker, 0, 1)
   const curlDelete = [
     'curl',
@@ -64,11 +63,15 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
     '--header',
     `authorization: ${formatAuthorization(broker)}`,
   ]
-  const argvs = runtimes.map(({file}) => [file, script])
+  const argvs: string[][] = []
   const prepare: Record<string, string[]> = {}
   for (const [line, adminLine, createdPath] of commands) {
     const rmqctlArgvs = runtimes.flatMap(({file}) => builds.map((build) => [file, build, ...line.split(' ')]))
-    for (const argv of [...rmqctlArgvs, ...buildAdminArgvs(broker, adminLine)]) {
+    for (const argv of [
+      ...rmqctlArgvs,
+      buildRabbitmqctlArgv(broker, ...line.split(' ')),
+      ...buildAdminArgvs(broker, adminLine),
+    ]) {
       argvs.push(argv)
       if (createdPath) prepare[argv.join(' ')] = [...curlDelete, `${broker.url}/api${createdPath}`]
     }
@@ -76,9 +79,10 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
   const getSeconds = timeAll(argvs, {runs: 10, env, prepare})
   const rows = commands.map(([line, adminLine, createdPath]) => {
     const args = line.split(' ')
+    const rabbitmqctlSeconds = getSeconds(buildRabbitmqctlArgv(broker, ...args))
     const times = runtimes.flatMap(({file}) => [
       formatBuilds((build) => formatAsMs(getSeconds([file, build, ...args]))),
-      formatBuilds((build) => formatRatio(getSeconds([file, build, ...args]), getSeconds([file, script]))),
+      formatBuilds((build) => formatRatio(getSeconds([file, build, ...args]), rabbitmqctlSeconds)),
     ])
     const measureMemory = (file: string, build: string) => {
       if (createdPath) execFileSync('curl', [...curlDelete.slice(1), `${broker.url}/api${createdPath}`])
@@ -88,14 +92,16 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
       formatMegabytes(Math.max(...runtimes.map(({file}) => measureMemory(file, build)))),
     )
     const [adminTime = 'not installed'] = buildAdminArgvs(broker, adminLine).map(getSeconds).map(formatAsMs)
-    return [`\`${args.find((arg) => arg !== 'diagnostics')}\``, ...times, memory, adminTime]
+    return [
+      `\`${args.find((arg) => arg !== 'diagnostics')}\``,
+      formatAsMs(rabbitmqctlSeconds),
+      ...times,
+      memory,
+      adminTime,
+    ]
   })
-  const scriptTimes = runtimes.flatMap(({file}) => [formatAsMs(getSeconds([file, script])), ''])
-  const header = runtimes.flatMap((runtime) => [`Node.js ${majorVersion(runtime)}`, 'Ratio to baseline'])
-  return formatTable(
-    ['Command', ...header, 'Peak memory', 'rabbitmqadmin v2'],
-    [['Baseline', ...scriptTimes, '', ''], ...rows],
-  )
+  const header = runtimes.flatMap((runtime) => [`Node.js ${majorVersion(runtime)}`, 'Ratio to rabbitmqctl'])
+  return formatTable(['Command', 'rabbitmqctl', ...header, 'Peak memory', 'rabbitmqadmin v2'], rows)
 }
 
 /** Measures `describe_queue` for a queue that has a dead-letter queue, among few and among many other queues. */

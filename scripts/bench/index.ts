@@ -28,7 +28,8 @@ const [beginMarker, endMarker] = [
 export async function bench(filters: readonly string[]): Promise<number> {
   const hyperfineVersion = getHyperfineVersion()
   const defaultRuntime = locateRuntime(24)
-  const runtimes = [locateRuntime(20), locateRuntime(22), defaultRuntime, locateRuntime(26)]
+  const oldestRuntime = locateRuntime(20)
+  const runtimes = [oldestRuntime, locateRuntime(22), defaultRuntime, locateRuntime(26)]
   const broker = await startBroker()
   const sections: Array<[title: string, measure: () => string | Promise<string>]> = [
     ['Start-up, one queue', () => measureStartup(broker, runtimes)],
@@ -40,7 +41,7 @@ export async function bench(filters: readonly string[]): Promise<number> {
       `describe_queue, Node.js ${majorVersion(defaultRuntime)}`,
       () => measureOnDedicatedBroker((dedicated) => measureDescribeQueue(dedicated, defaultRuntime)),
     ],
-    [`Changes, Node.js ${majorVersion(defaultRuntime)}`, () => measureChanges(broker, defaultRuntime.file)],
+    [`Changes, Node.js ${majorVersion(oldestRuntime)}`, () => measureChanges(broker, oldestRuntime.file)],
     ['Lists', () => measureListing(broker, runtimes, [100, 1000, 10_000])],
     [
       'Definitions with 10,000 queues and 10,000 bindings',

@@ -58,10 +58,11 @@ export const buildCurlArgv = ({url, ...credentials}: Pick<Broker, 'url'> & Crede
   `${url}${listQueuesPath}`,
 ]
 
-/** Builds a command line for hyperfine that runs the broker's rabbitmqctl. */
+/** Builds a command line for hyperfine that runs the broker's rabbitmqctl, or rabbitmq-diagnostics for that topic. */
 export const buildRabbitmqctlArgv = ({tools: {prefix, bin, env}}: Broker, ...args: string[]): string[] => {
   const assignments = Object.entries(env).map(([key, value]) => `${key}=${value}`)
-  return ['env', ...assignments, ...prefix, join(bin, 'rabbitmqctl'), ...args]
+  const [tool, toolArgs] = args[0] === 'diagnostics' ? ['rabbitmq-diagnostics', args.slice(1)] : ['rabbitmqctl', args]
+  return ['env', ...assignments, ...prefix, join(bin, tool), ...toolArgs]
 }
 
 /** Declares the queues `orders.FROM` up to, but not including, `orders.TO`. */
