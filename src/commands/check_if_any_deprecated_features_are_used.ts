@@ -3,6 +3,7 @@ import {timeout} from '../cli/parser/flags.js'
 import * as features from '../client/api/features.js'
 import {compareBytes} from '../lib/byte_order.js'
 import {atoms} from '../lib/erlang/term.js'
+import type {CheckResult} from '../output/check_result.js'
 
 export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
   typeof CheckIfAnyDeprecatedFeaturesAreUsed
@@ -18,13 +19,13 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
     return 'Checking if any deprecated features are used ...'
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const used = await features.listDeprecated(this.client, 'used')
-    this.metrics.push({label: 'deprecated_features', value: used.length})
-    if (used.length === 0) return {passed: true, message: 'Cluster reported no deprecated features in use'}
+    const metrics = [{label: 'deprecated_features', value: used.length}]
+    if (used.length === 0) return {status: 'OK', summary: 'Cluster reported no deprecated features in use', metrics}
     const names = used.map(({name}) => name).sort(compareBytes)
     const message = 'Cluster reported deprecated features in use'
     const object = {result: 'error', deprecated_features: atoms(names), message}
-    return {passed: false, message: (this.printer.isNagios ? [`${message}:`, ...names] : names).join('\n'), object}
+    return {status: 'CRITICAL', summary: [`${message}:`, ...names].join('\n'), text: names.join('\n'), object, metrics}
   }
 }

@@ -8,10 +8,16 @@ import {ignoreNotFound} from '../client/api/broker_errors.js'
 import {describeOutage, withOutageState} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
 import {listUnavailable} from '../client/api/unavailable_queues.js'
+import type {CheckResult} from '../output/check_result.js'
 
 const limitFlag = (summary: string) => repeatable({helpValue: '<column=number>', summary})
 
-const fail = (message: string) => ({passed: false, message: `Error: ${message}`, object: {result: 'error', message}})
+const fail = (summary: string): CheckResult => ({
+  status: 'CRITICAL',
+  summary,
+  layout: 'inline',
+  object: {result: 'error', message: summary},
+})
 
 export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override isExtension = true
@@ -59,7 +65,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     return this.#critical.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const {client} = this
     const critical = this.#critical
     const warning = this.#warning
@@ -71,16 +77,17 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     if (!found) return fail(`there is no queue ${subject}.`)
     const outage = (await listUnavailable(client, vhost)).find((each) => each.name === name)
     const queue = outage ? withOutageState(outage) : found
-    if (this.printer.isNagios) {
+    const metrics = async () => {
       const totals = outage ? undefined : await queues.findWithCounts(client, vhost, name)
-      this.metrics.push(...toQueueMetrics(queue, totals, warning, critical))
+      return toQueueMetrics(queue, totals, warning, critical)
     }
-    if (outage && !critical.requiredFields.includes('state')) return fail(`${describeOutage(outage)}.`)
+    if (outage && !critical.requiredFields.includes('state')) return {...fail(`${describeOutage(outage)}.`), metrics}
     const [violations, warnings] = [critical, warning].map((limits) => limits.listViolations(queue).join('; '))
-    if (violations) return fail(`queue ${subject}: ${violations}.`)
-    if (!warnings) return {passed: true, message: `Queue ${subject} is as expected.`}
-    const message = `Warning: queue ${subject}: ${warnings}.`
-    return {passed: true, isWarning: true, message, object: {result: 'ok', message}}
+    if (violations) return {...fail(`queue ${subject}: ${violations}.`), metrics}
+    if (!warnings) return {status: 'OK', summary: `Queue ${subject} is as expected.`, metrics}
+    const summary = `queue ${subject}: ${warnings}.`
+    const text = `Warning: ${summary}`
+    return {status: 'WARNING', summary, metrics, text, object: {result: 'ok', message: text}}
   }
 }
 

@@ -29,7 +29,6 @@ import {colorizeCell} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
 import {formatDescriptionList, getWrapWidth} from '../output/description_list.js'
 import type {Output} from '../output/io.js'
-import {finishCheck} from '../output/nagios.js'
 import {escapeLineForTerminal} from '../output/terminal.js'
 
 /** A check of an endpoint or, without one, of the configuration file. */
@@ -73,7 +72,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     // An unreachable URL may belong to a node that is down, which the other nodes can tell.
     const targets = settings.targets.filter((target) => !failures.some(({endpoint}) => endpoint === toEndpoint(target)))
     const report = targets.length > 0 ? await this.#checkCluster({...settings, targets}) : undefined
-    if (this.printer.isNagios) return finishCheck(this.io, toDoctorStatus(checks, report))
+    if (this.printer.isNagios) return this.printer.printCheck(toDoctorStatus(checks, report))
     const {findings = [], hidden = []} = report ?? {}
     const results = checks.map(({isAccessDenied: _, ...result}) => result)
     await this.printer.printResult({

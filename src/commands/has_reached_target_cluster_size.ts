@@ -1,6 +1,7 @@
 import {CheckCommand} from '../cli/base/check.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as health from '../client/api/health.js'
+import type {CheckResult} from '../output/check_result.js'
 
 export default class HasReachedTargetClusterSize extends CheckCommand<typeof HasReachedTargetClusterSize> {
   static override summary = 'Fail if the cluster has not reached its target size'
@@ -15,12 +16,12 @@ export default class HasReachedTargetClusterSize extends CheckCommand<typeof Has
     return `Checking if target cluster size has been reached on node ${this.flags.node} ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     await this.node.assertServing('the target cluster size')
     const {node} = this.flags
     const {passed, online, target} = await health.checkClusterSize(this.client)
-    if (passed) return {passed, message: `Target cluster size has been reached on node ${node}`}
+    if (passed) return {status: 'OK', summary: `Target cluster size has been reached on node ${node}`}
     const message = `Target cluster size on node ${node} has not been reached: ${online} of ${target} nodes are online`
-    return {passed, message: `Error:\n${message}`, object: {result: 'error', message, online, target}}
+    return {status: 'CRITICAL', summary: message, layout: 'block', object: {result: 'error', message, online, target}}
   }
 }

@@ -3,7 +3,6 @@ import {timeout} from '../cli/parser/flags.js'
 import {NodeNotRunning} from '../client/api/broker_errors.js'
 import * as nodes from '../client/api/nodes.js'
 import {AlreadyReported, isTransient, ToolError} from '../lib/errors.js'
-import {finishCheck} from '../output/nagios.js'
 
 export default class Ping extends ApiCommand<typeof Ping> {
   static override summary = 'Check that a node responds and accepts the credentials'
@@ -31,14 +30,14 @@ export default class Ping extends ApiCommand<typeof Ping> {
   protected override async work() {
     const {node} = this.connection.settings
     if (node) await nodes.assertRunning(this.client, node.name)
-    const message = 'Ping succeeded'
-    if (this.printer.isNagios) finishCheck(this.io, {status: 'OK', message})
-    else await this.printer.printValue(message)
+    const summary = 'Ping succeeded'
+    if (this.printer.isNagios) await this.printer.printCheck({status: 'OK', summary})
+    else await this.printer.printValue(summary)
   }
 
   override async catch(error: Error) {
     if (this.printer.isNagios && error instanceof NodeNotRunning)
-      return finishCheck(this.io, {status: 'CRITICAL', message: `Node ${error.subject} is not running`})
+      return this.printer.printCheck({status: 'CRITICAL', summary: `Node ${error.subject} is not running`})
     if (error instanceof AlreadyReported || !isTransient(error)) throw error
     const detail = error instanceof NodeNotRunning ? '' : `\n${error.message}`
     const target = this.flags.node ?? this.client.url

@@ -20,8 +20,8 @@ export interface Metric {
 
 export interface PluginResult {
   status: keyof typeof nagiosExitCodes
-  /** May have several lines, and start with `Error:` or `Warning:`. */
-  message: string
+  /** May have several lines. */
+  summary: string
   metrics?: readonly Metric[]
 }
 
@@ -34,9 +34,9 @@ const maxMessageSize = 700
  * @returns the exit code, from 0 to 3
  * @see https://www.monitoring-plugins.org/doc/guidelines.html#PLUGOUTPUT
  */
-export function printPluginResult(io: Io, {status, message, metrics = []}: PluginResult): number {
+export function printPluginResult(io: Io, {status, summary, metrics = []}: PluginResult): number {
   // A secret that is truncated first would not be recognized.
-  const text = truncate(toSingleLine(io.redactor.text(redactSecrets(message))))
+  const text = truncate(toSingleLine(io.redactor.text(redactSecrets(summary))))
   const performanceData = metrics.length > 0 ? ` | ${metrics.map(formatMetric).join(' ')}` : ''
   io.writeRedacted(io.stdout, `RABBITMQ ${status} - ${text}${performanceData}\n`)
   return nagiosExitCodes[status]
@@ -50,9 +50,8 @@ export function finishCheck(io: Io, {metrics = [], ...result}: PluginResult): vo
 }
 
 /** A `|`, for example in the name of a queue, would start the performance data. */
-const toSingleLine = (message: string) =>
-  message
-    .replace(/^(Error|Warning):/, '')
+const toSingleLine = (summary: string) =>
+  summary
     .trim()
     .replaceAll(/([.:?]?)\s*\n\s*/g, (_, punctuation) => `${punctuation || ','} `)
     .replaceAll(/\p{Cc}/gu, ' ')

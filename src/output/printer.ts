@@ -1,7 +1,10 @@
 import {type Row, type Term, Tuple, termMap} from '../lib/erlang/term.js'
+import {ToolError} from '../lib/errors.js'
+import type {CheckResult} from './check_result.js'
 import type {AlignedListOptions, FormatOptions} from './formatters/formatter.js'
 import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
 import type {Io} from './io.js'
+import {finishCheck} from './nagios.js'
 import {Redactor} from './redactor.js'
 import {foldText} from './terminal.js'
 
@@ -130,6 +133,29 @@ export class Printer {
     else if (name === 'markdown' && markdown !== undefined) this.#io.printRedacted(redactor.text(markdown))
     else if (this.isObjectFormat || name === 'erlang') this.#io.printRedacted(await this.format(object, redactor))
     else await this.printRedactedRows(redactor.rows(rows))
+  }
+
+  /**
+   * Prints the result of a health check. With -s, only the exit code reports it.
+   *
+   * @throws ToolError (69) if the check has failed; for Nagios, AlreadyReported (1 to 3) unless it is OK
+   */
+  async printCheck({status, summary, metrics = [], ...result}: CheckResult): Promise<void> {
+    if (this.isNagios)
+      return finishCheck(this.#io, {
+        status,
+        summary,
+        metrics: typeof metrics === 'function' ? await metrics() : metrics,
+      })
+    const hasPassed = status === 'OK' || status === 'WARNING'
+    const {layout = 'bare', object = {result: hasPassed ? 'ok' : 'error'}} = result
+    if (this.isObjectFormat) {
+      if (hasPassed) return this.printValue(termMap(object))
+      throw ToolError.bare((await this.format(termMap(object))).trimEnd(), 'unavailable')
+    }
+    const text = this.#flags.silent && !result.ignoresSilent ? '' : (result.text ?? summary)
+    if (!hasPassed) throw new ToolError(text, 'unavailable', {layout: text === '' ? 'bare' : layout})
+    if (text !== '') await this.printValue(text)
   }
 
   /** Reports that --if-exists or --if-not-exists has skipped the change. @param reason a clause */

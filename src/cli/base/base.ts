@@ -53,7 +53,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static wrapsCommand = false
   /** Whether it runs despite --dry-run, because its exit code is its result, and skipping it would look like success. */
   static ignoresDryRun = false
-  /** Whether it is a health check that implements `--formatter nagios`, with `finishCheck`. */
+  /** Whether it is a health check that implements `--formatter nagios`, with `printer.printCheck`. */
   static supportsNagios = false
   static defaultFormatter: FormatterName = 'string'
 

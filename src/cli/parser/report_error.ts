@@ -26,7 +26,7 @@ export async function reportError(
   const error = fromOclifError(thrown)
   if (isNagiosMode(invocation.tokens) && !(error instanceof AlreadyReported)) {
     const {printPluginResult} = await import('../../output/nagios.js')
-    return printPluginResult(io, {status: 'UNKNOWN', message: error instanceof Error ? error.message : `${error}`})
+    return printPluginResult(io, {status: 'UNKNOWN', summary: error instanceof Error ? error.message : `${error}`})
   }
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
     if (!tool.isCompatibilityMode) {

@@ -56,7 +56,7 @@ export async function repeatUntilPassed(
       const isMissing = isDataError(error) && invocation.command.id !== 'authenticate_user'
       if (!(error instanceof ToolError) || !(isTransient(error) || isMissing)) throw error
       passedAt = undefined
-      reason = error.message.replace(/^Error: /, '')
+      reason = error.message
       onRetry(reason)
     }
     if (clock.now() + waitMs >= deadline) {

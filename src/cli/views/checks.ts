@@ -1,12 +1,13 @@
 import type {Listener} from '../../client/api/cluster.js'
 import type {Alarm, CriticalQueue} from '../../client/api/health.js'
 import {type Term, termMap} from '../../lib/erlang/term.js'
+import type {CheckResult} from '../../output/check_result.js'
 import {fromJson} from '../../output/columns.js'
 import {formatListenerLine, formatPorts, toListenerMap} from './listeners.js'
 
-export function createSingleNodeResult(node: string) {
+export function createSingleNodeResult(node: string): CheckResult {
   const reason = 'seems to be the only one in a single node cluster, the check does not apply'
-  return {passed: true, message: `Node ${node} ${reason}`, object: {result: 'ok', message: `Target node ${reason}`}}
+  return {status: 'OK', summary: `Node ${node} ${reason}`, object: {result: 'ok', message: `Target node ${reason}`}}
 }
 
 /** For JSON: the queues that fail a check of a node. */
@@ -43,25 +44,31 @@ export const formatRunningState = (node: string, isRunning: boolean) =>
  *
  * @param qualifier such as `TCP only`, appended in parentheses
  */
-export function createReachableResult(node: string, listeners: readonly Listener[], qualifier?: string) {
+export function createReachableResult(node: string, listeners: readonly Listener[], qualifier?: string): CheckResult {
   const summary = `Successfully connected to ports ${formatPorts(listeners.map(({port}) => port))} on node ${node}`
   const message = qualifier ? `${summary} (${qualifier})` : `${summary}.`
-  return {passed: true, message, silent: message, object: {result: 'ok', node, listeners: listeners.map(toListenerMap)}}
+  return {
+    status: 'OK',
+    summary: message,
+    ignoresSilent: true,
+    object: {result: 'ok', node, listeners: listeners.map(toListenerMap)},
+  }
 }
 
-export function createUnreachableResult(node: string, failures: readonly Listener[]) {
-  const heading = `Error:\nConnection to ports of the following listeners on node ${node} failed: `
+export function createUnreachableResult(node: string, failures: readonly Listener[]): CheckResult {
+  const heading = `Connection to ports of the following listeners on node ${node} failed: `
   const message = [heading, ...failures.map(formatListenerLine)].join('\n')
   return {
-    passed: false,
-    message,
-    silent: message,
+    status: 'CRITICAL',
+    summary: message,
+    layout: 'block',
+    ignoresSilent: true,
     object: {result: 'error', node, failures: failures.map(toListenerMap)},
   }
 }
 
-export function createMetadataStoreResult(node: string, passed: boolean) {
-  if (passed) return {passed, message: `Metadata store on node ${node} has completed its initialization`}
+export function createMetadataStoreResult(node: string, passed: boolean): CheckResult {
+  if (passed) return {status: 'OK', summary: `Metadata store on node ${node} has completed its initialization`}
   const message = `Metadata store on node ${node} reports to not yet have finished initialization`
-  return {passed, message: `Error:\n${message}`, object: {result: 'error', message}}
+  return {status: 'CRITICAL', summary: message, layout: 'block', object: {result: 'error', message}}
 }

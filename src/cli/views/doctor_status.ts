@@ -16,11 +16,11 @@ export function toDoctorStatus(
   const describeChecks = (status: CheckResult['status']) =>
     checks.filter((each) => each.status === status).map(({check, detail}) => `${check}: ${detail}`)
   const failures = describeChecks('failed')
-  if (!report) return {status: 'UNKNOWN', message: failures.join('\n')}
+  if (!report) return {status: 'UNKNOWN', summary: failures.join('\n')}
   const {findings, hidden} = report
   const errors = [...findings.filter(isError).map(formatFindingSentence), ...failures]
   if (errors.length === 0 && hidden.includes('nodes'))
-    return {status: 'UNKNOWN', message: 'the nodes were not checked: the user needs the monitoring tag.'}
+    return {status: 'UNKNOWN', summary: 'the nodes were not checked: the user needs the monitoring tag.'}
   const warnings = [
     ...findings.filter((each) => !isError(each)).map(formatFindingSentence),
     ...describeChecks('warning'),
@@ -31,7 +31,7 @@ export function toDoctorStatus(
   if (hidden.length > 0) lines.push(`Not visible to this user: ${hidden.join(', ')}.`)
   return {
     status: errors.length > 0 ? 'CRITICAL' : warnings.length > 0 ? 'WARNING' : 'OK',
-    message: lines.join('\n'),
+    summary: lines.join('\n'),
     metrics: [
       {label: 'errors', value: errors.length},
       {label: 'warnings', value: warnings.length},

@@ -2,6 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
   static override summary = 'Fail if a resource alarm is in effect in the cluster'
@@ -14,11 +15,17 @@ export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
     return `Asking node ${this.flags.node} to report any local resource alarms ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const {node} = this.flags
     const alarms = await health.listAlarms(this.client)
-    this.metrics.push({label: 'alarms', value: alarms.length})
-    if (alarms.length === 0) return {passed: true, message: `Node ${node} reported no alarms, local or clusterwide`}
-    return {passed: false, message: formatAlarms(alarms), object: {result: 'error', ...toAlarmsObject(alarms, node)}}
+    const metrics = [{label: 'alarms', value: alarms.length}]
+    if (alarms.length === 0)
+      return {status: 'OK', summary: `Node ${node} reported no alarms, local or clusterwide`, metrics}
+    return {
+      status: 'CRITICAL',
+      summary: formatAlarms(alarms),
+      object: {result: 'error', ...toAlarmsObject(alarms, node)},
+      metrics,
+    }
   }
 }

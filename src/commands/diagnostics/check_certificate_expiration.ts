@@ -5,6 +5,7 @@ import {formatCertificates, toCertificateMap} from '../../cli/views/certificates
 import * as health from '../../client/api/health.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import {UsageError} from '../../lib/errors.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 const units = ['days', 'weeks', 'months', 'years']
 
@@ -39,14 +40,14 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
     return `Checking certificate expiration${this.#scope} on node ${this.flags.node} ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     await this.node.assertServing('the certificates that expire')
     const {unit, within} = this.flags
     const {passed, expired} = await health.checkCertificates(this.client, within, unit)
-    this.metrics.push({label: 'expiring_certificates', value: passed ? 0 : expired.length})
+    const metrics = [{label: 'expiring_certificates', value: passed ? 0 : expired.length}]
     const period = within === 1 ? unit.slice(0, -1) : unit
-    const message = passed ? `No certificates are expiring within ${within} ${period}.` : formatCertificates(expired)
+    const summary = passed ? `No certificates are expiring within ${within} ${period}.` : formatCertificates(expired)
     const object = passed ? {result: 'ok'} : {result: 'error', expired: expired.map(toCertificateMap)}
-    return {passed, message, silent: message, object}
+    return {status: passed ? 'OK' : 'CRITICAL', summary, ignoresSilent: true, object, metrics}
   }
 }

@@ -4,6 +4,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCommand<
   typeof CheckForQuorumQueuesWithoutAnElectedLeader
@@ -29,21 +30,27 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
   }
 
   /** The result is the same on every node. With -q this check prints no output, like rabbitmq-diagnostics. */
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const {node, vhost, 'across-all-vhosts': isAcrossAllVhosts} = this.flags
     const {passed, queues} = await health.checkLeaders(
       this.client,
       this.args.pattern,
       isAcrossAllVhosts ? undefined : vhost,
     )
-    this.metrics.push({label: 'leaderless_queues', value: passed ? 0 : queues.length})
+    const metrics = [{label: 'leaderless_queues', value: passed ? 0 : queues.length}]
     // "all quorum queue" is a typo in rabbitmq-diagnostics.
     const message = passed
       ? `Node ${node} reported all quorum queue as having responsive leader replicas`
       : `Node ${node} reported quorum queues with a missing (not elected) or unresponsive leader replica`
     const lines = passed ? message : queues.map((queue) => `${queue.readable_name} ${noLeaderMessage}`).join('\n')
     const object = passed ? {result: 'ok', message} : toCriticalQueuesObject(queues, message)
-    return {passed, message: this.printer.isQuiet && !this.printer.isNagios ? '' : lines, object}
+    return {
+      status: passed ? 'OK' : 'CRITICAL',
+      summary: lines,
+      text: this.printer.isQuiet ? '' : lines,
+      object,
+      metrics,
+    }
   }
 }
 

@@ -3,6 +3,7 @@ import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as policies from '../../client/api/policies.js'
 import {termMap} from '../../lib/erlang/term.js'
+import type {CheckResult} from '../../output/check_result.js'
 import {toRow} from '../../output/columns.js'
 
 export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckCommand<
@@ -19,12 +20,12 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckC
     return 'Checking if cluster has any classic queue mirroring policy ...'
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const userPolicies = await policies.listMirroring(this.client, 'policies')
     const operatorPolicies = await policies.listMirroring(this.client, 'operator-policies')
-    this.metrics.push({label: 'mirroring_policies', value: userPolicies.length + operatorPolicies.length})
+    const metrics = [{label: 'mirroring_policies', value: userPolicies.length + operatorPolicies.length}]
     if (userPolicies.length + operatorPolicies.length === 0) {
-      return {passed: true, message: 'Cluster reported no policies that enable classic queue mirroring'}
+      return {status: 'OK', summary: 'Cluster reported no policies that enable classic queue mirroring', metrics}
     }
     const lines = [
       ...userPolicies.map(({name}) => `Policy ${name} enables classic queue mirroring`),
@@ -36,7 +37,7 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckC
       operator_policies: operatorPolicies.map(toPolicyTerm),
       message: 'Cluster reported policies enabling classic queue mirroring',
     }
-    return {passed: false, message: lines.join('\n'), object}
+    return {status: 'CRITICAL', summary: lines.join('\n'), object, metrics}
   }
 }
 

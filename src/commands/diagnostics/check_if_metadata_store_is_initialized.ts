@@ -2,6 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {createMetadataStoreResult} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckIfMetadataStoreIsInitialized extends CheckCommand<typeof CheckIfMetadataStoreIsInitialized> {
   static override summary = "Fail if the node's metadata store is not ready yet"
@@ -14,7 +15,7 @@ export default class CheckIfMetadataStoreIsInitialized extends CheckCommand<type
     return `Checking if metadata store on node ${this.flags.node} has finished initializing ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     await this.node.assertServing('the state of the metadata store')
     const {passed} = await health.checkMetadataStore(this.client)
     return createMetadataStoreResult(`${this.flags.node}`, passed)

@@ -2,6 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {createMetadataStoreResult} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckIfMetadataStoreIsInitializedWithData extends CheckCommand<
   typeof CheckIfMetadataStoreIsInitializedWithData
@@ -16,7 +17,7 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends CheckComm
     return `Checking if metadata store on node ${this.flags.node} has finished initializing ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     await this.node.assertServing('the state of the metadata store')
     const {passed} = await health.checkMetadataStoreWithData(this.client)
     return createMetadataStoreResult(`${this.flags.node}`, passed)

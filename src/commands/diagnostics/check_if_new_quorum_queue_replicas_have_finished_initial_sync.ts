@@ -2,6 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as quorumStatus from '../../client/api/quorum_status.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extends CheckCommand<
   typeof CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync
@@ -17,7 +18,7 @@ export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extend
     return `Checking if node ${this.flags.node} runs promotable replicas of any queues ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const {node = ''} = this.flags
     const queues = (await quorumStatus.listPromotable(this.client, node)).map(({vhost, name}) => ({
       name,
@@ -25,10 +26,11 @@ export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extend
       type: 'rabbit_quorum_queue',
       virtual_host: vhost,
     }))
-    this.metrics.push({label: 'promotable_replicas', value: queues.length})
-    if (queues.length === 0) return {passed: true, message: `Node ${node} reported no queues with promotable replicas`}
+    const metrics = [{label: 'promotable_replicas', value: queues.length}]
+    if (queues.length === 0)
+      return {status: 'OK', summary: `Node ${node} reported no queues with promotable replicas`, metrics}
     const lines = queues.map((queue) => `${queue.readable_name} hasn't finished synchronization with ${node}.`)
     const object = toCriticalQueuesObject(queues, `Node ${node} reported local queues promotable replicas`)
-    return {passed: false, message: lines.join('\n'), object}
+    return {status: 'CRITICAL', summary: lines.join('\n'), object, metrics}
   }
 }

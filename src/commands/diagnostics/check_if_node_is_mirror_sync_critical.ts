@@ -3,6 +3,7 @@ import {timeout} from '../../cli/parser/flags.js'
 import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {nodeSupports} from '../../client/api/versions.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof CheckIfNodeIsMirrorSyncCritical> {
   static override summary = 'Fail if the node has the only synchronised copy of a mirrored queue'
@@ -27,17 +28,22 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
     return `Checking if node ${this.flags.node} is critical for data safety of any classic mirrored queues ...`
   }
 
-  protected override async probe() {
-    if (this.#isNoOp) return {passed: true, message: 'ok', silent: 'ok'}
+  protected override async probe(): Promise<CheckResult> {
+    if (this.#isNoOp) return {status: 'OK', summary: 'ok', ignoresSilent: true}
     await this.node.assertServing('the synchronised mirrors')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkMirrors(this.client)
-    this.metrics.push({label: 'critical_queues', value: passed ? 0 : queues.length})
-    if (passed && reason) return createSingleNodeResult(node)
+    const metrics = [{label: 'critical_queues', value: passed ? 0 : queues.length}]
+    if (passed && reason) return {...createSingleNodeResult(node), metrics}
     const subject = 'classic mirrored queues without online synchronised mirrors'
-    if (passed) return {passed, message: `Node ${node} reported no ${subject}`}
+    if (passed) return {status: 'OK', summary: `Node ${node} reported no ${subject}`, metrics}
     const object = toCriticalQueuesObject(queues, `Node ${node} reported local ${subject}`)
     const consequence = `would lose its only synchronised replica (master) if node ${node} is stopped`
-    return {passed, message: queues.map((queue) => `${queue.readable_name} ${consequence}`).join('\n'), object}
+    return {
+      status: 'CRITICAL',
+      summary: queues.map((queue) => `${queue.readable_name} ${consequence}`).join('\n'),
+      object,
+      metrics,
+    }
   }
 }

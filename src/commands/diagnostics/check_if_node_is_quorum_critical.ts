@@ -3,6 +3,7 @@ import {timeout} from '../../cli/parser/flags.js'
 import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {nodeSupports} from '../../client/api/versions.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof CheckIfNodeIsQuorumCritical> {
   static override summary = 'Fail if queues or streams would lose their quorum without the node'
@@ -25,18 +26,23 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
     return `Checking if node ${this.flags.node} is critical for quorum of any ${subject} ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     await this.node.assertServing('the queues with a minimum quorum')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkQuorum(this.client)
-    this.metrics.push({label: 'critical_queues', value: passed ? 0 : queues.length})
-    if (passed && reason) return createSingleNodeResult(node)
+    const metrics = [{label: 'critical_queues', value: passed ? 0 : queues.length}]
+    if (passed && reason) return {...createSingleNodeResult(node), metrics}
     const subject = this.#hasStreams ? 'queues/streams' : 'quorum queues'
-    if (passed) return {passed, message: `Node ${node} reported no ${subject} with minimum quorum`}
+    if (passed) return {status: 'OK', summary: `Node ${node} reported no ${subject} with minimum quorum`, metrics}
     const consequence = this.#hasStreams
       ? `will become unavailable if node ${node} stops`
       : `would lose quorum if node ${node} is stopped`
     const object = toCriticalQueuesObject(queues, `Node ${node} reported local queues with minimum online quorum`)
-    return {passed, message: queues.map((queue) => `${queue.readable_name} ${consequence}`).join('\n'), object}
+    return {
+      status: 'CRITICAL',
+      summary: queues.map((queue) => `${queue.readable_name} ${consequence}`).join('\n'),
+      object,
+      metrics,
+    }
   }
 }

@@ -3,6 +3,7 @@ import {timeout} from '../../cli/parser/flags.js'
 import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {nodeSupports} from '../../client/api/versions.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlarms> {
   static override summary = 'Fail if a resource alarm is in effect on the node'
@@ -27,14 +28,20 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
     return `Asking node ${this.flags.node} to report any local resource alarms ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const {node} = this.flags
     const alarms = this.#isNoOp ? [] : await this.#alarms()
-    this.metrics.push({label: 'alarms', value: alarms.length})
-    if (alarms.length === 0) return {passed: true, message: `Node ${node} reported no local alarms`}
+    const metrics = [{label: 'alarms', value: alarms.length}]
+    if (alarms.length === 0) return {status: 'OK', summary: `Node ${node} reported no local alarms`, metrics}
     const {local = []} = toAlarmsObject(alarms, node)
     const message = `Node ${node} reported local alarms`
-    return {passed: false, message: `Error:\n${formatAlarms(alarms)}`, object: {result: 'error', local, message}}
+    return {
+      status: 'CRITICAL',
+      summary: formatAlarms(alarms),
+      layout: 'block',
+      object: {result: 'error', local, message},
+      metrics,
+    }
   }
 
   async #alarms() {

@@ -6,6 +6,7 @@ import {sortListeners} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import {findUnreachableListeners} from '../../operations/diagnostics/connectivity/ports.js'
+import type {CheckResult} from '../../output/check_result.js'
 import {machineReadableFormatters} from '../../output/formatters/index.js'
 
 export default class CheckPortConnectivity extends CheckCommand<typeof CheckPortConnectivity> {
@@ -39,15 +40,15 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
     return `Testing TCP connections to all active listeners on node ${node}${this.#isTerse ? '' : method} ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const {node = '', address, timeout = 30} = this.flags
     const host = address ?? node.slice(node.indexOf('@') + 1)
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
     const failures = await findUnreachableListeners(host, listeners, timeout * 1000, (line) => this.#logAttempt(line))
-    this.metrics.push({label: 'unreachable_listeners', value: failures.length})
-    if (failures.length > 0) return createUnreachableResult(node, failures)
+    const metrics = [{label: 'unreachable_listeners', value: failures.length}]
+    if (failures.length > 0) return {...createUnreachableResult(node, failures), metrics}
     const method = address ? `using ${address} for target IP address` : 'using node hostname resolution'
-    return createReachableResult(node, listeners, this.#isTerse ? undefined : method)
+    return {...createReachableResult(node, listeners, this.#isTerse ? undefined : method), metrics}
   }
 
   /**

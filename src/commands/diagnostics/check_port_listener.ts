@@ -4,6 +4,7 @@ import {timeout} from '../../cli/parser/flags.js'
 import {formatPorts, sortListeners, toListenerMap} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {UsageError} from '../../lib/errors.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckPortListener extends CheckCommand<typeof CheckPortListener> {
   static override summary = 'Fail if the node does not listen on a port'
@@ -22,23 +23,23 @@ export default class CheckPortListener extends CheckCommand<typeof CheckPortList
     return `Asking node ${this.flags.node} if there's an active listener on port ${this.args.port} ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const {node = ''} = this.flags
     const {port} = this.args
     const found = await cluster.listListenersOr(this.client, node, 'ports')
     const listeners = sortListeners(found.listeners ?? [])
     const ports = found.values ?? listeners.map((listener) => listener.port)
     if (ports.map(String).includes(port)) {
-      const message = `A listener for port ${port} is running on node ${node}.`
-      return {passed: true, message, silent: message, object: {result: 'ok', node, port}}
+      const summary = `A listener for port ${port} is running on node ${node}.`
+      return {status: 'OK', summary, ignoresSilent: true, object: {result: 'ok', node, port}}
     }
-    const message = `No listener for port ${port} is active on node ${node}. Found listeners that use the following ports: ${formatPorts(ports)}`
+    const summary = `No listener for port ${port} is active on node ${node}. Found listeners that use the following ports: ${formatPorts(ports)}`
     const object = {
       result: 'error',
       missing: port,
       ports,
       ...(found.listeners && {listeners: listeners.map(toListenerMap)}),
     }
-    return {passed: false, message, silent: message, object}
+    return {status: 'CRITICAL', summary, ignoresSilent: true, object}
   }
 }

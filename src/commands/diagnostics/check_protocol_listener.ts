@@ -5,6 +5,7 @@ import {timeout} from '../../cli/parser/flags.js'
 import {sortListeners, toListenerMap} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {compareBytes} from '../../lib/byte_order.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckProtocolListener extends CheckCommand<typeof CheckProtocolListener> {
   static override summary = 'Fail if the node has no listener for a protocol'
@@ -20,24 +21,24 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
     return `Asking node ${this.flags.node} if there's an active listener for protocol ${this.args.protocol} ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const {node = ''} = this.flags
     const protocol = normalizeProtocol(this.args.protocol)
     const found = await cluster.listListenersOr(this.client, node, 'protocols')
     const listeners = sortListeners(found.listeners ?? [])
     const protocols = found.values ?? listeners.map((listener) => listener.protocol)
     if (protocols.includes(protocol)) {
-      const message = `A listener for protocol ${protocol} is running on node ${node}.`
-      return {passed: true, message, silent: message, object: {result: 'ok', node, protocol}}
+      const summary = `A listener for protocol ${protocol} is running on node ${node}.`
+      return {status: 'OK', summary, ignoresSilent: true, object: {result: 'ok', node, protocol}}
     }
     const protocolList = protocols.toSorted(compareBytes).join(', ')
-    const message = `Error:\nNo listener for protocol ${protocol} is active on node ${node}. Found listeners for the following protocols: ${protocolList}`
+    const summary = `No listener for protocol ${protocol} is active on node ${node}. Found listeners for the following protocols: ${protocolList}`
     const object = {
       result: 'error',
       missing: protocol,
       protocols,
       ...(found.listeners && {listeners: listeners.map(toListenerMap)}),
     }
-    return {passed: false, message, silent: message, object}
+    return {status: 'CRITICAL', summary, layout: 'block', ignoresSilent: true, object}
   }
 }

@@ -3,6 +3,7 @@ import {timeout} from '../../cli/parser/flags.js'
 import {formatRunningState} from '../../cli/views/checks.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckRunning extends CheckCommand<typeof CheckRunning> {
   static override summary = 'Fail if RabbitMQ is not fully booted on the node'
@@ -19,11 +20,16 @@ export default class CheckRunning extends CheckCommand<typeof CheckRunning> {
     return `Checking if RabbitMQ is running on node ${this.flags.node} ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const {node = ''} = this.flags
     const passed = (await cluster.getBootState(this.client, node)) === 'booted'
     const message = formatRunningState(node, passed)
-    const text = passed ? message : `Error:\n${message}`
-    return {passed, message: text, silent: text, object: {message}}
+    return {
+      status: passed ? 'OK' : 'CRITICAL',
+      summary: message,
+      layout: 'block',
+      ignoresSilent: true,
+      object: {message},
+    }
   }
 }

@@ -2,6 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as health from '../../client/api/health.js'
 import * as vhosts from '../../client/api/vhosts.js'
+import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualHosts> {
   static override summary = 'Fail if a virtual host is down on the node'
@@ -14,16 +15,16 @@ export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualH
     return `Checking if all vhosts are running on node ${this.flags.node} ...`
   }
 
-  protected override async probe() {
+  protected override async probe(): Promise<CheckResult> {
     const node = `${this.flags.node}`
     const down = await ((await this.node.isServing())
       ? health.listDownVhosts(this.client, node)
       : vhosts.listDownOn(this.client, node))
-    this.metrics.push({label: 'down_vhosts', value: down.length})
+    const metrics = [{label: 'down_vhosts', value: down.length}]
     // With the erlang formatter, rabbitmqctl prints no output when all virtual hosts are running.
-    const successMessage = this.printer.formatterName === 'erlang' ? '' : `Node ${node} reported all vhosts as running`
-    if (down.length === 0) return {passed: true, message: successMessage}
-    const message = ['Error:', `Some virtual hosts on node ${node} are down:`, ...down].join('\n')
-    return {passed: false, message, object: {result: 'error', down_vhosts: down}}
+    const text = this.printer.formatterName === 'erlang' ? '' : undefined
+    if (down.length === 0) return {status: 'OK', summary: `Node ${node} reported all vhosts as running`, text, metrics}
+    const summary = [`Some virtual hosts on node ${node} are down:`, ...down].join('\n')
+    return {status: 'CRITICAL', summary, layout: 'block', object: {result: 'error', down_vhosts: down}, metrics}
   }
 }

@@ -14,7 +14,7 @@ it.each([
   const capture = new Capture(createContext())
   printPluginResult(capture.context.io, {
     status: 'OK',
-    message: 'a\nb',
+    summary: 'a\nb',
     metrics: [{label: 'rate', value, critical: {min, max}}],
   })
   expect(capture.stdout).toBe(`RABBITMQ OK - a, b | rate=${text}\n`)

@@ -1,0 +1,21 @@
+import type {Term} from '../lib/erlang/term.js'
+import type {ErrorLayout} from '../lib/errors.js'
+import type {Metric, PluginResult} from './nagios.js'
+
+/** The result of a health check. `Printer.printCheck` formats it as text, as an object, or for Nagios. */
+export interface CheckResult {
+  /** Except for Nagios, WARNING counts as success. */
+  status: PluginResult['status']
+  /** What the check has found, in one or more lines. */
+  summary: string
+  /** The performance data. A function, for data that needs a request, is called only if the formatter prints them. */
+  metrics?: readonly Metric[] | (() => Promise<Metric[]>)
+  /** What rabbitmqctl prints, if that is not the summary; '' prints nothing. */
+  text?: string | undefined
+  /** How a failure is printed. By default, without `Error:`. */
+  layout?: ErrorLayout
+  /** Whether the text is printed despite -s, as by some checks of rabbitmqctl. */
+  ignoresSilent?: boolean
+  /** For JSON and YAML. By default, only `result`. */
+  object?: Record<string, Term>
+}
