@@ -25,7 +25,7 @@ afterAll(() => callApi(one, 'DELETE', `/vhosts/${v}`))
 const get = async (broker: Broker, columns: string) =>
   (await callApi(broker, 'GET', `/vhosts/${v}?columns=${columns}`)).body
 
-describe('restart_vhost -n with another node than the one that answers', () => {
+describe('restart_vhost -n with a node other than the serving node', () => {
   const restart = () => ['restart_vhost', ...inVhost, '-n', two.node]
   const states = async () => (await get(one, 'cluster_state')).cluster_state
 
@@ -49,7 +49,7 @@ describe('restart_vhost -n with another node than the one that answers', () => {
 describe('trace_on and trace_off', () => {
   const traced = async () => Promise.all([one, two].map(async (node) => (await get(node, 'tracing')).tracing))
 
-  it('change the node that answers', async () => {
+  it('change the serving node', async () => {
     for (const node of [one, two]) await node.rabbitmqctl('trace_off', ...inVhost)
     await runRabbitmqctl(two, ['trace_on', ...inVhost, '-n', two.node])
     expect(await traced()).toEqual([false, true])
@@ -59,7 +59,7 @@ describe('trace_on and trace_off', () => {
     expect(await traced()).toEqual([true, false])
   })
 
-  it('refuse -n with a node that does not answer', async () => {
+  it('refuse -n with a node other than the serving node', async () => {
     const before = await traced()
     for (const name of ['trace_on', 'trace_off']) {
       const {exitCode, stderr} = await runRmqctl(one, [name, ...inVhost, '-n', two.node])

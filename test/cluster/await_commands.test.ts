@@ -36,7 +36,7 @@ describe('side by side: waits on one node', () => {
       : []),
   ])
 
-  it.skipIf(isOld)('says that the release has no mirrors', async () => {
+  it.skipIf(isOld)('reports that the version has no mirrors', async () => {
     const args = ['await_online_synchronized_mirror', '-q']
     const stderr = `Error: RabbitMQ ${broker.release} cannot mirror classic queues (3.13 was the last version with mirroring): use quorum queues instead.\n`
     expect(await runRmqctl(broker, args, {link: createToolLink(upgrade)})).toEqual({exitCode: 69, stdout: '', stderr})
@@ -68,7 +68,7 @@ describe('a cluster of three', () => {
   })
   afterAll(() => callApi(one, 'DELETE', '/queues/%2F/qq'))
 
-  it('agrees with the original while all nodes run', async () => {
+  it('matches rabbitmqctl while all nodes are running', async () => {
     for (const [tool, args] of [
       ['rabbitmqctl', ['await_online_nodes', '3']],
       ['rabbitmqctl', ['await_online_nodes', '3', ...json, '-n', two.node]],
@@ -82,13 +82,13 @@ describe('a cluster of three', () => {
     }
   })
 
-  it('refuses to check the quorum for a node that does not answer', async () => {
+  it('refuses to check the quorum for a node other than the serving node', async () => {
     const {exitCode, stderr} = await own(one, ['await_online_quorum_plus_one', '-n', two.node], upgrade)
     expect(exitCode).toBe(69)
     expect(stderr).toContain(`(${one.node}): use the URL of ${two.node}`)
   })
 
-  it('agrees with the original while a node is away, and after it is back', async () => {
+  it('matches rabbitmqctl while a node is down, and after it has restarted', async () => {
     await two.rabbitmqctl('stop_app')
     await waitForBroker('see two nodes', async () => (await running()) === 2)
     for (const [tool, args] of [

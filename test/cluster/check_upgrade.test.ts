@@ -80,7 +80,7 @@ async function consume(
 const declare = (queue: string, body: object) =>
   callApi(broker, 'PUT', `/queues/%2F/${queue}`, {durable: true, ...body})
 
-describe.skipIf(isNewest)('check_upgrade on an older release', () => {
+describe.skipIf(isNewest)('check_upgrade on an older version', () => {
   it('finds nothing to repair on a new broker', async () => {
     for (const to of [[], ['4.2'], ['4.3']])
       expect(await check(...to)).toMatchObject({exitCode: 0, stderr: '', serious: []})
@@ -105,7 +105,7 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
       await waitForBroker('see the prefetch', async () => (await list('/channels')).some(isGlobal))
     })
 
-    it('finds what stops a node or breaks one of them, and which', async () => {
+    it('finds what would stop a node or break an application, and names the application', async () => {
       const ofMirrors = [
         ['mirroring-policies', ['ha'], []],
         ['mirrored-queues', ['emails', 'invoices'], ['mailer']],
@@ -146,7 +146,7 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
       })
     })
 
-    it('does not take for clean what the user may not see', async () => {
+    it('does not report a pass for objects that the user cannot see', async () => {
       await callApi(broker, 'PUT', '/users/watcher', {password: 's3cret', tags: 'monitoring'})
       const env = {RMQCTL_USERNAME: 'watcher', RMQCTL_PASSWORD: 's3cret'}
       const {stdout} = await runRmqctl(broker, ['check_upgrade', '4.3'], {...asRmqctl, env})
@@ -195,7 +195,7 @@ describe.runIf(isNewest)('a node of 4.3', () => {
     expect(await declare('located', locator)).toMatchObject({status: 400})
   })
 
-  it('closes connections that ask for frames below 8192 bytes', async () => {
+  it('closes connections that request frames below 8192 bytes', async () => {
     await expect(amqp.connect(`${broker.amqpUrl}?frameMax=4096`)).rejects.toThrow()
     await (await amqp.connect(`${broker.amqpUrl}?frameMax=8192`)).close()
   })

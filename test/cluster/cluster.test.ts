@@ -9,7 +9,7 @@ import {waitForCleanup} from '../helpers/live/cleanup.js'
 const release = inject('release')
 
 describe('a cluster', () => {
-  it('starts nodes of one release on loopback, joins them, and leaves nothing behind', async () => {
+  it('starts nodes of one version on loopback, joins them, and leaves nothing behind', async () => {
     const {nodes, stop} = await startCluster({version: release, size: 2})
     try {
       const names = nodes.map(({node}) => node)

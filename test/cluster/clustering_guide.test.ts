@@ -57,7 +57,7 @@ async function eventually(check: () => Promise<void>): Promise<void> {
 
 const broker = (name: string) => all.nodes.find(({node}) => node === name) as Broker
 
-/** Reads the cluster from the original's `cluster_status`. */
+/** Reads the cluster from rabbitmqctl's `cluster_status`. */
 async function seenBy(node: string): Promise<ClusterView> {
   const {stdout, stderr} = await broker(node).rabbitmqctl('cluster_status', '--formatter', 'json')
   if (!stdout.startsWith('{')) throw new Error(stderr)

@@ -18,14 +18,14 @@ async function declare(node: Broker, name: string, args: object = {}): Promise<v
   await fillQueue(node, '/', name, ids.length)
 }
 
-it('the command of doctor synchronises a mirror', async () => {
+it('the command that doctor suggests synchronises a mirror', async () => {
   await declare(first, 'mirrored')
   await sendRequest(first, 'PUT', '/policies/%2F/ha', {pattern: '^mirrored$', definition: {'ha-mode': 'all'}})
   await applySuggestion(first, 'unsynchronised-mirror')
   expect(await drainQueue(first, '/', 'mirrored')).toEqual(ids)
 })
 
-it('the command of doctor revives a drained node, given a way to its CLI tools', async () => {
+it('the command that doctor suggests revives a drained node, given a way to its CLI tools', async () => {
   await declare(third, 'replicated', {'x-queue-type': 'quorum'})
   expect(await third.tool('rabbitmq-upgrade', ['drain'])).toMatchObject({exitCode: 0})
   const {prefix, bin, env} = first.tools

@@ -71,7 +71,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
   const through = (args: string[]) => runRmqctl(cluster.nodes[0], line(args))
   const signal = (index: number, name: NodeJS.Signals) => process.kill(pids[index] as number, name)
 
-  /** Runs `act` on the node, or cuts the answer, at the next request that matches. */
+  /** Runs `act` on the node, or drops the response, at the next request that matches. */
   function uponNext(fits: (request: string) => boolean, act: (index: number, cut: () => void) => void) {
     gates.forEach((gate, index) => {
       gate.onRequest = (request, cut) => {
@@ -88,13 +88,13 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
     signal(index, 'SIGKILL')
   }
 
-  /** Tells a node to stop. While it stops, it answers with less and less data. */
+  /** Tells a node to stop. While it stops, it responds with less and less data. */
   function stop(index: number) {
     killed.add(index)
     signal(index, 'SIGTERM')
   }
 
-  /** The fault that hits the serving node, by the number of the turn. */
+  /** The fault that hits the serving node, by iteration. */
   const faults: Record<number, () => void> = {
     150: () => uponNext(isWriteRequest, kill),
     300: () => uponNext(isWriteRequest, (_, cut) => cut()),
@@ -116,7 +116,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
     const living = cluster.nodes.find((_, index) => !killed.has(index)) as Broker
     const {body} = await callApi(living, 'GET', '/definitions')
     const changes = gates.flatMap(({succeeded}) => succeeded.filter(isWriteRequest))
-    // The request of `add_vhost`, in every 20th turn, has no name in its path, so duplicates show only in its count.
+    // The request of `add_vhost`, in every 20th iteration, has no name in its path, so duplicates show only in its count.
     const isImport = (request: string) => request === 'POST /api/definitions'
     expect(changes.filter(isImport).length).toBeLessThanOrEqual(Math.ceil(turns / 20))
     const wrong = findViolations(
@@ -146,7 +146,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
     expect(gates.map(({requests}) => requests)).toEqual(gates.map(() => Array(3).fill(expect.stringMatching(/^GET /))))
   })
 
-  it('a node that hangs leaves time for the next, and a change that it may have received is not repeated', async () => {
+  it('a node that hangs leaves time for the next, and a change that it may have received is not retried', async () => {
     signal(0, 'SIGSTOP')
     try {
       expect(await through(['-t', '15', '-q', 'list_users'])).toMatchObject({exitCode: 0, stderr: ''})
@@ -163,7 +163,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
     }
   })
 
-  it('separate calls lose no read and no change while nodes stop and answers are cut off', async () => {
+  it('separate calls lose no read and no change while nodes stop and responses are cut off', async () => {
     const troubleOf = ({exitCode, stderr}: CommandOutcome) => (exitCode === 0 ? undefined : stderr.trimEnd())
     const all: IterationResult[] = []
     for (let number = 0; number < turns; number++) {
@@ -176,7 +176,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
     await account('command lines', all)
   })
 
-  it('a node that comes back is used again', async () => {
+  it('uses a node again after it has restarted', async () => {
     const dead = [...killed]
     await cluster.restart(...dead.map((index) => cluster.nodes[index] as Broker))
     await Promise.all(dead.map((index) => gates[index]?.open()))

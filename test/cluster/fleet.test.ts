@@ -20,7 +20,7 @@ const logins = new Set<string>()
 const profile = (name: string, url: string) =>
   `[${name}]\nurl = "${url}"\nusername = "${name}"\npassword = "s3cret-${name}"\n`
 
-/** Gives a broker a user and a queue with the name of its profile, and notes who logs in. */
+/** Gives a broker a user and a queue with the name of its profile, and records who logs in. */
 async function prepare(broker: Broker, name: string) {
   await sendRequest(broker, 'PUT', `/users/${name}`, {password: `s3cret-${name}`, tags: 'administrator'})
   await createVhost(broker, '/', ['guest', name])
@@ -57,17 +57,17 @@ async function runOnAll(...words: string[]) {
   return JSON.parse(stdout)
 }
 
-describe('three releases, a dead cluster and a silent one, each of which gets only its own login', () => {
-  it('make one list', async () => {
+describe('three versions, a stopped cluster and an unresponsive one, each with separate credentials', () => {
+  it('are merged into one list', async () => {
     expect(await runOnAll('list_queues', 'name')).toEqual(names.map((name) => ({profile: name, name: `of-${name}`})))
   })
 
-  it('are examined by one doctor', async () => {
+  it('are checked by one run of doctor', async () => {
     const results = await runOnAll('doctor')
     expect(results.slice(0, 3)).toMatchObject(names.map((name) => ({profile: name, exit: 0, result: {findings: []}})))
   })
 
-  it('are checked for one upgrade', async () => {
+  it('are checked by one run of check_upgrade', async () => {
     const results = await runOnAll('check_upgrade', '4.3')
     expect(results.slice(0, 3)).toMatchObject(brokers.map(({release}) => ({exit: 0, result: {from: release}})))
   })

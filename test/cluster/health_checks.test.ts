@@ -53,7 +53,7 @@ describe('a cluster of three nodes', () => {
     if (isOld) await callApi(one, 'DELETE', '/policies/%2F/mirrored')
   })
 
-  it('finds no critical node while all nodes run', async () => {
+  it('finds no critical node while all nodes are running', async () => {
     const safe = async () => (await callApi(one, 'GET', '/health/checks/node-is-quorum-critical')).status === 200
     await waitForBroker('have all replicas', safe)
     await inAll(['check_if_node_is_quorum_critical'])
@@ -86,7 +86,7 @@ describe('a cluster of three nodes', () => {
     })
   })
 
-  it('refuses -n with another node than the one that answers', async () => {
+  it('refuses -n with a node other than the serving node', async () => {
     const commands = [
       ['check_certificate_expiration'],
       ['check_if_node_is_quorum_critical'],

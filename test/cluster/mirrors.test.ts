@@ -150,7 +150,7 @@ describe('a cluster of two nodes', () => {
     expect((await drainQueue(one, vhost, large)).length).toBe(20_000)
   })
 
-  it('ping and cluster_status work for another node that runs', async () => {
+  it('ping and cluster_status work for another running node', async () => {
     const ping = ['-n', two.node, 'ping']
     expect(await runRmqctl(one, ping)).toEqual(await runRabbitmqctl(one, ping))
     const {exitCode, stdout} = await runRmqctl(one, ['-n', two.node, 'cluster_status'])

@@ -43,7 +43,7 @@ describe('replaced queues', {timeout: 180_000}, () => {
     expect(await drainQueue(first, 'spread', 'q4')).toEqual(['0', '1', '2'])
   })
 
-  it('are spread too if each is converted by a command of its own', async () => {
+  it('are spread too if each is converted by a separate command', async () => {
     await createQueues('single', [first, first, first])
     for (const name of ['q0', 'q1', 'q2']) await expectSuccess('convert_queues', '-p', 'single', name)
     expect(await countLeaders('single')).toEqual({[first.node]: 1, [second.node]: 1, [third.node]: 1})

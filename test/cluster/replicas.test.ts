@@ -297,7 +297,7 @@ describe('the replicas of quorum queues on one node', () => {
   })
   afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
-  describe.runIf(release === '3.10.8')('on a release that cannot change them over HTTP', () => {
+  describe.runIf(release === '3.10.8')('on a version that cannot change them over HTTP', () => {
     const lacking = 'Error: RabbitMQ 3.10.8 does not have replica management over HTTP, added in 3.11.19.\n'
     for (const args of [
       ['add_member', '-q', ...p, 'qq', broker.node],
@@ -336,7 +336,7 @@ describe('the replicas of quorum queues on one node', () => {
     ])
     compareOutcomes(broker, [
       {tool, args: ['rebalance', 'all', '--dry-run']},
-      // The usage line has the queue types of the newest release.
+      // The usage line has the queue types of the newest version.
       {tool, args: ['rebalance'], normalize: stripUsage},
       {tool, args: ['rebalance', 'all', 'x'], normalize: stripUsage},
       {tool, args: ['rebalance', 'x']},

@@ -32,7 +32,7 @@ describe('add_user', () => {
   }
 
   for (const quiet of [[], ['-q'], ['-s']]) {
-    it(`prints the remark as a JSON object, also with ${quiet}`, async () => {
+    it(`prints the hint as a JSON object, also with ${quiet}`, async () => {
       getUser().reply(404, notFound)
       put().reply(201)
       mockOverview()
@@ -86,7 +86,7 @@ describe('add_user', () => {
     expect(outcome).toEqual({exitCode: 70, stdout: '', stderr})
   })
 
-  it('says what happened if somebody else created the user meanwhile', async () => {
+  it('reports what happened if another client created the user meanwhile', async () => {
     getUser().reply(404, notFound)
     put().reply(204)
     expect(await run('add_user', 'alice', 's3cret')).toEqual({

@@ -88,7 +88,7 @@ describe('add_vhost', () => {
       /returned 504 for DELETE \/api\/permissions\/orders\/guest: No\. DELETE \S+ was sent but got no response, .* Check list_vhosts before you retry\.\n$/,
     ],
   ] as const) {
-    it(`says that its permissions stay if their removal is answered with ${status}`, async () => {
+    it(`reports that its permissions stay if their removal fails with ${status}`, async () => {
       expectImport()
       deletePermissions().reply(status, {error: 'error', reason: 'No'})
       const outcome = await run('add_vhost', 'orders')

@@ -72,7 +72,7 @@ describe('apply', () => {
     expect(await run('apply', file())).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  it('imports few objects first, and more at a time if the broker is fast', async () => {
+  it('starts with a small import, and increases the chunk size if the broker is fast', async () => {
     useFakeClock()
     const names = Array.from({length: 900}, (_, index) => `q${index}`)
     const sizes: number[] = []
@@ -103,7 +103,7 @@ describe('apply', () => {
     expect(broker.queues.has('a')).toBe(exitCode === 0)
   })
 
-  it('exits with 2 if the broker answers 204 but has changed nothing', async () => {
+  it('exits with 2 if the broker returns 204 but has changed nothing', async () => {
     mockBroker([createClassicQueue('a')], 2)
     management()
       .post('/api/definitions')
@@ -120,7 +120,7 @@ describe('apply', () => {
     expect(exitCode).toBe(2)
   })
 
-  it('changes nothing if the release refuses an argument of a new queue', async () => {
+  it('changes nothing if the version refuses an argument of a new queue', async () => {
     mockBroker([])
     const old = writeDefinitionsFile(
       'queues: [{name: a}, {name: b, type: classic, arguments: {x-queue-master-locator: random}}]',

@@ -32,14 +32,14 @@ describe('authenticate_user', () => {
   })
 
   for (const reason of ['Not management user', 'User can only log in via localhost']) {
-    it(`succeeds if the login is refused for another reason than the password: ${reason}`, async () => {
+    it(`succeeds if the login is refused for a reason other than the password: ${reason}`, async () => {
       loggedIn().reply(401, {error: 'not_authorised', reason})
       expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}Success\n`, stderr: ''})
     })
   }
 
   for (const reason of ['Login failed', 'Not_Authorized']) {
-    it(`prints the same error with every formatter when the broker answers ${reason}`, async () => {
+    it(`prints the same error with every formatter when the broker returns ${reason}`, async () => {
       const stderr = `Error:\nError: failed to authenticate user "alice"\nuser 'alice' - invalid credentials\n`
       for (const [options, stdout] of [
         [[], banner],
@@ -51,7 +51,7 @@ describe('authenticate_user', () => {
     })
   }
 
-  it('says that a blank password is prohibited', async () => {
+  it('reports that a blank password is prohibited', async () => {
     loggedIn('alice', '').reply(401, {reason: 'Not_Authorized'})
     const {exitCode, stderr} = await run('authenticate_user', 'alice', '')
     expect(exitCode).toBe(65)
@@ -65,7 +65,7 @@ describe('authenticate_user', () => {
     [429, 75],
     [500, 69],
   ] as const) {
-    it(`does not call the password wrong when the broker answers ${status}`, async () => {
+    it(`does not report a wrong password when the broker returns ${status}`, async () => {
       loggedIn().reply(status, {error: 'error', reason: 'No'})
       const outcome = await run(...words)
       expect(outcome).toMatchObject({exitCode, stdout: banner})
@@ -73,7 +73,7 @@ describe('authenticate_user', () => {
     })
   }
 
-  it('says that a name with a colon cannot log in over HTTP', async () => {
+  it('reports that a name with a colon cannot log in over HTTP', async () => {
     const stderr = 'Error: HTTP authentication does not support user names that contain a colon.\n'
     expect(await run('authenticate_user', 'a:b', 'c')).toMatchObject({exitCode: 78, stderr})
   })

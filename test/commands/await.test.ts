@@ -11,7 +11,7 @@ const alarms = (status: number) =>
 beforeEach(() => void useFakeClock())
 
 describe('await', () => {
-  it('repeats a check until it passes, and prints only its last output', async () => {
+  it('retries a check until it passes, and prints only its last output', async () => {
     mockOverview('4.3.6', 2)
     alarms(503)
     const api = alarms(200)
@@ -22,7 +22,7 @@ describe('await', () => {
     api.done()
   })
 
-  it('repeats authenticate_user while the broker is unavailable, but not with a wrong password', async () => {
+  it('retries authenticate_user while the broker is unavailable, but not with a wrong password', async () => {
     management().get('/api/whoami').reply(503)
     management().get('/api/whoami').reply(401, {error: 'not_authorized', reason: 'Not_Authorized'})
     expect(await run('await', '-t', '5', 'authenticate_user', 'alice', 's3cret')).toMatchObject({
@@ -31,7 +31,7 @@ describe('await', () => {
     })
   })
 
-  it('ends with 75 when the time is over, and says why', async () => {
+  it('exits with 75 when the timeout expires, and explains why', async () => {
     const api = management().persist()
     api.get('/api/overview').query(true).reply(200, {node: 'rabbit@one', rabbitmq_version: '4.3.6'})
     api.get('/api/queues/%2F').query(true).reply(200, {items: []})
@@ -69,7 +69,7 @@ describe('await', () => {
       expect(elapsed()).toBe(end)
     })
 
-    it('ends with 75 if the timeout is shorter', async () => {
+    it('exits with 75 if the timeout is shorter', async () => {
       queueWith(() => 0)
       expect(await run('await', '-t', '3', 'check_queue', 'q', 'messages=0')).toMatchObject({
         exitCode: 75,
@@ -84,7 +84,7 @@ describe('await', () => {
     })
   })
 
-  it('ends at once if the user may not ask', async () => {
+  it('exits immediately if the user lacks permission', async () => {
     management().get('/api/overview').query(true).reply(401, {error: 'not_authorized', reason: 'Login failed'})
     expect(await run('await', 'check_queue', 'q')).toMatchObject({exitCode: 77, stdout: ''})
   })

@@ -17,7 +17,7 @@ const banner = (count: string, seconds: number) =>
 beforeEach(() => void useFakeClock())
 
 describe('await_online_nodes', () => {
-  it('waits until enough nodes run, and prints no progress in a pipe', async () => {
+  it('waits until enough nodes are running, and prints no progress in a pipe', async () => {
     mockOverview()
     nodes(true, false, false)
     nodes(true, true, false)
@@ -37,7 +37,7 @@ describe('await_online_nodes', () => {
   }
 
   for (const count of ['+2', '2.9', '2x']) {
-    it(`reads ${count} as 2, as the original does`, async () => {
+    it(`reads ${count} as 2, as rabbitmqctl does`, async () => {
       mockOverview()
       nodes(true, true)
       expect(await run('await_online_nodes', count)).toEqual({exitCode: 0, stdout: banner(count, 300), stderr: ''})
@@ -52,7 +52,7 @@ describe('await_online_nodes', () => {
     })
   }
 
-  it('fails when the time is over', async () => {
+  it('fails when the timeout expires', async () => {
     mockOverview()
     nodes(true).persist()
     const stderr = "Error:\nError: timed out while waiting. Not enough nodes joined rabbit@one's cluster.\n"

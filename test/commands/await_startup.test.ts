@@ -15,7 +15,7 @@ const silent = {exitCode: 0, stdout: '', stderr: ''}
 beforeEach(() => void useFakeClock())
 
 describe('await_startup', () => {
-  it('waits while the broker refuses connections or cannot answer yet', async () => {
+  it('waits while the broker refuses connections or cannot respond yet', async () => {
     getOverview().replyWithError(Object.assign(new Error('refused'), {code: 'ECONNREFUSED'}))
     getOverview().reply(503)
     getOverview().reply(200, listening('http', 'amqp'))
@@ -30,7 +30,7 @@ describe('await_startup', () => {
     expect(await run('await_startup')).toEqual(silent)
   })
 
-  it('waits for a listener for clients if the release has no check', async () => {
+  it('waits for a client listener if the version has no check', async () => {
     getOverview().reply(200, listening('http', 'clustering', 'https'))
     getOverview().reply(200, listening('http', 'clustering', 'mqtt'))
     check().times(2).reply(404, notFound)
@@ -38,7 +38,7 @@ describe('await_startup', () => {
     expect(await run('await_startup')).toEqual(silent)
   })
 
-  it('waits for a listener for clients without statistics too', async () => {
+  it('waits for a client listener without statistics too', async () => {
     getOverview().times(2).reply(200, {node: 'rabbit@one'})
     check().times(2).reply(404, notFound)
     mockOverview('4.0.5')
@@ -52,7 +52,7 @@ describe('await_startup', () => {
     expect(await run('await_startup')).toEqual(silent)
   })
 
-  it('asks once with -t 0, and fails if the node has not started', async () => {
+  it('checks once with -t 0, and fails if the node has not started', async () => {
     getOverview().reply(200, listening('amqp'))
     check().reply(200, {status: 'ok'})
     expect(await run('await_startup', '-t', '0')).toEqual(silent)
@@ -84,7 +84,7 @@ describe('await_startup', () => {
     expect(await run('await_startup', '--formatter', 'json')).toEqual({...silent, stdout})
   })
 
-  it('fails when the time is over', async () => {
+  it('fails when the timeout expires', async () => {
     getOverview().reply(503).persist()
     const stderr = 'Error: operation await_startup on http://localhost:15672 timed out. Timeout value used: 1\n'
     expect(await run('await_startup', '-t', '1')).toEqual({exitCode: 75, stdout: '', stderr})

@@ -70,7 +70,7 @@ describe('batch', () => {
     })
   })
 
-  it('stops at the first failure, and says what was done', async () => {
+  it('stops at the first failure, and reports what was done', async () => {
     grant('alice')
     grant('bob', 403)
     const lines = [granting('alice'), granting('bob'), '', granting('carol'), granting('dave')]
@@ -94,7 +94,7 @@ describe('batch', () => {
     expect(stderr).toMatch(/; done: line 2; failed: line 1\.\n$/)
   })
 
-  it('waits for the virtual host that a line creates, also if options precede its name', async () => {
+  it('waits for the virtual host that a line creates, even if options precede its name', async () => {
     management()
       .get('/api/vhosts/v')
       .query({disable_stats: 'true'})
@@ -111,7 +111,7 @@ describe('batch', () => {
     expect(stderr).toMatch(/; failed: line 1; not run: line 2\.\n$/)
   })
 
-  it('prints the help of a command where its line stands', async () => {
+  it('prints the help of a command at the position of its line', async () => {
     grant('alice')
     const {exitCode, stdout} = await batch([granting('alice'), 'ping --help'])
     expect(exitCode).toBe(0)

@@ -44,7 +44,7 @@ describe('cancel_sync_queue', () => {
     '--formatter erlang': `${banner}not_syncing\n`,
     '--formatter table': `${banner}:not_syncing\n`,
   })) {
-    it(`says that there is nothing to cancel, with ${options || 'no option'}`, async () => {
+    it(`reports that there is nothing to cancel, with ${options || 'no option'}`, async () => {
       get().reply(200, queue('running'))
       post()
       const outcome = await run(...words, ...options.split(' ').filter(Boolean))
@@ -52,7 +52,7 @@ describe('cancel_sync_queue', () => {
     })
   }
 
-  it('says the same of a queue without mirrors, and sends no cancellation', async () => {
+  it('reports the same for a queue without mirrors, and sends no cancellation', async () => {
     get().reply(200, {type: 'classic', state: 'running'})
     mockOverview('3.10.8')
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: 'not_syncing\n', stderr: ''})
@@ -78,7 +78,7 @@ describe('cancel_sync_queue', () => {
     })
   }
 
-  it('says that the release has no mirrors', async () => {
+  it('reports that the version has no mirrors', async () => {
     get().reply(404, notFound)
     mockOverview('4.3.6')
     const {exitCode, stderr} = await run(...words)

@@ -22,7 +22,7 @@ describe('change_password', () => {
     ['3.8', 'monitoring,policymaker'],
     ['3.9', ['monitoring', 'policymaker']],
   ]) {
-    it(`sends the tags back in the form of ${release}`, async () => {
+    it(`sends the tags back in the format of ${release}`, async () => {
       user().reply(200, {
         name: 'alice',
         tags,

@@ -22,7 +22,7 @@ describe('check_if_any_deprecated_features_are_used', () => {
     },
   })
 
-  it('fails if the release is too old to check this', async () => {
+  it('fails if the version is too old to check this', async () => {
     mockOverview('3.10.8')
     get().reply(404, notFound)
     const outcome = await run('diagnostics', 'check_if_any_deprecated_features_are_used', '-q')

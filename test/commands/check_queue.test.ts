@@ -41,7 +41,7 @@ describe('check_queue', () => {
     api.done()
   })
 
-  it('fails if only a queue with other case exists', async () => {
+  it('fails if only a queue whose name differs in case exists', async () => {
     queue([{name: 'Q'}])
     expect(await check()).toEqual({
       exitCode: 69,
@@ -50,7 +50,7 @@ describe('check_queue', () => {
     })
   })
 
-  it('says in JSON why it fails', async () => {
+  it('reports in JSON why it fails', async () => {
     queue([])
     const {stderr} = await check('--formatter', 'json')
     expect(JSON.parse(stderr)).toEqual({result: 'error', message: "there is no queue 'q' in vhost 'orders'."})
@@ -61,7 +61,7 @@ describe('check_queue', () => {
     expect(await check('--dry-run')).toMatchObject({exitCode: 69})
   })
 
-  it('finds a queue with an awkward name', async () => {
+  it('finds a queue with special characters in its name', async () => {
     queue([{name: specialChars.name}], {
       vhost: specialChars.segment,
       pattern: '^ä\\/b\\ \\"c\\"\\ \\#1\\?\\&\\%2F$',
@@ -134,7 +134,7 @@ describe('check_queue', () => {
     expect(await check('messages=7')).toEqual(passed)
   })
 
-  it('names everything that is wrong', async () => {
+  it('lists every failed condition', async () => {
     queue([{name: 'q', type: 'quorum', consumers: 0}])
     expect(await check('type=classic', 'consumers=2')).toEqual(
       failed('type is quorum, not classic; consumers is 0, not 2'),

@@ -28,7 +28,7 @@ const exported = {
 }
 
 describe('check_upgrade', () => {
-  it('exits with 64 for a release that it does not know', async () => {
+  it('exits with 64 for a version that it does not know', async () => {
     const {exitCode, stdout, stderr} = await run('check_upgrade', '5.0')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
     expect(stderr).toContain('unknown RabbitMQ version 5.0. Known series: 3.11, 3.12, 3.13, 4.0, 4.1, 4.2 and 4.3.\n')
@@ -58,7 +58,7 @@ describe('check_upgrade', () => {
     expect((await run('check_upgrade', '4.3.4', '--file', file)).stdout).not.toContain('amq.topic')
   })
 
-  it('prints findings for programs', async () => {
+  it('prints machine-readable findings', async () => {
     const file = write('export.json', JSON.stringify({...exported, policies: []}))
     const {exitCode, stdout} = await run('check_upgrade', '4.3', '--file', file, '--formatter', 'json')
     const {findings, ...head} = JSON.parse(stdout)
@@ -79,7 +79,7 @@ describe('check_upgrade', () => {
     )
   })
 
-  it('takes the next release on the way if none is named', async () => {
+  it('defaults to the next version on the upgrade path', async () => {
     const advice = async (release: string) => {
       const file = write('export.json', JSON.stringify({...exported, policies: [], rabbitmq_version: release}))
       const {exitCode, stdout} = await run('check_upgrade', '--file', file)
@@ -100,7 +100,7 @@ describe('check_upgrade', () => {
     ])
   })
 
-  it('reads other definitions files too, as if they were for the oldest release', async () => {
+  it('reads other definitions files too, as if they were for the oldest version', async () => {
     const file = write(
       'orders.yaml',
       'queues:\n- name: legacy\n  auto_delete: true\n  arguments: {x-queue-version: 1}\n',
@@ -189,7 +189,7 @@ describe('check_upgrade on a degraded cluster', () => {
     expect((await run('check_upgrade')).stdout).toMatch(/were\s+not\s+checked:\s+statistics\s+are\s+disabled/)
   })
 
-  it('says that it cannot see drained nodes before 3.11.19', async () => {
+  it('reports that it cannot see drained nodes before 3.11.19', async () => {
     createBroker('3.10.8').on(/^GET \/nodes$/, () => [200, ['n1', 'n2'].map((name) => ({name, running: true}))])
     expect((await run('check_upgrade')).stdout).toContain('maintenance mode was not checked: RabbitMQ 3.10.8')
   })

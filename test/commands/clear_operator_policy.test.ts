@@ -26,7 +26,7 @@ describe('clear_operator_policy', () => {
   })
 
   for (const status of [404, 500]) {
-    it(`fails for an unknown vhost, also if the API answers ${status}`, async () => {
+    it(`fails for an unknown vhost, even if the API returns ${status}`, async () => {
       remove().reply(status, notFound)
       list().reply(404, notFound)
       mockWhoami(['administrator'])
@@ -42,7 +42,7 @@ describe('clear_operator_policy', () => {
     expect(stderr).toContain('returned 500')
   })
 
-  it('says that the administrator has turned off such changes', async () => {
+  it('reports that the administrator has disabled such changes', async () => {
     remove().reply(405, {error: 'method_not_allowed', reason: 'no'})
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)

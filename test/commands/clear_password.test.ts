@@ -24,7 +24,7 @@ describe('clear_password', () => {
     ['3.8', 'monitoring,policymaker'],
     ['3.9', ['monitoring', 'policymaker']],
   ]) {
-    it(`sends the tags back in the form of ${release}`, async () => {
+    it(`sends the tags back in the format of ${release}`, async () => {
       user(specialChars.segment).reply(200, {name: specialChars.name, tags, password_hash: 'old'})
       management().put(`/api/users/${specialChars.segment}`, {password_hash: '', tags}).reply(204)
       expect(await run('clear_password', specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
@@ -40,7 +40,7 @@ describe('clear_password', () => {
     })
   }
 
-  it('prints its banner also if it fails', async () => {
+  it('prints its banner even if it fails', async () => {
     user().reply(404, notFound)
     expect(await run('clear_password', 'alice')).toMatchObject({stdout: banner})
   })

@@ -59,7 +59,7 @@ describe('clear_topic_permissions', () => {
   }
 
   describe('when there is nothing to clear', () => {
-    it('succeeds from 4.0 on, as the original does', async () => {
+    it('succeeds from 4.0 on, as rabbitmqctl does', async () => {
       remove().reply(404, notFound)
       mockOverview('4.0.5')
       expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})

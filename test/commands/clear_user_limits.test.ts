@@ -30,7 +30,7 @@ describe('clear_user_limits', () => {
     [500, '3.10.8'],
     [404, '4.3.6'],
   ] as const) {
-    it(`fails for an unknown user, for which ${release} answers ${status}`, async () => {
+    it(`fails for an unknown user, for which ${release} returns ${status}`, async () => {
       remove().reply(status, {error: 'not_found', reason: 'vhost_not_found'})
       management().get('/api/users/alice').reply(404, notFound)
       const stderr = 'Error:\n{:no_such_user, "alice"}\n'
@@ -38,7 +38,7 @@ describe('clear_user_limits', () => {
     })
   }
 
-  it('does not call the user unknown for every answer of 500', async () => {
+  it('does not treat every 500 response as an unknown user', async () => {
     remove().reply(500, {error: 'Internal Server Error', reason: 'No'})
     management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
     const stderr = 'Error: http://localhost:15672 returned 500 for DELETE /api/user-limits/alice/max-channels: No.\n'

@@ -80,7 +80,7 @@ describe('close_all_connections', () => {
     })
   })
 
-  it('closes all connections of the answering node with --global, whatever the limit', async () => {
+  it('closes all connections of the serving node with --global, whatever the limit', async () => {
     mockOverview('4.2.5')
     expectClosing('a', 'b', 'd')
     expect(await run('close_all_connections', '--global', '--limit', '1', 'why')).toEqual({
@@ -90,7 +90,7 @@ describe('close_all_connections', () => {
     })
   })
 
-  it('closes all connections of another node that runs', async () => {
+  it('closes all connections of another running node', async () => {
     mockOverview('4.2.5')
     management()
       .get('/api/nodes')
@@ -103,7 +103,7 @@ describe('close_all_connections', () => {
     )
   })
 
-  it('fails for a node that does not run', async () => {
+  it('fails for a node that is not running', async () => {
     mockOverview('4.2.5')
     management()
       .get('/api/nodes')
@@ -138,7 +138,7 @@ describe('close_all_connections', () => {
     expect(await run('-q', ...words)).toMatchObject({exitCode: 0, stdout: 'Closed 3 connections\n'})
   })
 
-  it('closes the others if one fails, and says which are left', async () => {
+  it('closes the others if one fails, and reports which are left', async () => {
     list().reply(200, open)
     remove('a').reply(204)
     remove('c').reply(500, {error: 'Internal Server Error', reason: 'noproc'})
@@ -156,7 +156,7 @@ describe('close_all_connections', () => {
     })
   })
 
-  it('stops if the broker is gone', async () => {
+  it('stops if the broker becomes unavailable', async () => {
     list().reply(200, open)
     remove('a').reply(204)
     remove('c').replyWithError(Object.assign(new Error('gone'), {code: 'ECONNRESET'}))
@@ -171,7 +171,7 @@ describe('close_all_connections', () => {
     expect(await run(...words)).toMatchObject({exitCode: 77, stdout: banner})
   })
 
-  it('says that a user with few permissions sees only own connections', async () => {
+  it('reports that a user with limited permissions sees only their own connections', async () => {
     list().reply(200, [open[0]])
     remove('a').reply(204)
     mockWhoami(['management'])
@@ -190,7 +190,7 @@ describe('close_all_connections', () => {
     })
   }
 
-  it('refuses a negative limit, which crashes the original', async () => {
+  it('refuses a negative limit, which crashes rabbitmqctl', async () => {
     expect(await run(...words, '--limit', '-1')).toMatchObject({exitCode: 64, stdout: ''})
   })
 

@@ -29,7 +29,7 @@ describe('close_all_user_connections', () => {
     [404, {error: 'Object Not Found', reason: 'Not Found'}],
     [405, ''],
   ] as const) {
-    it(`says that the release lacks this when it answers ${status}`, async () => {
+    it(`reports that the version lacks this when it returns ${status}`, async () => {
       remove().reply(status, body)
       mockOverview('3.9.22')
       const {exitCode, stderr} = await run('close_all_user_connections', 'alice', 'why')

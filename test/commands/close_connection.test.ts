@@ -65,7 +65,7 @@ describe('close_connection', () => {
   for (const [typed, note] of [
     ['10.0.0.5:50123', ''],
     ['billing', ''],
-    // This is what a shell leaves of the word in the column pid.
+    // This is the value of the pid column after shell parsing.
     ['10.0.0.5:50123-', expect.stringContaining('Quote the name.')],
   ] as const) {
     it(`finds the connection of the client ${typed}`, async () => {
@@ -85,7 +85,7 @@ describe('close_connection', () => {
     })
   })
 
-  it('says what to use instead of a pid', async () => {
+  it('explains what to use instead of a pid', async () => {
     remove('%3C0.123.0%3E').reply(404, notFound)
     expect(await run('close_connection', '<0.123.0>', 'why')).toEqual({
       exitCode: 65,

@@ -119,7 +119,7 @@ describe('cluster_status with a node that has not reported', () => {
     expect(below(stdout, 'Network Partitions')).toBe(`Node ${two} cannot communicate with ${one}`)
   })
 
-  it('reports its partitions and cores as unknown if they never come', async () => {
+  it('reports its partitions and cores as unknown if they never arrive', async () => {
     useFakeClock()
     mockOverview('4.2.5')
     arrange({...old, rabbitmq_version: '4.2.5'}, members)
@@ -290,7 +290,7 @@ describe('cluster_status', () => {
       ['stopped', three],
       ['unknown', 'rabbit@elsewhere'],
     ] as const) {
-      it(`fails before the banner if the node of -n is ${what}`, async () => {
+      it(`fails before the banner if the node given by -n is ${what}`, async () => {
         mockOverview()
         management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, trouble)
         const outcome = await run('--url', origin, '-n', name, 'cluster_status')
@@ -299,7 +299,7 @@ describe('cluster_status', () => {
       })
     }
 
-    it('prints the node of -n if it runs', async () => {
+    it('prints the node given by -n if it runs', async () => {
       mockOverview()
       management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, trouble)
       arrange(old, trouble)
@@ -309,7 +309,7 @@ describe('cluster_status', () => {
     })
   })
 
-  describe('of later releases', () => {
+  describe('of later versions', () => {
     const newer = {...old, rabbitmq_version: '4.0.5', cluster_tags: {region: 'eu', zone: 'a-1'}}
     const nodes = [node(one, {being_drained: false}), node(two, {being_drained: true, processors: 4})]
 
@@ -353,7 +353,7 @@ describe('cluster_status', () => {
       }
     })
 
-    it('says that there are no tags', async () => {
+    it('reports that there are no tags', async () => {
       mockOverview('4.0.5')
       arrange({...newer, cluster_tags: {}}, nodes)
       const {stdout} = await run('cluster_status')

@@ -101,7 +101,7 @@ describe('__complete', () => {
     [['no_such_command', ''], ':4\n'],
     [['change_password', 'alice', ''], ':4\n'],
   ] as [string[], string][]) {
-    it(`answers ${words.join(' ')}`, async () => {
+    it(`completes ${words.join(' ')}`, async () => {
       expect(await complete({}, ...words)).toEqual(printed(stdout))
     })
   }
@@ -112,7 +112,7 @@ describe('__complete', () => {
     api.done()
   })
 
-  it('asks for names by their start, and lists only those with the same case', async () => {
+  it('requests names by prefix, and filters them case-sensitively', async () => {
     const api = queues(['a.b', 'A.b'], {name: '^a\\.', use_regex: 'true'})
     expect(await complete({}, 'purge_queue', '-p', 'orders', 'a.')).toEqual(printed('a.b\n:4\n'))
     api.done()
@@ -123,19 +123,16 @@ describe('__complete', () => {
     expect(await complete({}, 'streams', 'restart_stream', '-p', 'orders', '')).toEqual(printed('s\n:4\n'))
   })
 
-  it.skipIf(process.platform === 'win32')(
-    'asks only once for the same names, and keeps them for the user alone',
-    async () => {
-      const api = queues(['q'])
-      for (const _ of [1, 2]) expect(await complete({}, 'purge_queue', '-p', 'orders', '')).toEqual(printed('q\n:4\n'))
-      api.done()
-      const folder = join(home, 'rmqctl', 'names')
-      const [file = ''] = readdirSync(folder)
-      expect(statSync(join(folder, file)).mode & 0o777).toBe(0o600)
-    },
-  )
+  it.skipIf(process.platform === 'win32')('caches names in a private file', async () => {
+    const api = queues(['q'])
+    for (const _ of [1, 2]) expect(await complete({}, 'purge_queue', '-p', 'orders', '')).toEqual(printed('q\n:4\n'))
+    api.done()
+    const folder = join(home, 'rmqctl', 'names')
+    const [file = ''] = readdirSync(folder)
+    expect(statSync(join(folder, file)).mode & 0o777).toBe(0o600)
+  })
 
-  it('remembers a failure', async () => {
+  it('caches a failure', async () => {
     const api = management()
       .get(/queues/)
       .reply(500, {error: 'x', reason: 'y'})
@@ -143,7 +140,7 @@ describe('__complete', () => {
     api.done()
   })
 
-  it('keeps the names that it had while one types on, and waits for a silent broker only once', async () => {
+  it('reuses cached names as the prefix grows, and waits for an unresponsive broker only once', async () => {
     queues(['billing', 'bills', 'orders'])
     await complete({}, 'purge_queue', '-p', 'orders', '')
     const silent = management()
@@ -159,7 +156,7 @@ describe('__complete', () => {
     silent.done()
   })
 
-  it('runs no command for a password', async () => {
+  it('does not run password_command', async () => {
     const config = join(home, 'config.toml')
     writeFileSync(
       config,
@@ -186,7 +183,7 @@ describe('__complete', () => {
       })
     }
 
-    it('answers only the part of a word that bash replaces', async () => {
+    it('returns only the part of a word that bash replaces', async () => {
       queues(['ä:b=c'], {name: '^ä:b=', use_regex: 'true'})
       expect(await bash('rmqctl purge_queue -p orders ä:b=', '')).toEqual(printed('c\n:4\n'))
     })
@@ -200,7 +197,7 @@ describe('__complete', () => {
       expect(await bash('rmqctl list_users > ', '')).toEqual(printed(':0\n'))
     })
 
-    it('shows summaries where nothing is inserted, as far as there is room', async () => {
+    it('shows summaries where nothing is inserted, if they fit', async () => {
       const {stdout} = await bash('rmqctl list_user', 'list_user', {COMP_TYPE: '63', COLUMNS: '60'})
       const lines = stdout.trimEnd().split('\n')
       expect(lines.length).toBeGreaterThan(3)

@@ -13,7 +13,7 @@ interface World {
   settings?: string
 }
 
-/** A broker with one virtual host, whatever a plan asks it and how often. */
+/** Mocks a broker with one virtual host, for any number of requests. */
 function broker({
   release = '4.0.5',
   queues = [],
@@ -85,7 +85,7 @@ describe('convert_queues', () => {
     ])
   })
 
-  it('leaves queues alone whose consumers could not go on', async () => {
+  it('skips queues whose consumers are incompatible', async () => {
     const queues = [createClassicQueue('celery'), createClassicQueue('idle'), createClassicQueue('used')]
     const consumers: World['consumers'] = [
       ['celery', 'py-amqp'],
@@ -125,7 +125,7 @@ describe('convert_queues', () => {
     })
   })
 
-  it('needs --allow-data-loss for a queue that may expire while its consumer is kept out', async () => {
+  it('needs --allow-data-loss for a queue that may expire while its consumer is blocked', async () => {
     broker({
       queues: [createClassicQueue('session', {arguments: {'x-expires': 9000}})],
       consumers: [['session', 'pika']],
@@ -136,12 +136,12 @@ describe('convert_queues', () => {
     })
   })
 
-  it('goes by the prefetch itself where the broker shows it', async () => {
+  it('uses the prefetch setting if the broker reports it', async () => {
     broker({release: '3.13.7', queues: [createClassicQueue('celery')], consumers: [['celery', 'py-amqp']]})
     expect((await plan()).lines).toContainEqual(expect.stringMatching(/± queue +celery/))
   })
 
-  it('believes the broker that accepts declarations of classic queues', async () => {
+  it('trusts a broker that accepts redeclarations as classic queues', async () => {
     const settings = '[{rabbit,[{quorum_relaxed_checks_on_redeclaration,\n               true}]}]'
     const queues = [createClassicQueue('used', {arguments: {'x-max-priority': 5}}), createClassicQueue('other')]
     broker({queues, consumers: [['used', 'pika']], settings})
@@ -160,7 +160,7 @@ describe('convert_queues', () => {
     ['4.0.5', {'queue-mode': 'lazy'}, {'apply-to': 'quorum_queues', priority: 3}],
     ['3.10.8', {'ha-mode': 'all', 'ha-sync-batch-size': 5}, {'apply-to': 'queues', priority: 2}],
   ])(
-    'gives quorum queues of %s a policy of their own if they would ignore the present one',
+    'gives quorum queues of %s a separate policy if they would ignore the current one',
     async (release, foreign, own) => {
       const definition = {...foreign, 'max-length': 7}
       const policies = [{vhost: '/', name: 'lazy', pattern: '^a', 'apply-to': 'queues', priority: 3, definition}]
@@ -180,14 +180,14 @@ describe('convert_queues', () => {
     expect(await plan(name)).toMatchObject({exitCode: 65, stderr: `Error: ${reason}\n`})
   })
 
-  it.each(['', '^', 'a|'])('refuses --match %j, which an unset variable may have left', async (pattern) => {
+  it.each(['', '^', 'a|'])('refuses --match %j, which may result from an unset variable', async (pattern) => {
     expect(await run('convert_queues', '--match', pattern)).toMatchObject({
       exitCode: 64,
       stderr: expect.stringContaining('matches every name'),
     })
   })
 
-  it('says that there is nothing to do', async () => {
+  it('reports that there is nothing to do', async () => {
     broker({queues: [createClassicQueue('a', {type: 'quorum'})]})
     expect(await run('convert_queues')).toEqual({exitCode: 0, stdout: 'There is nothing to change.\n', stderr: ''})
   })

@@ -11,7 +11,7 @@ const failure =
 
 describe('decode', () => {
   for (const value of [`{encrypted, <<"${base64}">>}`, `<<"${base64}">>`, `{encrypted,"${base64}"}`]) {
-    it(`decrypts ${value.replace(base64, '…')} from the original`, async () => {
+    it(`decrypts ${value.replace(base64, '…')} from rabbitmqctl`, async () => {
       expect(await run('decode', value, 'pw')).toEqual({
         exitCode: 0,
         stdout: `${banner}\n<<"guest">>\n`,
@@ -54,7 +54,7 @@ describe('decode', () => {
     ['another pair', ['{plaintext, <<"x">>}', 'pw']],
     ['no term', [`encrypted:${base64}`, 'pw']],
   ] as const) {
-    it(`says what may be wrong with ${what}`, async () => {
+    it(`suggests possible causes for ${what}`, async () => {
       expect(await run('decode', ...words)).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr: failure})
     })
   }

@@ -15,7 +15,7 @@ describe('decrypt_conf_value', () => {
     `"${base64}"`,
     `{encrypted,<<"${base64}">>}`,
   ]) {
-    it(`decrypts ${value.replace(base64, '…')} from the original`, async () => {
+    it(`decrypts ${value.replace(base64, '…')} from rabbitmqctl`, async () => {
       expect(await run('decrypt_conf_value', value, 'pw')).toEqual({
         exitCode: 0,
         stdout: `${banner}\nabc\n`,
@@ -35,7 +35,7 @@ describe('decrypt_conf_value', () => {
     ['encrypted:!!', 'pw'],
     ['', 'pw'],
   ] as const) {
-    it(`says what may be wrong with ${value.replace(base64, '…') || 'nothing'}`, async () => {
+    it(`suggests possible causes for ${value.replace(base64, '…') || 'nothing'}`, async () => {
       const {exitCode, stdout, stderr} = await run('decrypt_conf_value', value, passphrase)
       expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: `${banner}\n`})
       expect(stderr).toMatch(/^Error:\nFailed to decrypt the value\. Things to check: [^\n]*\n$/)

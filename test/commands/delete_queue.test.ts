@@ -4,7 +4,7 @@ import {management, mockOverview, mockWhoami, notFound, specialChars} from '../h
 import {omittedQueues} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
-/** Only the list of queues has the current count. Its filter ignores case, so the answer may have other queues too. */
+/** Only the list of queues has the current count. Its filter ignores case, so the response may have other queues too. */
 const find = (name = '^q$', vhost = 'orders') =>
   management().get(`/api/queues/${vhost}`).query({
     columns: 'name,type,messages_ready',
@@ -127,7 +127,7 @@ describe('delete_queue', () => {
     }
   }
 
-  it('prints the error of the broker for a quorum queue with a condition', async () => {
+  it("prints the broker's error for a quorum queue with a condition", async () => {
     const reason =
       "cannot delete queue 'q' in vhost 'orders'. queue.delete operations with if-empty flag set are not supported by quorum queues"
     answerQueue({type: 'quorum'})
@@ -186,7 +186,7 @@ describe('delete_queue', () => {
     })
   })
 
-  it('says why it cannot reach a queue that is exclusive to another connection', async () => {
+  it('explains why it cannot reach a queue that is exclusive to another connection', async () => {
     const reason = "cannot obtain exclusive access to locked queue 'q' in vhost 'orders'."
     answerQueue()
     refused(reason)
@@ -195,7 +195,7 @@ describe('delete_queue', () => {
     expect(stderr).toContain(reason)
   })
 
-  it('says that it cannot force a deletion that the API refuses', async () => {
+  it('reports that it cannot force a deletion that the API refuses', async () => {
     answerQueue()
     refused("cannot delete protected queue 'q' in vhost 'orders'")
     const {exitCode, stderr} = await run(...words, '--force')
@@ -251,7 +251,7 @@ describe('delete_queue', () => {
     })
   })
 
-  it('refuses an empty name as the original does', async () => {
+  it('refuses an empty name as rabbitmqctl does', async () => {
     const {exitCode, stdout, stderr} = await run('delete_queue', '')
     expect({exitCode, stdout}).toEqual({exitCode: 65, stdout: ''})
     expect(stderr).toMatch(/^Error: Bad argument: queue name cannot be an empty string\n/)

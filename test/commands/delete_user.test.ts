@@ -57,7 +57,7 @@ describe('delete_user', () => {
     remove,
   })
 
-  it('leaves the user that it logs in as, whatever matches', async () => {
+  it('never selects the current user', async () => {
     mockWhoami(['administrator'])
     management()
       .get('/api/users')

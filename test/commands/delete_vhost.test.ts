@@ -38,7 +38,7 @@ describe('delete_vhost', () => {
     })
   }
 
-  it('looks for an unknown vhost in the list of all, for a user with the monitoring tag', async () => {
+  it('looks for an unknown vhost in the full list, for a user with the monitoring tag', async () => {
     remove().reply(404, notFound)
     mockWhoami(['monitoring', 'policymaker'])
     management()
@@ -82,7 +82,7 @@ describe('delete_vhost', () => {
     remove,
   })
 
-  it('says what the virtual hosts hold that match', async () => {
+  it('shows the contents of the matching virtual hosts', async () => {
     const all = [{name: '/'}, {name: 'a'}, {name: 'b'}]
     management().get('/api/vhosts').query(true).reply(200, all)
     const queues = ['/', 'a', 'b'].map((vhost) => ({name: 'q', vhost, type: 'classic', messages: 600}))

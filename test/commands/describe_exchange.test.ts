@@ -49,7 +49,7 @@ Some messages may be unroutable.
     ['amq.default --routing-key eu', 'Routed to 1 queue: eu.'],
     ['amq.default --routing-key us', 'Unroutable: no queue would receive the message.'],
     ['amq.default', 'The default exchange routes a message to the queue that its routing key names.'],
-  ])('summarizes %s', async (line, summary) => {
+  ])('summarises %s', async (line, summary) => {
     expect((await print(line)).split('\n\n')[1]).toBe(`${summary}\n`)
   })
 

@@ -35,7 +35,7 @@ const details = {
 }
 const policy = {vhost, pattern: '', 'apply-to': 'queues'}
 
-/** What the API answers to the requests of a snapshot. */
+/** The API responses for a snapshot. */
 const answers: Record<string, unknown> = {
   '/api/whoami': {name: 'alice', tags: ['administrator']},
   '/api/overview': {rabbitmq_version: '4.3.6', node: 'rabbit@one'},
@@ -89,7 +89,7 @@ describe('describe_queue', () => {
     ['a queue without statistics', {}, 'basic', 'unknown', ''],
     ['a broker that collects none', {consumers: 0}, 'none', 'unknown', ''],
     ['an unused queue', {consumers: 0}, 'basic', '0.0 published', {publish: 0}],
-  ])('tells unknown rates from 0 for %s', async (_, statistics, mode, text, rates) => {
+  ])('distinguishes unknown rates from 0 for %s', async (_, statistics, mode, text, rates) => {
     serve({
       '/api/queues/orders/invoices': statistics,
       '/api/overview': {rabbitmq_version: '4.3.6', node: 'rabbit@one', rates_mode: mode, object_totals: {queues: 5000}},
@@ -113,7 +113,7 @@ describe('describe_queue', () => {
     expect(stdout.includes('could not be checked for stuck consumers')).toBe(isReported)
   })
 
-  it('shows all about a queue to people', async () => {
+  it('prints all details of a queue in human-readable form', async () => {
     serve()
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({
       ...{exitCode: 0, stderr: ''},
@@ -145,7 +145,7 @@ Problems
     })
   })
 
-  it('prints one object for programs', async () => {
+  it('prints one machine-readable object', async () => {
     serve()
     const {exitCode, stdout} = await run('describe_queue', '-p', vhost, name, '--formatter', 'json')
     expect({exitCode, ...JSON.parse(stdout)}).toMatchObject({
@@ -174,7 +174,7 @@ Problems
       ['a', 'b', 'c', 'd'].map((other) => ({name, vhost: other})),
       ", but there is one in vhosts 'a', 'b' and 2 more.",
     ],
-  ])('exits with 65 if there is no such queue, and says where it is: %s', async (_, all, advice) => {
+  ])('exits with 65 if there is no such queue, and reports where it is: %s', async (_, all, advice) => {
     management()
       .get('/api/queues/orders/invoices')
       .query(true)

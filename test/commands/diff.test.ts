@@ -24,7 +24,7 @@ describe('diff', () => {
     })
   })
 
-  it('replaces members by those of --override, and says which', async () => {
+  it('replaces fields with those of --override, and reports which', async () => {
     mockBroker([createClassicQueue('a', {arguments: {'x-max-length': 9}})])
     const base = writeDefinitionsFile(`
 queues: [{name: a, type: classic, arguments: {x-max-length: 5, x-overflow: drop-head}}, {name: b}]
@@ -40,7 +40,7 @@ ${production} overrides queue "a" (arguments.x-max-length, arguments.x-overflow)
     )
   })
 
-  it('says if a binding needs a queue that is to be absent', async () => {
+  it('reports a binding whose queue is declared absent', async () => {
     mockClusters({blue: {'/api/vhosts': [{name: '/'}]}, green: {}})
     const base = writeDefinitionsFile('queues: [{name: a}]\nbindings: [{source: amq.fanout, destination: a}]')
     const production = writeDefinitionsFile('rmqctl: {absent: {queues: [{name: a}]}}')
@@ -50,7 +50,7 @@ ${production} overrides queue "a" (arguments.x-max-length, arguments.x-overflow)
     })
   })
 
-  it('prints a plan for a pull request with --formatter markdown, which no name can end', async () => {
+  it('prints a plan for a pull request with --formatter markdown, which no name can break', async () => {
     mockBroker([createClassicQueue('a', {durable: false}), createClassicQueue('b```'), createClassicQueue('c')])
     mockQueueUsage([createClassicQueue('a', {messages: 1}), createClassicQueue('b```', {messages: 19})])
     const file = writeDefinitionsFile('queues: [{name: a}, {name: d, type: quorum}, {name: c}]')
@@ -81,7 +81,7 @@ To apply this, add --replace --allow-data-loss.
 `)
   })
 
-  it('shows the name of the environment in names, if a file is called so too', async () => {
+  it('shows the name of the environment in names, if a file has that name too', async () => {
     mockBroker([])
     const file = writeDefinitionsFile("queues: [{name: 'orders-${env:STAGE}'}, {name: 'orders-${env:OTHER}'}]")
     const {stdout} = await runAs('rmqctl', {STAGE: 'wanted', OTHER: 'unknown'}, 'diff', file)
@@ -89,7 +89,7 @@ To apply this, add --replace --allow-data-loss.
     expect(stdout).toContain('orders-${env:OTHER}')
   })
 
-  it('shows the type of queues, also if one comes from a variable', async () => {
+  it('shows the type of queues, even if one comes from a variable', async () => {
     mockBroker([])
     const file = writeDefinitionsFile("queues: [{name: a, type: '${env:TYPE}'}, {name: b, type: quorum}]")
     const {stdout} = await runAs('rmqctl', {TYPE: 'quorum'}, 'diff', file)
@@ -123,7 +123,7 @@ To apply this, add --replace --allow-data-loss.
     })
   }
 
-  it('is also called plan', async () => {
+  it('has the alias plan', async () => {
     mockBroker([createClassicQueue('a')])
     expect((await run('plan', writeDefinitionsFile('queues: [{name: a}]'))).exitCode).toBe(0)
   })

@@ -19,7 +19,7 @@ afterAll(async () => {
 
 type Row = Record<'endpoint' | 'check' | 'status' | 'detail' | 'advice', string>
 
-/** Runs the program in a process of its own, with a password that must not appear. */
+/** Runs the program in a separate process, with a password that must not appear. */
 async function doctor(...argv: string[]) {
   const args = ['doctor', '--username', 'alice', '--password', 's3cret', '--formatter', 'json', ...argv]
   const env = {XDG_CONFIG_HOME: '/nonexistent', HOME: '/nonexistent'}
@@ -43,11 +43,11 @@ interface Answers {
   aheadMs?: number
   /** the value of --vhost */
   asked?: string
-  /** whether a gateway in front of the API decodes paths */
+  /** whether a reverse proxy in front of the API decodes paths */
   decodes?: boolean
 }
 
-/** Answers the few requests that `doctor` makes. */
+/** Serves the few requests that `doctor` makes. */
 const api =
   ({
     overview = {rabbitmq_version: '4.3.6', node: 'rabbit@one', erlang_version: '28'},
@@ -87,7 +87,7 @@ const serve = async (answers: Answers = {}) =>
   `http://127.0.0.1:${await (answers.decodes ? servers.decodingProxy(api(answers)) : servers.http(api(answers)))}`
 
 describe('doctor', () => {
-  it('reports that all is well', async () => {
+  it('reports no problems', async () => {
     const {exitCode, stderr, rows, statuses} = await doctor('--url', await serve())
     expect({exitCode, stderr, statuses}).toEqual({exitCode: 0, stderr: '', statuses: passed})
     expect(detail(rows, 'version')).toBe('RabbitMQ 4.3.6 of rabbit@one on Erlang 28')
@@ -198,7 +198,7 @@ describe('doctor', () => {
       /another authorization backend$/,
     ],
     ['a clock ahead', {aheadMs: 600_000}, 0, 'clock warning', /^is (59\d|60\d) s ahead of this machine$/],
-    ['a gateway that decodes paths', {decodes: true}, 69, 'path failed', /alters encoded slashes in paths/],
+    ['a reverse proxy that decodes paths', {decodes: true}, 69, 'path failed', /alters encoded slashes in paths/],
     ['a clock behind', {aheadMs: -600_000}, 0, 'clock warning', /^is (59\d|60\d) s behind this machine$/],
     ['a missing virtual host', {vhosts: [], asked: '/'}, 69, 'vhost failed', /virtual host "\/" does not exist$/],
     [
@@ -334,7 +334,7 @@ describe('doctor: TLS', () => {
     expect(detail(rows, 'http')).toMatch(/rejected the credentials \(407\)$/)
   })
 
-  it('reports a server without TLS, and one that wants a client certificate', async () => {
+  it('reports a server without TLS, and one that requires a client certificate', async () => {
     const plain = await servers.http(api())
     const outcome = await doctor('--url', `https://127.0.0.1:${plain}`)
     expect(outcome).toMatchObject({exitCode: 69, statuses: ['dns ok', 'tcp ok', 'tls failed']})

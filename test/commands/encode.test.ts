@@ -23,7 +23,7 @@ describe('encode', () => {
     ['[{a,<<"ä">>},#{b => 1.5},-12345678901234567890]', ['--cipher', 'des_ede3_cbc', '--hash', 'blake2b']],
     ["'an atom'", ['--cipher', 'chacha20', '--hash', 'md5', '--iterations', '2']],
   ] as const) {
-    it(`prints a value that decode turns back into ${value}${options.map((word) => ` ${word}`).join('')}`, async () => {
+    it(`prints a value that decode decrypts to ${value}${options.map((word) => ` ${word}`).join('')}`, async () => {
       const {stdout: encrypted} = await run('-q', 'encode', value, 'pass phräse', ...options)
       expect(await run('-q', 'decode', encrypted, 'pass phräse', ...options)).toEqual({
         exitCode: 0,
@@ -33,19 +33,19 @@ describe('encode', () => {
     })
   }
 
-  it('prints JSON as the original does', async () => {
+  it('prints JSON as rabbitmqctl does', async () => {
     const {stdout} = await run('-n', 'rabbit@one', 'encode', 'abc', '', '--formatter', 'json')
     expect(stdout).toMatch(/^\{"node":"rabbit@one","result":"ok","value":\["encrypted","[\w+/]{64}"\]\}\n$/)
   })
 
   for (const value of ['', 'Foo', '{a,', 'a b', '1+1', 's3cret"']) {
-    it(`refuses the value ${value || 'of no letters'}`, async () => {
+    it(`refuses the value ${value || 'that is empty'}`, async () => {
       const stderr = 'Error:\nError during cipher operation\n'
       expect(await run('encode', value, 'hunter2')).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr})
     })
   }
 
-  it('refuses a hash without a length', async () => {
+  it('refuses a hash without a fixed length', async () => {
     expect(await run('-q', 'encode', 'a', 'b', '--hash', 'shake256')).toMatchObject({exitCode: 69, stdout: ''})
   })
 

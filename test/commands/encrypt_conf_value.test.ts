@@ -17,14 +17,14 @@ describe('encrypt_conf_value', () => {
     ['string', /^Encrypting .*\n[\w+/]{64}\n$/],
     ['json', /^\{"node":"rabbit@one","result":"ok","value":"[\w+/]{64}"\}\n$/],
   ] as const) {
-    it(`prints as ${formatter}, as the original does`, async () => {
+    it(`prints as ${formatter}, as rabbitmqctl does`, async () => {
       const outcome = await run('-n', 'rabbit@one', 'encrypt_conf_value', 'abc', 'hunter2', '--formatter', formatter)
       expect(outcome.stdout).toMatch(pattern)
     })
   }
 
   for (const value of ['', 'Foo', '{a,']) {
-    it(`refuses the value ${value || 'of no letters'}`, async () => {
+    it(`refuses the value ${value || 'that is empty'}`, async () => {
       const stderr = 'Error:\nError during cipher operation\n'
       expect(await run('encrypt_conf_value', value, 'hunter2')).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr})
     })

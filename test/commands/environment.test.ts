@@ -6,7 +6,7 @@ import {run} from '../helpers/run.js'
 
 const banner = 'Application environment of node rabbit@one ...'
 const get = () => management().get('/api/config/effective')
-/** RabbitMQ answers this request in Latin-1. */
+/** RabbitMQ responds to this request in Latin-1. */
 const answer = (text: string) => get().reply(200, Buffer.from(text, 'latin1'), {'content-type': 'text/plain'})
 const text = `[{amqp_client,[]},
  {kernel,[{logger,[{handler,default,#{config => #{type => standard_io}}}]},
@@ -34,7 +34,7 @@ describe('environment', () => {
       '{"amqp_client":[],"kernel":{"logger":[["handler","default",{"config":{"type":"standard_io"}}]],"net_ticktime":60},"rabbit":{"default_vhost":"/ä","plugins_dir":"/usr/é","tcp_listeners":[["127.0.0.1",5672]],"vm_memory_high_watermark":0.6}}\n',
     '-q --formatter string': `[amqp_client: [], kernel: [logger: [{:handler, :default, %{config: %{type: :standard_io}}}], net_ticktime: 60], rabbit: [default_vhost: "/ä", plugins_dir: [47, 117, 115, 114, 47, 233], tcp_listeners: [{'127.0.0.1', 5672}], vm_memory_high_watermark: 0.6]]\n`,
   })) {
-    it(`prints what the node says with ${options || 'no option'}`, async () => {
+    it(`prints the node's environment with ${options || 'no option'}`, async () => {
       mockOverview()
       answer(text)
       const outcome = await run('environment', ...options.split(' ').filter(Boolean))
@@ -42,7 +42,7 @@ describe('environment', () => {
     })
   }
 
-  it('fails if the release lacks it', async () => {
+  it('fails if the version lacks it', async () => {
     mockOverview('3.10.8')
     get().reply(404, notFound)
     const outcome = await run('diagnostics', 'environment')
@@ -51,7 +51,7 @@ describe('environment', () => {
     expect(outcome).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr})
   })
 
-  it('fails for another node than the one that answers', async () => {
+  it('fails for a node other than the serving node', async () => {
     mockOverview()
     management()
       .get('/api/nodes')
@@ -70,7 +70,7 @@ describe('environment', () => {
     expect(stderr).toContain('Not administrator user')
   })
 
-  it('refuses an answer that is not an environment', async () => {
+  it('refuses a response that is not an environment', async () => {
     mockOverview()
     get().reply(200, {})
     expect((await run('environment')).exitCode).toBe(69)

@@ -71,7 +71,7 @@ describe('export_definitions', () => {
     },
   })
 
-  it('writes all definitions in a fixed order, including those that the API leaves out', async () => {
+  it('writes all definitions in a fixed order, including those that the API omits', async () => {
     arrange()
     expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: ''})
     expect(readFileSync(file, 'utf8')).toBe(text)
@@ -82,7 +82,7 @@ describe('export_definitions', () => {
     '-q': text,
     '--formatter json': JSON.stringify({message: text}),
   })) {
-    it(`prints definitions without a banner or a line feed with ${options || 'no option'}`, async () => {
+    it(`prints definitions without a banner or a newline with ${options || 'no option'}`, async () => {
       arrange()
       const outcome = await run('export_definitions', '-', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -157,7 +157,7 @@ describe('export_definitions', () => {
     expect(readFileSync(file, 'utf8')).toBe('old')
   })
 
-  it('fails if the file is a folder', async () => {
+  it('fails if the file is a directory', async () => {
     arrange()
     const {exitCode, stderr} = await run('export_definitions', folder)
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: `Error:\nPath ${folder} is a directory\n`})
@@ -167,7 +167,7 @@ describe('export_definitions', () => {
     [[join(folder, 'none/x.json')], `Bad argument: Directory ${join(folder, 'none')} does not exist`],
     [[file, '--format', 'bogus'], 'Bad argument: Format should be either json or erlang'],
   ] as const) {
-    it(`refuses ${args.slice(1).join(' ') || 'a missing folder'} before any request`, async () => {
+    it(`refuses ${args.slice(1).join(' ') || 'a missing directory'} before any request`, async () => {
       const {exitCode, stderr} = await run('export_definitions', ...args)
       expect(exitCode).toBe(65)
       expect(stderr).toContain(`Error: ${message}\n`)

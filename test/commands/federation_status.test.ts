@@ -4,7 +4,7 @@ import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers
 import {run} from '../helpers/run.js'
 
 const get = (below = '') => management().get(`/api/federation-links${below}`)
-/** Answers the list of links, and says that the user is an administrator. */
+/** Mocks the list of links, and the user as an administrator. */
 function answerLinks(links: object[], below = '') {
   get(below).reply(200, links)
   mockWhoami(['administrator'])
@@ -84,7 +84,7 @@ describe('federation_status', () => {
     })
   })
 
-  it('prints the links of another node that runs', async () => {
+  it('prints the links of another running node', async () => {
     mockOverview()
     management()
       .get('/api/nodes')
@@ -110,7 +110,7 @@ describe('federation_status', () => {
     })
   }
 
-  it('asks again if the broker fails at a link that is starting', async () => {
+  it('retries if the request fails because a link is starting', async () => {
     mockOverview()
     get().times(2).reply(500, '')
     answerLinks([broken])
@@ -121,7 +121,7 @@ describe('federation_status', () => {
     [404, 69, 'Error: the broker does not list federation links: enable its plugin rabbitmq_federation_management.\n'],
     [401, 77, 'does not let the user "guest"'],
   ] as const) {
-    it(`exits with ${exitCode} when the broker answers ${status}`, async () => {
+    it(`exits with ${exitCode} when the broker returns ${status}`, async () => {
       mockOverview()
       get().reply(status, notFound)
       const outcome = await run('federation_status')
@@ -130,7 +130,7 @@ describe('federation_status', () => {
     })
   }
 
-  it('says that a user with few permissions sees only some links', async () => {
+  it('reports that a user with limited permissions sees only some links', async () => {
     mockOverview()
     get().reply(200, [])
     mockWhoami(['monitoring'])

@@ -47,7 +47,7 @@ describe('get_messages', () => {
     expect(stderr).toContain("1 of these messages had left 'orders'")
   })
 
-  it('says that the last message may still be in the queue if its removal fails with 500', async () => {
+  it('reports that the last message may still be in the queue if its removal fails with 500', async () => {
     broker.on(/^POST /, ({ackmode}) => (ackmode === 'ack_requeue_false' ? [500, {error: 'internal'}] : undefined))
     const {exitCode, stdout, stderr} = await run(...backup)
     expect({exitCode, printed: payloadsIn(stdout)}).toEqual({exitCode: 69, printed: ['m1']})

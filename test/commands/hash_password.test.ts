@@ -32,7 +32,7 @@ describe('hash_password', () => {
     expect(hashes[0]?.stdout).not.toBe(hashes[1]?.stdout)
   })
 
-  it('prints the banner of the original, unless it is told to be quiet', async () => {
+  it('prints the banner of rabbitmqctl, except in quiet mode', async () => {
     const {stdout} = await run('hash_password', 'x')
     expect(stdout).toMatch(/^Will hash password x\n[\w+/]+=*\n$/)
     expect(await run('hash_password', 'x', '--dry-run')).toMatchObject({stdout: 'Will hash password x\n'})

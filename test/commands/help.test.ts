@@ -5,7 +5,7 @@ import {describe, expect, it} from 'vitest'
 import {run, runAs} from '../helpers/run.js'
 
 describe('help', () => {
-  it('lists all commands, those that few people need at the end', async () => {
+  it('lists all commands, with rarely used ones last', async () => {
     const {exitCode, stdout, stderr} = await run('help')
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
     expect(stdout).toMatch(/^Usage: rmqctl <command> .*\n\nQueues\n {2}convert_queues +Convert classic queues /)
@@ -20,7 +20,7 @@ describe('help', () => {
     expect((await run('help')).stdout).toContain(stdout.trimEnd())
   })
 
-  it('has a page for the options of all commands', async () => {
+  it('has a page for the global options', async () => {
     const {stdout} = await run('help', 'options')
     expect(stdout).toMatch(/^Global options\n {2}-n, --node <node> +Target node\n/)
     expect(stdout).toMatch(/\n {2}-\?, --help +Show help/)
@@ -30,7 +30,7 @@ describe('help', () => {
     expect(await runAs('rabbitmqctl', {}, 'help', 'options')).toMatchObject({exitCode: 64, stdout: ''})
   })
 
-  it('wraps the text at words for a terminal', async () => {
+  it('wraps text at word boundaries on a terminal', async () => {
     const {isTTY, columns} = process.stdout
     Object.assign(process.stdout, {isTTY: true, columns: 50})
     const {stdout} = await run('help', 'apply').finally(() => Object.assign(process.stdout, {isTTY, columns}))
@@ -62,7 +62,7 @@ describe('help', () => {
     ['zzzzz', "Command 'zzzzz' not found."],
     ['', "Command '' not found."],
   ] as const) {
-    it(`fails for the unknown command '${typed}' in the words of rabbitmqctl`, async () => {
+    it(`fails for the unknown command '${typed}' with the error message of rabbitmqctl`, async () => {
       const outcome = await runAs('rabbitmqctl', {}, 'help', typed)
       expect(outcome).toEqual({exitCode: 64, stdout: '', stderr: `Error:\n\n${text}\n`})
     })
@@ -73,7 +73,7 @@ describe('help', () => {
     ['check_alarms', "Command 'check_alarms' not found here: it is 'rmqctl diagnostics check_alarms'."],
     ['', "Command '' not found."],
   ] as const) {
-    it(`says in two lines where '${typed}' may be`, async () => {
+    it(`prints a two-line suggestion for '${typed}'`, async () => {
       const {exitCode, stdout, stderr} = await run('help', ...typed.split(' '))
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toMatch(/^.*\nRun 'rmqctl help.*' to see all commands\.\n$/)

@@ -112,7 +112,7 @@ describe('import_definitions', () => {
     })
   }
 
-  it('prints the node and the result as JSON, without a line feed', async () => {
+  it('prints the node and the result as JSON, without a newline', async () => {
     vhosts('orders')
     post().reply(204)
     mockOverview()
@@ -169,7 +169,7 @@ describe('import_definitions', () => {
     expect(await run('-q', ...words)).toEqual({exitCode: 3, stdout: '', stderr})
   })
 
-  it('says that a part may have been imported, and still removes these permissions', async () => {
+  it('reports that a part may have been imported, and still removes these permissions', async () => {
     vhosts()
     mockVhostCreationChecks()
     post({vhosts: definitions.vhosts}).reply(400, {error: 'bad_request', reason: 'timeout'})
@@ -199,7 +199,7 @@ describe('import_definitions', () => {
     })
   }
 
-  it('says that a part may have been imported if the broker crashes', async () => {
+  it('reports that a part may have been imported if the broker crashes', async () => {
     vhosts('orders')
     post().reply(500, '')
     const {exitCode, stderr} = await run('-q', ...words)

@@ -97,7 +97,7 @@ describe('list_amqp10_connections', () => {
     })
   }
 
-  it('prints nothing for no rows, as the original does', async () => {
+  it('prints nothing for no rows, as rabbitmqctl does', async () => {
     mockConnections('name').reply(200, others)
     mockWhoami(['administrator'])
     expect(await run(...words, 'conn_name')).toEqual({exitCode: 0, stdout: banner, stderr: ''})

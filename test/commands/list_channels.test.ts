@@ -78,7 +78,7 @@ describe('list_channels', () => {
   })
 
   for (const [options, stdout] of Object.entries({'': banner, '-s': '', '--formatter json': '[\n]\n'})) {
-    it(`prints nothing for no rows with ${options || 'no option'}, as the original does`, async () => {
+    it(`prints nothing for no rows with ${options || 'no option'}, as rabbitmqctl does`, async () => {
       get('name').reply(200, [])
       mockWhoami(['administrator'])
       const outcome = await run('list_channels', 'name', ...options.split(' ').filter(Boolean))
@@ -86,7 +86,7 @@ describe('list_channels', () => {
     })
   }
 
-  it('says that a user with few permissions may not see all', async () => {
+  it('reports that a user with limited permissions may not see all', async () => {
     get('name').reply(200, [])
     mockWhoami(['management'])
     const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"

@@ -116,7 +116,7 @@ describe('list_connections', () => {
       })
     }
 
-    it('have the name in one word as pid, unless two nodes have that name', async () => {
+    it('have the name without spaces as pid, unless two nodes have that name', async () => {
       const twin = {...connection, name: '127.0.0.1:50000 -> 127.0.0.1:5672'}
       get('name,node,user').reply(200, [connection, {...twin, node: 'rabbit@one'}, {...twin, node: 'rabbit@two'}])
       expect(await run('-s', 'list_connections', 'pid', 'user', '--formatter', 'json')).toEqual({
@@ -133,7 +133,7 @@ describe('list_connections', () => {
     })
   })
 
-  it('lists no streams, no other protocols, and no connections within the broker', async () => {
+  it('omits stream connections, other protocols and direct connections', async () => {
     get('name').reply(200, [
       {name: '127.0.0.1:54758 -> 127.0.0.1:5552', protocol: 'stream'},
       {name: '<rabbit@one.1795347505.2785.0>', protocol: 'Direct 0-9-1', type: 'direct'},
@@ -152,7 +152,7 @@ describe('list_connections', () => {
   })
 
   for (const [options, stdout] of Object.entries({'': banner, '-s': '', '--formatter json': '[\n]\n'})) {
-    it(`prints nothing for no rows with ${options || 'no option'}, as the original does`, async () => {
+    it(`prints nothing for no rows with ${options || 'no option'}, as rabbitmqctl does`, async () => {
       get().reply(200, [])
       mockWhoami(['administrator'])
       const outcome = await run('list_connections', ...options.split(' ').filter(Boolean))
@@ -160,7 +160,7 @@ describe('list_connections', () => {
     })
   }
 
-  it('says that a user with few permissions may not see all', async () => {
+  it('reports that a user with limited permissions may not see all', async () => {
     get().reply(200, [])
     mockWhoami(['management'])
     management().get('/api/connections/username/guest').query(true).reply(200, [])

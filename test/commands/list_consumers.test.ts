@@ -68,13 +68,13 @@ describe('list_consumers', () => {
     })
   }
 
-  it('leaves out consumers of streams, as the original does', async () => {
+  it('omits consumers of streams, as rabbitmqctl does', async () => {
     get(keys).reply(200, [consumer('s', '1'), consumer('q', '2'), consumer('gone since', '3')])
     types({q: 'classic', s: 'stream'})
     expect(await run('-s', ...words, 'queue_name')).toMatchObject({stdout: 'gone since\nq\n'})
   })
 
-  it('prints the columns in the order of the original', async () => {
+  it('prints the columns in the order of rabbitmqctl', async () => {
     get(`${keys},active`).reply(200, [consumer('q', 't')])
     types({q: 'classic'})
     const outcome = await run('-q', ...words, 'active', 'consumer_tag', 'queue_name')

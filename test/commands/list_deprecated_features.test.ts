@@ -41,7 +41,7 @@ describe('list_deprecated_features', () => {
     )
   })
 
-  it('leaves out the state if the release lacks it, unless the user asks for it', async () => {
+  it('omits the state if the version lacks it, unless the user requests it', async () => {
     const {state: _, ...older} = feature
     get().times(2).reply(200, [older])
     const plain = await run('-q', 'list_deprecated_features', ...table)
@@ -66,7 +66,7 @@ describe('list_deprecated_features', () => {
     })
   })
 
-  it('says that the release has no such list', async () => {
+  it('reports that the version has no such list', async () => {
     get().reply(404, notFound)
     mockOverview('3.10.8')
     const stderr = 'Error: RabbitMQ 3.10.8 does not have a list of deprecated features, added in 3.13.\n'

@@ -60,7 +60,7 @@ describe('list_exchanges', () => {
     ['policy', 'p', '"p"'],
     ['arguments', '[{"alternate-exchange","ä"},{"x-n",1}]', '[["alternate-exchange","longstr","ä"],["x-n","long",1]]'],
   ] as const) {
-    it(`prints the column ${column}, and asks only for that`, async () => {
+    it(`prints the column ${column}, and requests only that`, async () => {
       for (const [format, stdout] of [
         ['table', `${cell}\n`],
         ['json', `[\n{"${column}":${json}}\n]\n`],
@@ -110,7 +110,7 @@ describe('list_exchanges', () => {
       {name: 'b', type: 'topic', vhost: '..'},
     ]
 
-    it('finds its exchanges in the list of all', async () => {
+    it('finds its exchanges in the full list', async () => {
       getAll().reply(200, all)
       expect(await run('-s', 'list_exchanges', '-p', '..')).toEqual({exitCode: 0, stdout: 'b\ttopic\n', stderr: ''})
     })

@@ -3,7 +3,7 @@ import {describe, expect, it} from 'vitest'
 import {run, runAs} from '../helpers/run.js'
 
 describe('list_hashes', () => {
-  it('lists what this Node.js has, as Erlang, without a request', async () => {
+  it('lists what Node.js supports, as Erlang terms, without a request', async () => {
     const {exitCode, stdout, stderr} = await run('list_hashes')
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
     expect(stdout.startsWith('Listing supported hash algorithms ...\n[blake2s,blake2b,')).toBe(true)
@@ -15,7 +15,7 @@ describe('list_hashes', () => {
     expect(await runAs('rabbitmq-diagnostics', {}, '-q', 'list_hashes')).toEqual(await run('-q', 'list_hashes'))
   })
 
-  it('prints JSON as the original does', async () => {
+  it('prints JSON as rabbitmqctl does', async () => {
     const {stdout} = await run('-n', 'rabbit@one', 'list_hashes', '--formatter', 'json')
     expect(stdout.startsWith('{"node":"rabbit@one","result":"ok","value":["blake2s","blake2b",')).toBe(true)
   })

@@ -45,14 +45,14 @@ describe('list_node_auth_attempt_stats', () => {
     ['--formatter=csv', 'Node rabbit@one reported no authentication attempt stats\n'],
     ['--formatter=json', '{"attempts":[],"node":"rabbit@one","result":"ok"}\n'],
   ] as const) {
-    it(`says with ${option} that there are none`, async () => {
+    it(`reports with ${option} that there are none`, async () => {
       mockOverview()
       get().reply(200, [])
       expect(await run(...words, option)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
-  it('asks the node of -n, also as rabbitmq-diagnostics', async () => {
+  it('queries the node given by -n, also as rabbitmq-diagnostics', async () => {
     mockOverview()
     mockNodes({'rabbit@two': true})
     get('rabbit%40two').reply(200, all)
@@ -69,7 +69,7 @@ describe('list_node_auth_attempt_stats', () => {
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: rows})
   })
 
-  it('says that the release does not count login attempts', async () => {
+  it('reports that the version does not count login attempts', async () => {
     mockOverview('3.8.9')
     get().reply(404, notFound)
     const stderr = 'Error: RabbitMQ 3.8.9 does not have authentication attempt counters, added in 3.8.10.\n'

@@ -69,7 +69,7 @@ describe('list_policies', () => {
   testUnknownVhost({argv: words, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
 
   describe('with a vhost that cannot be sent in a path', () => {
-    it('finds its policies in the list of all', async () => {
+    it('finds its policies in the full list', async () => {
       management()
         .get('/api/policies')
         .query({})

@@ -249,7 +249,7 @@ describe('list_queues', () => {
       expect(sources.slice(2)).toEqual(['statistics', 'totals'])
     })
 
-    it('is printed without them when --timeout is over', async () => {
+    it('is printed without them when --timeout expires', async () => {
       mockQueueSources([old, fresh], [old, fresh])
       expect(await list('-t', '1')).toEqual(incomplete)
     })
@@ -328,7 +328,7 @@ describe('list_queues', () => {
       })
     }
 
-    it('queues whose leader is on the answering node with --local', async () => {
+    it('queues whose leader is on the serving node with --local', async () => {
       mockOverview()
       get('name,node,leader').reply(200, [
         {name: 'a', node: 'rabbit@one'},
@@ -338,7 +338,7 @@ describe('list_queues', () => {
       expect(await run('-s', ...words, 'name', '--local')).toEqual({exitCode: 0, stdout: 'a\nc\n', stderr: ''})
     })
 
-    it('queues whose leader is on the node of -n with --local', async () => {
+    it('queues whose leader is on the node given by -n with --local', async () => {
       const nodes = 'name,node,leader'
       overviewOfTwo()
       nodeTwo(nodes, [
@@ -358,7 +358,7 @@ describe('list_queues', () => {
     '--formatter json_stream': '',
     '--formatter erlang': `${banner}[]\n`,
   })) {
-    it(`prints nothing for no rows with ${options || 'no option'}, as the original does`, async () => {
+    it(`prints nothing for no rows with ${options || 'no option'}, as rabbitmqctl does`, async () => {
       getTotals().reply(200, [])
       mockWhoami(['administrator'])
       const outcome = await run(...words, ...options.split(' ').filter(Boolean))
@@ -416,7 +416,7 @@ describe('list_queues', () => {
     }
   })
 
-  it('prints its banner and no rows if an answer breaks off', async () => {
+  it('prints its banner and no rows if a response is truncated', async () => {
     getTotals().reply(200, '[{"name":"a","messages":1},{"na', {'content-type': 'application/json'})
     expect(await run(...words)).toEqual({
       exitCode: 69,

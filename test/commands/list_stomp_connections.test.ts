@@ -45,7 +45,7 @@ describe('list_stomp_connections', () => {
     expect(Object.keys(JSON.parse(stdout)[0]).length).toBe(24)
   })
 
-  it('prints nothing for no rows, as the original does', async () => {
+  it('prints nothing for no rows, as rabbitmqctl does', async () => {
     mockConnections('name').reply(200, [])
     mockWhoami(['administrator'])
     expect(await run('diagnostics', 'list_stomp_connections', 'conn_name')).toEqual({

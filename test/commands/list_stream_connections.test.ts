@@ -35,7 +35,7 @@ describe('list_stream_connections', () => {
     })
   }
 
-  it('prints a box by default', async () => {
+  it('prints a bordered table by default', async () => {
     get('name').reply(200, [connection])
     const {stdout} = await run('list_stream_connections', 'conn_name')
     expect(stdout.split('\n').slice(0, 3)).toEqual([
@@ -74,7 +74,7 @@ describe('list_stream_connections', () => {
     ['4.0.5', 24],
     ['4.3.6', 25],
   ] as const) {
-    it(`prints the ${count} columns of ${release} with -V, also if others are asked for`, async () => {
+    it(`prints the ${count} columns of ${release} with -V, even if others are requested`, async () => {
       mockOverview(release)
       management().get('/api/stream/connections').query(true).reply(200, [connection])
       management().get('/api/stream/consumers').query(true).reply(200, [])
@@ -91,7 +91,7 @@ describe('list_stream_connections', () => {
     expect(stderr).toMatch(/ list_stream_connections \[<column> \.\.\.\]\n+$/)
   })
 
-  it('prints the name in one word as pid', async () => {
+  it('prints the name without spaces as pid', async () => {
     get('name,node').reply(200, [connection])
     expect(await run('list_stream_connections', '-s', 'pid', 'conn_name', '--formatter', 'table')).toEqual({
       exitCode: 0,
@@ -118,7 +118,7 @@ describe('list_stream_connections', () => {
     })
   }
 
-  it('says which plugin is disabled', async () => {
+  it('reports which plugin is disabled', async () => {
     get('name').reply(404, notFound)
     expect(await run('diagnostics', 'list_stream_connections', 'conn_name')).toEqual({
       exitCode: 69,

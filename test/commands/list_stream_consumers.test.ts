@@ -48,7 +48,7 @@ describe('list_stream_consumers', () => {
     })
   }
 
-  it('asks only for the columns that it prints', async () => {
+  it('requests only the columns that it prints', async () => {
     get('queue.name,connection_details.node').reply(200, [consumer])
     expect(await run(...words, 'stream', 'node')).toMatchObject({
       stdout: '[\n{"stream":"s ä","node":"rabbit@one"}\n]\n',
@@ -71,7 +71,7 @@ describe('list_stream_consumers', () => {
     [404, 69],
     [401, 77],
   ] as const) {
-    it(`exits with ${exitCode} when the broker answers ${status}`, async () => {
+    it(`exits with ${exitCode} when the broker returns ${status}`, async () => {
       get('queue.name').reply(status, notFound)
       expect(await run(...words, 'stream')).toMatchObject({exitCode, stdout: ''})
     })

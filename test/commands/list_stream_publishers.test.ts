@@ -28,7 +28,7 @@ describe('list_stream_publishers', () => {
     })
   }
 
-  it('asks only for the columns that it prints', async () => {
+  it('requests only the columns that it prints', async () => {
     management()
       .get('/api/stream/publishers')
       .query({columns: 'connection_details.name,publisher_id,reference,connection_details.node,queue.vhost'})
@@ -70,7 +70,7 @@ describe('list_stream_publishers', () => {
     [404, 69],
     [401, 77],
   ] as const) {
-    it(`exits with ${exitCode} when the broker answers ${status}`, async () => {
+    it(`exits with ${exitCode} when the broker returns ${status}`, async () => {
       get().reply(status, notFound)
       expect(await run(...words, 'stream')).toMatchObject({exitCode})
     })

@@ -51,7 +51,7 @@ describe('list_user_limits', () => {
           names.map((name) => ({name})),
         )
 
-    it('are found in the list of all', async () => {
+    it('are found in the full list', async () => {
       users('..')
       all().reply(200, [both, {user: '..', value: {'max-channels': 1}}])
       expect(await run('-q', 'list_user_limits', '--user', '..')).toMatchObject({stdout: '{"max-channels":1}\n'})

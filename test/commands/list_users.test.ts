@@ -35,7 +35,7 @@ describe('list_users', () => {
     expect(await run('-s', 'list_users')).toMatchObject({stdout: 'alice\t[monitoring, policymaker]\nbob\t[]\n'})
   })
 
-  it('says that an empty list may be filtered for a user with few permissions', async () => {
+  it('reports that an empty list may be filtered for a user with limited permissions', async () => {
     get().reply(200, [])
     mockWhoami(['management'])
     const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"

@@ -68,7 +68,7 @@ describe('list_vhost_limits --global', () => {
     csv: '"vhost","limits"\n"/","{}"\n"orders","{""max-connections"":10,""max-queues"":5}"\n',
   })
 
-  it('says that an empty list may be filtered for a user with few permissions', async () => {
+  it('reports that an empty list may be filtered for a user with limited permissions', async () => {
     all().reply(200, [])
     mockWhoami(['management'])
     const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"

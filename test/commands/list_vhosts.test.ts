@@ -37,7 +37,7 @@ describe('list_vhosts', () => {
     ['protected_from_deletion', 'false', 'false'],
     ['cluster_state', '[{rabbit@one, running}]', '{"rabbit@one":"running"}'],
   ] as const) {
-    it(`prints the column ${column}, and asks only for it and the name`, async () => {
+    it(`prints the column ${column}, and requests only it and the name`, async () => {
       const asked = column === 'name' ? 'name' : `name,${column}`
       get(asked).reply(200, [vhost])
       expect(await run('-q', 'list_vhosts', column)).toMatchObject({exitCode: 0, stdout: `${column}\n${cell}\n`})
@@ -47,13 +47,13 @@ describe('list_vhosts', () => {
     })
   }
 
-  it('leaves out unset columns, also in the header', async () => {
+  it('omits unset columns, also in the header', async () => {
     get('name,description,default_queue_type,tracing').reply(200, [{name: 'orders', tracing: true}])
     const {stdout} = await run('-q', 'list_vhosts', 'description', 'name', 'default_queue_type', 'tracing')
     expect(stdout).toBe('name\ttracing\norders\ttrue\n')
   })
 
-  it('prints the default queue type of 3.10 as the original does', async () => {
+  it('prints the default queue type of 3.10 as rabbitmqctl does', async () => {
     get('name,default_queue_type').reply(200, [{name: 'orders', default_queue_type: 'undefined'}])
     expect(await run('-s', 'list_vhosts', 'default_queue_type')).toMatchObject({stdout: 'undefined\n'})
   })

@@ -49,7 +49,7 @@ describe('move_messages', () => {
   it('moves the messages of a quorum queue whose leader is on another node', async () => {
     broker.addQueue('a', createMessages(3), {'x-queue-type': 'quorum'})
     broker.on(/^GET \/nodes/, () => [200, ['one', 'two'].map((host) => ({name: `rabbit@${host}`, running: true}))])
-    // Only the listing asks the leader.
+    // Only the listing queries the leader.
     const followerView = {name: 'a', vhost: '/', type: 'quorum', state: 'running', arguments: {}}
     broker.on(/^GET \/queues\/a$/, () => [200, {...followerView, messages: 0, messages_ready: 0}])
     expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
@@ -73,7 +73,7 @@ describe('move_messages', () => {
       expect(new Set(contents().b).size).toBe(2500)
     })
 
-    it('deletes its shovel at the timeout, and says how far it came', async () => {
+    it('deletes its shovel at the timeout, and reports its progress', async () => {
       broker.on(/^POST \/definitions/, ({parameters}) => {
         broker.queues.get('a')?.messages.splice(0, 700)
         for (const {name} of parameters as {name: string}[]) broker.shovels.set(name, {})
@@ -132,7 +132,7 @@ describe('move_messages', () => {
     it.each([
       ['never starts', 0],
       ['stalls', 30],
-    ])('does not take new messages for the progress of one that %s', async (_, unacknowledged) => {
+    ])('does not mistake new messages for the progress of one that %s', async (_, unacknowledged) => {
       broker.on(/^POST \/definitions/, ({parameters}) => {
         if (broker.startedShovels.length === 0) return undefined
         for (const {name} of parameters as {name: string}[]) broker.shovels.set(name, {})
@@ -267,7 +267,7 @@ describe('move_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  it('exits with 69 and says what to do if a shovel supervisor is down', async () => {
+  it('exits with 69 and explains what to do if a shovel supervisor is down', async () => {
     const reason = '{noproc,{gen_server,call,[<15110.638.0>,which_children,infinity]}}'
     broker.on(/^POST \/definitions/, () => [400, {error: 'bad_request', reason}])
     expect(await run('move_messages', 'a', 'b')).toMatchObject({

@@ -42,7 +42,7 @@ describe('node_health_check', () => {
     })
   })
 
-  it('asks the node of -n', async () => {
+  it('queries the node given by -n', async () => {
     mockOverview('3.10.8')
     mockNodes({'rabbit@two': true})
     get('two').reply(200, {status: 'ok'})

@@ -28,14 +28,14 @@ describe('ping', () => {
     '--formatter erlang': `${banner()}\n<<"Ping succeeded">>\n`,
     '--dry-run': `${banner()}\n`,
   })) {
-    it(`asks once which node answers, with ${options || 'no option'}`, async () => {
+    it(`requests the serving node once, with ${options || 'no option'}`, async () => {
       mockOverview()
       const outcome = await run('diagnostics', 'ping', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
-  it('succeeds if the node of -n is the one that answers', async () => {
+  it('succeeds if the node given by -n is the serving node', async () => {
     mockOverview()
     expect(await run(...at('rabbit@one'), '-q')).toEqual({exitCode: 0, stdout: 'Ping succeeded\n', stderr: ''})
   })
@@ -72,7 +72,7 @@ describe('ping', () => {
   }
 
   for (const status of [500, 503]) {
-    it(`fails when the broker answers ${status}, and prints the reason`, async () => {
+    it(`fails when the broker returns ${status}, and prints the reason`, async () => {
       get().reply(status, {error: 'internal', reason: 'no luck'})
       const {exitCode, stderr} = await run(...at('rabbit@one'))
       expect(exitCode).toBe(69)
@@ -82,7 +82,7 @@ describe('ping', () => {
     })
   }
 
-  it('fails if nothing answers, and prints the URL if no node is named', async () => {
+  it('fails if nothing responds, and prints the URL if no node is named', async () => {
     get().replyWithError(Object.assign(new Error('connect ECONNREFUSED'), {code: 'ECONNREFUSED'}))
     const {exitCode, stdout, stderr} = await run('ping')
     expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
@@ -91,7 +91,7 @@ describe('ping', () => {
     )
   })
 
-  it('exits with 69 if the timeout is 0, as the original does', async () => {
+  it('exits with 69 if the timeout is 0, as rabbitmqctl does', async () => {
     const {exitCode, stderr} = await run(...at('rabbit@one'), '-t', '0')
     expect(exitCode).toBe(69)
     expect(stderr).toContain(failed('rabbit@one', 0))

@@ -8,13 +8,13 @@ describe('publish_message', () => {
     expect(await run('publish_message')).toMatchObject({exitCode: 64, stdout: ''})
   })
 
-  it('does not warn of --file, which means nothing to other commands', async () => {
+  it('does not warn about --file, which other commands ignore', async () => {
     const file = writeDefinitionsFile('hello')
     const {exitCode, stderr} = await run('publish_message', '--dry-run', '--routing-key', 'invoices', '--file', file)
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: 'Dry run: nothing was changed.\n'})
   })
 
-  it('says which permissions an administrator lacks', async () => {
+  it('reports which permissions an administrator lacks', async () => {
     management().post('/api/exchanges/orders/amq.default/publish').reply(401, {reason: 'Access refused.'})
     management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
     mockWhoami(['administrator'])

@@ -89,7 +89,7 @@ describe('purge_queue', () => {
     expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr: 'Error:\nnot_supported\n'})
   })
 
-  it('says why it cannot reach a queue that is exclusive to another connection', async () => {
+  it('explains why it cannot reach a queue that is exclusive to another connection', async () => {
     const reason = "cannot obtain exclusive access to locked queue 'q' in vhost 'orders'."
     purge().reply(400, {error: 'bad_request', reason})
     const {exitCode, stderr} = await run(...words)
@@ -97,7 +97,7 @@ describe('purge_queue', () => {
     expect(stderr).toContain(reason)
   })
 
-  it('refuses a name with a line feed, for which the broker would use another queue', async () => {
+  it('refuses a name with a newline, for which the broker would use another queue', async () => {
     const {exitCode, stderr} = await run('purge_queue', '-p', 'orders', 'a\nb')
     expect(exitCode).toBe(65)
     expect(stderr).toContain(

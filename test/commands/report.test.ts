@@ -18,7 +18,7 @@ const empty: Record<string, object> = {
   '/vhosts': [{name: 'b'}, {name: '/'}],
 }
 
-/** Answers the requests of all parts. Paths in `failing` get that status instead. */
+/** Mocks the requests of all sections. Paths in `failing` get that status instead. */
 function arrange(failing: Record<string, number> = {}, version = '4.3.6') {
   const bodies: Record<string, object> = {...empty, '/overview': {...empty['/overview'], rabbitmq_version: version}}
   const asked: string[] = []
@@ -40,7 +40,7 @@ function arrange(failing: Record<string, number> = {}, version = '4.3.6') {
 }
 
 const json = {'content-type': 'application/json'}
-/** The banners of the parts, which some releases of the original do not all have. */
+/** The banners of the sections. Some versions of rabbitmqctl lack some of them. */
 const ofNode = [
   'Status of node rabbit@one ...\nRuntime\n',
   'Cluster status of node rabbit@one ...\nBasics\n',
@@ -57,7 +57,7 @@ const ofVhost = (vhost: string) => [
 ]
 
 describe('report', () => {
-  it('prints its parts one after the other, with a line between, and repeats some for each vhost', async () => {
+  it('prints its sections in order, separated by a blank line, and repeats some for each vhost', async () => {
     arrange()
     const {exitCode, stdout, stderr} = await run('report')
     expect(exitCode).toBe(0)
@@ -70,7 +70,7 @@ describe('report', () => {
     expect(stderr).toContain("Warning: the report omits command_line_arguments: it requires the node's CLI tools.\n")
   })
 
-  it('asks for all columns of the lists, in each vhost', async () => {
+  it('requests all columns of the lists, in each vhost', async () => {
     const asked = arrange()
     await run('diagnostics', 'report')
     expect(asked).toEqual(expect.arrayContaining(['/connections', '/channels', '/queues/%2F', '/queues/b']))
@@ -83,7 +83,7 @@ describe('report', () => {
     expect(stdout).not.toMatch(/Listing|of node/)
   })
 
-  it('continues if a part fails, names it, and exits with 3', async () => {
+  it('continues if a section fails, names it, and exits with 3', async () => {
     arrange({'/channels': 500, '/queues/b': 404})
     const {exitCode, stdout, stderr} = await run('report')
     expect(exitCode).toBe(3)
@@ -93,14 +93,14 @@ describe('report', () => {
     expect(stdout).toContain('Listing policies for vhost "b" ...\n')
   })
 
-  it('applies wait_for_statistics once for all parts', async () => {
+  it('applies wait_for_statistics once for all sections', async () => {
     const sleeps = useFakeClock()
     arrange()
     await runAs('rmqctl', {RMQCTL_WAIT_FOR_STATISTICS: '1'}, 'report')
     expect(sleeps.filter((ms) => ms > 1000)).toEqual([10_500])
   })
 
-  it('does not count a part that the release lacks as a failure', async () => {
+  it('does not count a section that the version lacks as a failure', async () => {
     arrange({'/config/effective': 404}, '3.10.8')
     const {exitCode, stderr} = await run('report')
     expect(exitCode).toBe(0)

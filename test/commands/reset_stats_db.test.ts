@@ -20,7 +20,7 @@ describe('reset_stats_db', () => {
     '-q words that it has no use for': '',
     '--formatter json': '',
   })) {
-    it(`resets the statistics of the node that answers, with ${options || 'no option'}`, async () => {
+    it(`resets the statistics of the serving node, with ${options || 'no option'}`, async () => {
       mockOverview()
       one().reply(204)
       const outcome = await run('reset_stats_db', ...options.split(' ').filter(Boolean))
@@ -28,7 +28,7 @@ describe('reset_stats_db', () => {
     })
   }
 
-  it('resets the statistics of another node that runs', async () => {
+  it('resets the statistics of another running node', async () => {
     mockOverview()
     management()
       .get('/api/nodes')
@@ -39,7 +39,7 @@ describe('reset_stats_db', () => {
     expect(outcome).toMatchObject({exitCode: 0, stdout: 'Resetting statistics database on node rabbit@two\n'})
   })
 
-  it('fails for a node that does not run', async () => {
+  it('fails for a node that is not running', async () => {
     mockOverview()
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, [])
     expect(await run('reset_stats_db', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 69, stdout: ''})

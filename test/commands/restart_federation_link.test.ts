@@ -43,7 +43,7 @@ describe('restart_federation_link restarts a link', () => {
     expect(await run(...words)).toEqual(unknown)
   })
 
-  it('fails if the link is gone meanwhile', async () => {
+  it('fails if the link is deleted concurrently', async () => {
     mockOverview()
     list().reply(200, [link])
     restart().reply(404, notFound)

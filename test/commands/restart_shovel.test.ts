@@ -44,7 +44,7 @@ describe('restart_shovel', () => {
     })
   })
 
-  it('does not call a shovel unknown if its state is hidden', async () => {
+  it('does not report a shovel as unknown if its state is hidden', async () => {
     mockOverview()
     restart().reply(404, notFound)
     parameter().reply(200, {})
@@ -57,7 +57,7 @@ describe('restart_shovel', () => {
     })
   })
 
-  it('fails for a node that does not run', async () => {
+  it('fails for a node that is not running', async () => {
     mockOverview()
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, [])
     const outcome = await run('restart_shovel', 's', '--url', origin, '-n', 'rabbit@two')

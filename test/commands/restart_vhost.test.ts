@@ -36,7 +36,7 @@ describe('restart_vhost', () => {
     })
   }
 
-  it('starts the vhost on the node of -n', async () => {
+  it('starts the vhost on the node given by -n', async () => {
     mockOverview()
     management()
       .get('/api/nodes')
@@ -52,7 +52,7 @@ describe('restart_vhost', () => {
     })
   })
 
-  it('fails if that node does not run', async () => {
+  it('fails if that node is not running', async () => {
     mockOverview()
     management()
       .get('/api/nodes')
@@ -103,7 +103,7 @@ describe('restart_vhost', () => {
   })
 
   for (const status of [401, 403]) {
-    it(`exits with 77 when the broker answers ${status}`, async () => {
+    it(`exits with 77 when the broker returns ${status}`, async () => {
       mockOverview()
       states({'rabbit@one': 'stopped'})
       start().reply(status, {error: 'not_authorised', reason: 'Access refused'})

@@ -73,7 +73,7 @@ describe('rolling_restart', () => {
       expect(cluster.events).toEqual([])
     })
 
-    it('passes no node name that a program could take for a flag', async () => {
+    it('passes no node name that a program could mistake for a flag', async () => {
       cluster = new FakeCluster()
       cluster.node('mq3').name = 'rabbit@-oProxyCommand=x'
       expect(await restartAll()).toMatchObject({exitCode: 78, stderr: expect.stringContaining('has a host that')})
@@ -328,7 +328,7 @@ Notes:
       expect(cluster.node('mq2').startedAt).toBeGreaterThan(caughtUpAt)
     })
 
-    it('synchronises mirrors, whatever the queue itself and the statistics say', async () => {
+    it('synchronises mirrors, whatever the queue itself and the statistics report', async () => {
       cluster.addQueue('orders', 'classic', {
         ...allMirrors,
         get declared() {
@@ -476,7 +476,7 @@ Notes:
       expect(cluster.events).toEqual(allRestarts.slice(1))
     })
 
-    it('does not excuse another node that is down', async () => {
+    it('does not ignore another node that is down', async () => {
       afterRestartOf('mq2', cluster.stop)
       await restartAll('--timeout', '20')
       cluster.stop(cluster.node('mq3'))
@@ -562,7 +562,7 @@ Notes:
       expect([...cluster.globalParameters.keys()]).toEqual([rival])
     })
 
-    it('that a policymaker has made up does not stop this one', async () => {
+    it('that a policymaker has forged does not stop this one', async () => {
       cluster.users.clear()
       cluster.globalParameters.set('rmqctl-restarting-x', {a: 1})
       afterRestartOf('mq1', () => cluster.globalParameters.set(rival, rivalJournal()))
@@ -628,7 +628,7 @@ Notes:
     it.each([
       [['--upgrade-to', '4.3.7'], 'runs RabbitMQ 4.3.6 instead of 4.3.7'],
       [[], 'runs RabbitMQ 4.3.6 instead of 4.2.5: an upgrade needs --upgrade-to'],
-    ])('stops at a node with another version than %j expects, also when it is run again', async (args, message) => {
+    ])('stops at a node with a version other than %j expects, also when it is run again', async (args, message) => {
       for (const _attempt of [1, 2])
         expect(await restartAll(...args)).toMatchObject({exitCode: 3, stderr: expect.stringContaining(message)})
       expect(cluster.events).toEqual(['restart mq1', 'restart mq1'])
@@ -661,7 +661,7 @@ Notes:
       })
     })
 
-    it('is refused until a restart of its own has upgraded Erlang', async () => {
+    it('is refused until a separate restart has upgraded Erlang', async () => {
       cluster.erlangVersion = '26.2.5'
       expect(await restartAll('--upgrade-to', '4.3')).toMatchObject({
         exitCode: 2,

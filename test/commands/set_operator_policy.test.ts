@@ -43,14 +43,14 @@ describe('set_operator_policy', () => {
     })
   })
 
-  it('prints the error of the broker', async () => {
+  it("prints the broker's error", async () => {
     const reason = 'Validation failed\n\n[{&lt;&lt;"bogus"&gt;&gt;,1}] are not recognised policy settings\n'
     put().reply(400, {error: 'bad_request', reason})
     const stderr = 'Error:\nValidation failed\n\n[{<<"bogus">>,1}] are not recognised policy settings\n\n'
     expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
-  it('says that the administrator has turned off such changes', async () => {
+  it('reports that the administrator has disabled such changes', async () => {
     put().reply(405, {error: 'method_not_allowed', reason: 'Broker settings disallow editing of operator policies.'})
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
@@ -58,7 +58,7 @@ describe('set_operator_policy', () => {
   })
 
   for (const status of [404, 500]) {
-    it(`fails for an unknown vhost, for which some releases answer ${status}`, async () => {
+    it(`fails for an unknown vhost, for which some versions return ${status}`, async () => {
       put().reply(status, {error: 'not_found', reason: 'vhost_not_found'})
       list().reply(404, notFound)
       mockWhoami(['administrator'])

@@ -25,7 +25,7 @@ describe('set_parameter', () => {
     expect(await run('-q', 'set_parameter', '-p', name, name, name, '1')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  it('says where a value is no JSON, without the secrets in it', async () => {
+  it('reports the position of a JSON syntax error without printing secrets', async () => {
     const {exitCode, stderr} = await run('-q', 'set_parameter', 'shovel', 'n', '{"src-uri":"amqp://u:s3cret@h}')
     expect(exitCode).toBe(69)
     expect(stderr).toContain(`End of string '"' expected but reached end of input at character 31.`)
@@ -38,7 +38,7 @@ describe('set_parameter', () => {
     })
   }
 
-  it('prints the error of the broker', async () => {
+  it("prints the broker's error", async () => {
     const reason = 'Validation failed\n\nUnrecognised terms [{&lt;&lt;"x"&gt;&gt;,1}] in eu\n'
     put().reply(400, {error: 'bad_request', reason})
     const stderr = 'Error:\nValidation failed\n\nUnrecognised terms [{<<"x">>,1}] in eu\n\n'

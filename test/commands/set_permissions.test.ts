@@ -69,7 +69,7 @@ describe('set_permissions', () => {
       expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
     })
 
-    it('prints the answer of the broker if both exist', async () => {
+    it('prints the response of the broker if both exist', async () => {
       put('orders', 'alice').reply(400, {error: 'bad_request', reason: 'no such luck'})
       management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
       management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})

@@ -66,7 +66,7 @@ describe('set_permissions_globally', () => {
     expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
-  it('says which vhosts are done if one fails, and exits with 3', async () => {
+  it('reports which vhosts are done if one fails, and exits with 3', async () => {
     vhosts('d', 'a', 'c', 'b')
     put('a').reply(204)
     put('b').reply(204)

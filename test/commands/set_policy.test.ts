@@ -108,7 +108,7 @@ describe('set_policy', () => {
       'Validation failed\n\npattern should be regular expression but is invalid: {"missing )",\n                          1}\n',
     ],
   ] as const) {
-    it(`prints the error of the broker: ${shown.slice(19, 50)}`, async () => {
+    it(`prints the broker's error: ${shown.slice(19, 50)}`, async () => {
       for (const options of [[], ['--formatter', 'json']]) {
         put().reply(400, {error: 'bad_request', reason})
         const {exitCode, stderr} = await run(...words, ...options)

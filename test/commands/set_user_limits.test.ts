@@ -50,7 +50,7 @@ describe('set_user_limits', () => {
     })
   }
 
-  it('says which limits are set if one fails, and exits with 3', async () => {
+  it('reports which limits are set if one fails, and exits with 3', async () => {
     put('max-connections', 1).reply(204)
     put('max-channels', 2).reply(500, bad('No'))
     expect(await set('{"max-connections":1,"max-channels":2}')).toEqual({

@@ -28,7 +28,7 @@ describe('set_user_tags', () => {
     ['3.8, where it has none', '', 'a,b'],
     ['3.9', ['administrator'], ['a', 'b']],
   ] as const) {
-    it(`sends back the hash of the password, and the tags in the form of ${release}`, async () => {
+    it(`sends back the hash of the password, and the tags in the format of ${release}`, async () => {
       user(specialChars.segment).reply(200, {name: specialChars.name, ...hash, tags: former})
       management()
         .put(`/api/users/${specialChars.segment}`, {...hash, tags: sent})

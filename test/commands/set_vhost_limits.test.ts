@@ -42,7 +42,7 @@ describe('set_vhost_limits', () => {
 
   testInvalidJson(['-q', 'set_vhost_limits'])
 
-  it('prints the error of the broker', async () => {
+  it("prints the broker's error", async () => {
     const reason = 'Validation failed\n\nUnrecognised terms [{&lt;&lt;"bogus"&gt;&gt;,10}] in limits\n'
     put().reply(400, {error: 'bad_request', reason})
     const stderr = 'Error:\nValidation failed\n\nUnrecognised terms [{<<"bogus">>,10}] in limits\n\n'

@@ -28,7 +28,7 @@ describe('set_vhost_tags', () => {
     [{metadata: {}, description: 'undefined', tags: ['x']}, {description: ''}],
     [{description: 'kept', tags: 'x,y'}, {description: 'kept'}],
   ] as const) {
-    it(`sends back the old settings: ${JSON.stringify(was)}`, async () => {
+    it(`preserves the existing settings: ${JSON.stringify(was)}`, async () => {
       getVhost().reply(200, was)
       put({...body, tags: ['a', 'b,c']}).reply(204)
       expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
@@ -48,7 +48,7 @@ describe('set_vhost_tags', () => {
     expect(await run('set_vhost_tags', specialChars.name)).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  it('refuses a tag that 3.10.8 would garble', async () => {
+  it('refuses a tag that 3.10.8 would corrupt', async () => {
     mockOverview('3.10.8')
     const stderr = "Error: the management API of this version would corrupt the tag 'ä': use another tag.\n"
     expect(await run('-q', 'set_vhost_tags', 'orders', 'ä')).toEqual({exitCode: 65, stdout: '', stderr})
@@ -89,7 +89,7 @@ describe('set_vhost_tags', () => {
     expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
-  it('says that the vhost was deleted meanwhile', async () => {
+  it('reports that the vhost was deleted meanwhile', async () => {
     getVhost().reply(200, {metadata})
     put({description: 'kept', tags: ['a', 'b,c'], default_queue_type: 'quorum'}).reply(201)
     const stderr =

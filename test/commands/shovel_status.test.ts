@@ -130,7 +130,7 @@ describe('shovel_status', () => {
   }
 
   for (const [options, stdout] of Object.entries({'': banner, '-s': '', '--formatter json': '[\n]\n'})) {
-    it(`prints nothing for no rows with ${options || 'no option'}, as the original does`, async () => {
+    it(`prints nothing for no rows with ${options || 'no option'}, as rabbitmqctl does`, async () => {
       arrange([])
       expect(await run('shovel_status', ...options.split(' ').filter(Boolean))).toEqual({
         exitCode: 0,
@@ -140,7 +140,7 @@ describe('shovel_status', () => {
     })
   }
 
-  it('says which shovels are hidden, also to an administrator', async () => {
+  it('reports which shovels are hidden, also to an administrator', async () => {
     mockOverview()
     get().reply(200, [starting])
     allowVhosts(['/'], ['/', 'a', 'b "ä"'])
@@ -151,7 +151,7 @@ describe('shovel_status', () => {
     })
   })
 
-  it('says that a user with the monitoring tag sees only some shovels', async () => {
+  it('reports that a user with the monitoring tag sees only some shovels', async () => {
     mockOverview()
     get().reply(200, [starting])
     mockWhoami(['monitoring'])
@@ -159,7 +159,7 @@ describe('shovel_status', () => {
     expect(stderr).toBe("Note: the list includes only shovels of virtual hosts that user 'guest' has permissions on.\n")
   })
 
-  it('says which plugin is disabled', async () => {
+  it('reports which plugin is disabled', async () => {
     mockOverview()
     get().reply(404, notFound)
     expect(await run('shovel_status')).toEqual({

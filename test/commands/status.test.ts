@@ -203,7 +203,7 @@ describe('status', () => {
     })
   }
 
-  it('leaves out lines without a value on a terminal, and names them in one line', async () => {
+  it('omits lines without a value on a terminal, and names them in one line', async () => {
     mockOverview('3.10.8')
     arrange(supported())
     const {isTTY} = process.stdout
@@ -265,7 +265,7 @@ describe('status', () => {
     ['4.0.5', () => mockOverview('4.0.5'), all],
     ['a broker that refuses', () => management().get('/api/overview').query(true).reply(401, notFound), all],
   ] as const) {
-    it(`refuses an unknown unit, in the words for ${what}`, async () => {
+    it(`refuses an unknown unit, with the error message for ${what}`, async () => {
       arrangeRelease()
       const {exitCode, stdout, stderr} = await run('status', '--unit', 'bogus')
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
@@ -287,7 +287,7 @@ describe('status', () => {
     expect(stdout).toContain('?: false\nProduct name: Hare\nProduct version: 1.2\nRabbitMQ version: 3.10.8\n')
   })
 
-  describe('of later releases', () => {
+  describe('of later versions', () => {
     it('prints tags and the environment, and counts all client connections', async () => {
       mockOverview('4.0.5')
       arrange(cluster('4.0.5', {node_tags: {zone: 'a'}}), node({being_drained: true, sockets_total: 0}), environment)
@@ -318,7 +318,7 @@ describe('status', () => {
     })
   })
 
-  it('prints only what the API knows about the node of -n', async () => {
+  it('prints only what the API knows about the node given by -n', async () => {
     mockOverview('3.10.8')
     management()
       .get('/api/nodes')
@@ -354,7 +354,7 @@ describe('status', () => {
     expect(await run('status', '-q')).toMatchObject({exitCode: 0, stdout: old})
   })
 
-  it('says that a node reports no statistics', async () => {
+  it('reports that a node has no statistics', async () => {
     useFakeClock()
     mockOverview('4.3.6')
     const silentNode = {name: one, running: true}

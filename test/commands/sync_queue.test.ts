@@ -39,7 +39,7 @@ describe('sync_queue', () => {
     expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
-  it('ignores an old state from before the synchronisation', async () => {
+  it('ignores a stale state from before the synchronisation', async () => {
     get().reply(200, queue('running', []))
     post().reply(204)
     get().reply(200, queue('syncing', []))
@@ -104,7 +104,7 @@ describe('sync_queue', () => {
     [200, {type: 'classic', state: 'running'}],
     [200, {type: 'quorum', state: 'running'}],
   ] as const) {
-    it(`says that the release has no mirrors, for ${JSON.stringify(body)}`, async () => {
+    it(`reports that the version has no mirrors, for ${JSON.stringify(body)}`, async () => {
       get().reply(status, body)
       mockOverview('4.0.5')
       const stderr =

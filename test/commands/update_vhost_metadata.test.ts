@@ -31,7 +31,7 @@ describe('update_vhost_metadata', () => {
     [['--tags', ''], {tags: []}],
     [['--description=d', '--tags=t'], {description: 'd', tags: ['t']}],
   ] as const) {
-    it(`changes the given settings and sends the rest back: ${options.join(' ')}`, async () => {
+    it(`changes the given settings and preserves the rest: ${options.join(' ')}`, async () => {
       answerVhost()
       put({...kept, ...change}).reply(204)
       expect(await run('update_vhost_metadata', 'orders', ...options)).toEqual(done)
@@ -80,7 +80,7 @@ describe('update_vhost_metadata', () => {
       expect(await run(...words, option)).toEqual(done)
     })
 
-    it(`changes nothing if the release has no protection, with ${option}`, async () => {
+    it(`changes nothing if the version has no protection, with ${option}`, async () => {
       mockOverview('4.0.5')
       const stderr = 'Error: RabbitMQ 4.0.5 does not have deletion protection of virtual hosts, added in 4.0.6.\n'
       expect(await run(...words, option)).toEqual({exitCode: 69, stdout: banner, stderr})
@@ -91,7 +91,7 @@ describe('update_vhost_metadata', () => {
     ['--protected-from-deletion', 'post', 'protected'],
     ['--no-protected-from-deletion', 'delete', 'no longer protected'],
   ] as const) {
-    it(`says that the rest failed after ${option}, and exits with 3`, async () => {
+    it(`reports that the rest failed after ${option}, and exits with 3`, async () => {
       management()[method](protection).reply(204)
       answerVhost()
       put({...kept, description: 'new'}).reply(500, {error: 'error', reason: 'No'})
@@ -110,7 +110,7 @@ describe('update_vhost_metadata', () => {
     expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
   })
 
-  it('needs something to change', async () => {
+  it('requires at least one change', async () => {
     const {exitCode, stdout, stderr} = await run('update_vhost_metadata', 'orders')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
     expect(stderr).toMatch(/^Error: not enough arguments\.\n/)

@@ -14,7 +14,7 @@ const write = (name: string, text: string) => {
 }
 
 describe('validate', () => {
-  it('counts the objects of JSON, of YAML with several documents, and of a folder', async () => {
+  it('counts the objects of JSON, of YAML with several documents, and of a directory', async () => {
     mkdirSync(join(folder, 'all'))
     write('all/b.json', '{"queues": [{"name": "a", "vhost": "/"}]}')
     write('all/a.yaml', 'queues: [{name: b}]\n---\nqueues: [{name: c}]\n')
@@ -26,7 +26,7 @@ describe('validate', () => {
     })
   })
 
-  it.each(['validate', 'diff'])('does not let a wrong file pass in %s --dry-run', async (command) => {
+  it.each(['validate', 'diff'])('rejects an invalid file in %s --dry-run', async (command) => {
     expect(await run(command, '--dry-run', write('dry.yaml', 'queues: 7'))).toMatchObject({exitCode: 65})
   })
 
@@ -119,7 +119,7 @@ describe('validate', () => {
     ],
   ]
   for (const [text, error] of mistakes) {
-    it(`says ${JSON.stringify(error)}`, async () => {
+    it(`reports ${JSON.stringify(error)}`, async () => {
       const file = write('mistake.yaml', text)
       const stderr = `Error: ${file}${error.replace('FILE', file)}\n`
       expect(await run('validate', file)).toEqual({exitCode: 65, stdout: '', stderr})
@@ -146,7 +146,7 @@ describe('validate', () => {
     expect(await run('validate', base, '--override', production)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  it('refuses an object with --override that is whole in no file', async () => {
+  it('refuses an object with --override that is complete in no file', async () => {
     const base = write('base.yaml', 'policies: [{name: ttl, pattern: a, definition: {message-ttl: 5}}]')
     const production = write('production.yaml', 'policies: [{name: tll, definition: {message-ttl: 9}}]')
     expect(await run('validate', base, '--override', production)).toMatchObject({
@@ -155,7 +155,7 @@ describe('validate', () => {
     })
   })
 
-  it('names the place of a comma that is one too many, also in an export', async () => {
+  it('reports the position of an extra comma, including in an export', async () => {
     for (const version of ['', '"rabbit_version": "3.10.8",\n  ']) {
       const file = write('comma.json', `{\n  ${version}"queues": [{"name": "a"}, ]\n}`)
       const line = version === '' ? 2 : 3
@@ -163,7 +163,7 @@ describe('validate', () => {
     }
   })
 
-  it('names the place of an error in JSON too, without quoting the file', async () => {
+  it('reports the position of an error in JSON too, without quoting the file', async () => {
     const file = write('broken.json', '{\n  "users": [\n    {"name": "a", "password": s3cret}\n  ]\n}')
     expect(await run('validate', file)).toEqual({
       exitCode: 65,
@@ -184,7 +184,7 @@ describe('validate', () => {
     })
   })
 
-  it('accepts patterns that only the broker can read, hashes and numbers of any size', async () => {
+  it('accepts patterns that only the broker can parse, hashes and numbers of any size', async () => {
     const hash = (await run('hash_password', 'bunny')).stdout.trim().split(/\s/).at(-1)
     const file = write(
       'right.yaml',
@@ -200,7 +200,7 @@ policies:
     })
   })
 
-  it('accepts any argument in an export, since the broker has taken it', async () => {
+  it('accepts any argument in an export, since the broker has accepted it', async () => {
     const queue = {
       name: 'a',
       vhost: '/',
@@ -210,7 +210,7 @@ policies:
     expect(await run('validate', file)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  it('lists what objects name and the files lack, if they have such a list', async () => {
+  it('lists referenced objects that are missing, if the files define their category', async () => {
     const file = write(
       'missing.yaml',
       `exchanges: [{name: events}]
@@ -234,14 +234,14 @@ bindings:
     })
   })
 
-  it.skipIf(process.platform === 'win32')('exits with 65 for a folder that contains itself', async () => {
+  it.skipIf(process.platform === 'win32')('exits with 65 for a directory that contains itself', async () => {
     mkdirSync(join(folder, 'endless'))
     symlinkSync('.', join(folder, 'endless', 'again'))
     const {exitCode, stderr} = await run('validate', join(folder, 'endless'))
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringMatching(/endless: the directory .*\.\n$/)})
   })
 
-  it('notes words that are nearly those that RabbitMQ knows', async () => {
+  it('warns about likely misspellings of known names', async () => {
     const file = write(
       'typos.yaml',
       'queues: [{name: a, type: qourum}]\npolicies: [{name: p, pattern: a, definition: {max-lenght: 5}}]',

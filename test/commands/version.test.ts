@@ -18,7 +18,7 @@ describe('version', () => {
   }
 
   for (const tool of ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins']) {
-    it(`prints the release of the broker as ${tool}`, async () => {
+    it(`prints the version of the broker as ${tool}`, async () => {
       mockOverview()
       expect(await runAs(tool, {}, 'version')).toEqual({exitCode: 0, stdout: `${release}\n`, stderr: ''})
     })
@@ -44,7 +44,7 @@ describe('version', () => {
     expect(await run('version', '--dry-run')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
-  it('fails as an original tool does if no broker answers', async () => {
+  it('fails like the RabbitMQ CLI tools if no broker responds', async () => {
     management().get('/api/overview').query(true).reply(401, {error: 'not_authorized', reason: 'Login failed'})
     expect(await runAs('rabbitmqctl', {}, 'version')).toMatchObject({exitCode: 77, stdout: ''})
   })

@@ -38,7 +38,7 @@ async function listApiCommands() {
 const commands = await listApiCommands()
 type Command = (typeof commands)[number]
 
-/** The texts of an internal error, or of a response that nobody has explained. */
+/** The messages of an internal error, or of a response that nobody has explained. */
 const unexplained =
   /returned [45]\d\d|the response from .* is invalid|unexpected JSON|not a management API|reverse proxy|no_such_user|Cannot read|\bNaN\b|\[object |^ +at /m
 

@@ -35,14 +35,14 @@ export function testBrokerCommand(
   {argv, banner, firstRequest, advice, arrangeDryRun}: CommandSpec,
   dryRunStderr?: string,
 ) {
-  it(`prints its banner and ${arrangeDryRun ? 'changes' : 'asks for'} nothing in a dry run`, async () => {
+  it(`prints its banner and ${arrangeDryRun ? 'changes' : 'requests'} nothing in a dry run`, async () => {
     arrangeDryRun?.()
     const stderr = dryRunStderr ?? expect.toBeOneOf(['', dryRunMessage])
     expect(await run(...argv, '--dry-run')).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr})
   })
 
   for (const status of [401, 403]) {
-    it(`exits with 77 when the broker answers ${status}`, async () => {
+    it(`exits with 77 when the broker returns ${status}`, async () => {
       firstRequest().reply(status, {error: 'not_authorised', reason: 'Access refused'})
       if (advice) mockWhoami(['administrator'])
       const {exitCode, stderr} = await run(...argv)
@@ -248,7 +248,7 @@ export const stringifySorted = (value: unknown): string =>
 
 /** Tests that a command rejects `-n` with another node, because the API reports `subject` only for the serving node. */
 export function testOtherNode(argv: string[], subject: string, version?: string) {
-  it('refuses -n with another node than the one that answers', async () => {
+  it('refuses -n with a node other than the serving node', async () => {
     mockOverview(version)
     mockNodes({'rabbit@one': true, 'rabbit@two': true})
     const {exitCode, stderr} = await run(...argv, '-q', '--url', origin, '-n', 'rabbit@two')
@@ -261,7 +261,7 @@ export function testOtherNode(argv: string[], subject: string, version?: string)
 
 /** Tests a health check that older versions lack. `get` intercepts its request. */
 export function testMissingCheck(argv: string[], get: () => nock.Interceptor, feature: string, minVersion: string) {
-  it('says that the release lacks the check', async () => {
+  it('reports that the version lacks the check', async () => {
     mockOverview('3.8.9')
     get().reply(404, notFound)
     expect(await run(...argv, '-q')).toEqual({
@@ -320,7 +320,7 @@ export function testSelection({
     expect(JSON.parse(stdout).map((row: object) => Object.values(row)[0])).toEqual(['tmp 2', 'tmp ä/b'])
   })
 
-  it('changes what --match selects with --yes, and says what failed', async () => {
+  it('changes what --match selects with --yes, and reports what failed', async () => {
     list(names)
     remove('tmp%202').reply(204)
     remove('tmp%20%C3%A4%2Fb').reply(409, {error: 'conflict', reason: 'no majority'})
@@ -332,14 +332,14 @@ export function testSelection({
     expect({exitCode, stderr}).toEqual({exitCode: 3, stderr: message})
   })
 
-  it('says that nothing matches', async () => {
+  it('reports that nothing matches', async () => {
     list(names)
     expect(await run(...argv, '-q', '--match', '^none', '--yes')).toEqual({
       ...{exitCode: 0, stdout: `No ${pluralNoun} match.\n`, stderr: ''},
     })
   })
 
-  it('refuses patterns that a variable without a value leaves', async () => {
+  it('refuses the patterns that result from an unset variable', async () => {
     for (const pattern of ['', '^', '^.*'])
       expect(await run(...argv, '--match', pattern, '--yes')).toMatchObject({
         exitCode: 64,
@@ -348,7 +348,7 @@ export function testSelection({
   })
 
   if (isExtension) return
-  it('has no such options under the name of the original', async () => {
+  it('has no such options in compatibility mode', async () => {
     for (const flag of [['--match', 'tmp'], ['--where', 'name=tmp'], ['--yes']]) {
       const {exitCode, stderr} = await runAs('rabbitmqctl', {}, ...argv, 'x', ...flag)
       expect({exitCode, stderr}).toEqual({exitCode: 64, stderr: expect.stringContaining(`\n${flag[0]} : `)})

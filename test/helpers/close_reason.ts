@@ -11,7 +11,7 @@ import {run} from './run.js'
  */
 export function testCloseReason(argv: string[], arrange: (header: string) => void) {
   for (const explanation of ['tab\there 100% ~s', '']) {
-    it(`tells the clients ${JSON.stringify(explanation)}`, async () => {
+    it(`sends clients the reason ${JSON.stringify(explanation)}`, async () => {
       arrange(explanation)
       expect(await run('-q', ...argv, explanation)).toMatchObject({exitCode: 0, stderr: ''})
     })
@@ -24,7 +24,7 @@ export function testCloseReason(argv: string[], arrange: (header: string) => voi
     ['4.2.5', 'ключ 🐰', '???? ?'],
   ] as const
   for (const [version, explanation, sentReason] of lossyCases) {
-    it(`says that the clients are told ${JSON.stringify(sentReason.slice(0, 20))} instead${version ? ` on ${version}` : ''}`, async () => {
+    it(`reports that clients receive ${JSON.stringify(sentReason.slice(0, 20))} instead${version ? ` on ${version}` : ''}`, async () => {
       if (version) mockOverview(version)
       arrange(sentReason)
       const {exitCode, stderr} = await run('-q', ...argv, explanation)

@@ -22,7 +22,7 @@ export function testDeletionProtection(name: string, method: 'post' | 'delete', 
   })
 
   for (const version of ['3.10.8', '4.0.5']) {
-    it(`says that ${version} lacks it`, async () => {
+    it(`reports that ${version} lacks it`, async () => {
       mockOverview(version)
       const stderr = `Error: RabbitMQ ${version} does not have deletion protection of virtual hosts, added in 4.0.6.\n`
       expect(await run(...argv)).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr})

@@ -40,7 +40,7 @@ export function testEncryption(command: string, banner: string, isEncrypting: bo
     [['--cipher', 'blowfish_cbc', '--hash', 'md4'], 'cipher blowfish_cbc'],
     [['--hash', 'md4'], 'hash md4'],
   ] as const) {
-    it(`says that Node.js lacks the ${algorithm}`, async () => {
+    it(`reports that Node.js lacks the ${algorithm}`, async () => {
       expect(await run(command, '"s3cret"', 'hunter2', ...flags)).toEqual({
         exitCode: 69,
         stdout: `${banner}\n`,

@@ -22,7 +22,7 @@ const invalidDocuments = [
  */
 export function testInvalidJson(argv: string[]) {
   for (const [text, errorTerm] of invalidDocuments) {
-    it(`${argv.join(' ')} refuses ${JSON.stringify(text)} in the words of the release`, async () => {
+    it(`${argv.join(' ')} refuses ${JSON.stringify(text)} with the error message of that version`, async () => {
       for (const [version, message] of [
         ['3.10.8', 'JSON decoding error. Reason: badarg'],
         ['4.3.6', messagePrefix + errorTerm],
@@ -41,7 +41,7 @@ export function testInvalidJson(argv: string[]) {
     ['{"a":1,"a":2', "Quoted object key or end of object '}' expected but reached end of input at character 13"],
     ['['.repeat(20_000), 'it is nested too deeply'],
   ] as const) {
-    it(`${argv.join(' ')} says where ${text.slice(0, 20)} is wrong, without asking the broker`, async () => {
+    it(`${argv.join(' ')} reports where ${text.slice(0, 20)} is invalid, without a request`, async () => {
       const {exitCode, stdout, stderr} = await run(...argv, text)
       expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
       expect(stderr).toMatch(/^Error: .*\n.*pass "@FILE" instead\.\n$/)

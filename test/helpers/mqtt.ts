@@ -88,7 +88,7 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
     })
   }
 
-  it('prints nothing for no rows, as the original does', async () => {
+  it('prints nothing for no rows, as rabbitmqctl does', async () => {
     mockConnections('name').reply(200, otherConnections)
     mockWhoami(['administrator'])
     expect(await run('diagnostics', command, 'conn_name')).toEqual({

@@ -2,7 +2,7 @@ import {parse} from 'shell-quote'
 import {readCommands} from '../../scripts/manifest.js'
 
 /** A rejected command line: its arguments, the exit code, and the error message. */
-type InvalidCase = [words: string, exitCode: number, problem: string]
+type InvalidCase = [argv: string, exitCode: number, problem: string]
 
 interface NodeCommand {
   /** Default: none. */

@@ -28,7 +28,7 @@ export function testTracing(name: string, tracing: boolean, banner: string, resu
     '--formatter erlang': `${banner}\n<<"${line}">>\n`,
     '--formatter json': `${JSON.stringify({node: 'rabbit@one', result: 'ok', value: line})}\n`,
   })) {
-    it(`sends back all old settings, and prints the result with ${flags || 'no option'}`, async () => {
+    it(`preserves all existing settings, and prints the result with ${flags || 'no option'}`, async () => {
       mockOverview()
       getVhost().reply(200, {metadata: existingMetadata})
       put({...existingMetadata, tracing}).reply(204)
@@ -67,7 +67,7 @@ export function testTracing(name: string, tracing: boolean, banner: string, resu
     expect(await run(...argv)).toEqual({exitCode: 65, stdout: `${banner}\n`, stderr})
   })
 
-  it('refuses -n with another node than the one that answers', async () => {
+  it('refuses -n with a node other than the serving node', async () => {
     mockOverview()
     management()
       .get('/api/nodes')
@@ -88,7 +88,7 @@ export function testTracing(name: string, tracing: boolean, banner: string, resu
   })
 
   for (const status of [401, 403]) {
-    it(`exits with 77 when the broker answers ${status}`, async () => {
+    it(`exits with 77 when the broker returns ${status}`, async () => {
       mockOverview()
       getVhost().reply(status, {error: 'not_authorised', reason: 'Access refused'})
       expect(await run(...argv)).toMatchObject({exitCode: 77})

@@ -838,7 +838,7 @@ describe.each(Object.entries(groups))('%s', (_, tests) => {
     const args = unsupported[id]
     if (args === undefined) it(id, () => test((...more) => succeed(...command, ...more)))
     else
-      it(`${id} says that this version lacks it`, async () => {
+      it(`${id} reports that this version lacks it`, async () => {
         expect(await runRmqctl(broker, [...command, ...args], asRmqctl)).toMatchObject({
           exitCode: 69,
           stderr: expect.stringContaining(`RabbitMQ ${broker.release} `),

@@ -58,7 +58,7 @@ it.each([
   [`delete_user ${user}`, `add_user ${user} s3cret`],
   [`delete_vhost ${vhost}-2`, `add_vhost ${vhost}-2`],
   [`clear_global_parameter ${vhost}`, `set_global_parameter ${vhost} 1`],
-])('%s --if-exists deletes once, and does not take a wrong URL for absence', async (remove, create) => {
+])('%s --if-exists deletes once, and does not mistake a wrong URL for a missing object', async (remove, create) => {
   await expectSuccess(create)
   expect((await rmqctl(`${remove} --if-exists --url ${broker.url}/wrong`)).exitCode).not.toBe(0)
   expect(await expectSuccess(`${remove} --if-exists`)).not.toContain('Skipped')

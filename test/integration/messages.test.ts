@@ -64,7 +64,7 @@ const variety = Array.from({length: 200}, (_, at) => {
 })
 
 describe('publish_message and get_messages', () => {
-  it('bring 200 messages from one queue to another without a difference', async () => {
+  it('transfer 200 messages between queues unchanged', async () => {
     await Promise.all([declare('first'), declare('second')])
     const all = variety.map((message) => JSON.stringify(message)).join('\n')
     expect(await rmqctl(['publish_message', '--from', '-'], all)).toMatchObject({
@@ -93,12 +93,12 @@ describe('publish_message and get_messages', () => {
     expect((await rmqctl(['get_messages', '--raw', '--count', '9', 'kept'])).stdout).toBe('b ä')
   })
 
-  it('exit with 69 if no queue takes the message, and with 65 if the exchange does not exist', async () => {
+  it('exit with 69 if the message is unroutable, and with 65 if the exchange does not exist', async () => {
     expect((await rmqctl(['publish_message', 'x', '--routing-key', 'nowhere'])).exitCode).toBe(69)
     expect((await rmqctl(['publish_message', 'x', '--exchange', 'nowhere'])).exitCode).toBe(65)
   })
 
-  it('say that the virtual host does not exist, or that the user has no permission', async () => {
+  it('report that the virtual host does not exist, or that the user has no permission', async () => {
     const outcome = await runRmqctl(
       broker,
       ['publish_message', '-q', '-p', 'nosuch', '--routing-key', 'q', 'x'],
@@ -120,7 +120,7 @@ describe('publish_message and get_messages', () => {
     expect((await rmqctl(['get_messages', 'stream'])).exitCode).toBe(69)
   })
 
-  it('refuse a payload that was cut off', async () => {
+  it('refuse a truncated payload', async () => {
     await declare('cut')
     await rmqctl(['publish_message', 'long text', '--routing-key', 'cut'])
     const {stdout} = await rmqctl(['get_messages', '--truncate', '3', '--formatter', 'json_stream', 'cut'])
@@ -131,7 +131,7 @@ describe('publish_message and get_messages', () => {
     })
   })
 
-  it('warn before looks at a message of a quorum queue would lose it', async () => {
+  it('warn before repeated peeks would exceed the delivery limit of a quorum queue', async () => {
     await declare('looked at', 'quorum')
     await rmqctl(['publish_message', 'precious', '--routing-key', 'looked at'])
     const warnings: string[] = []

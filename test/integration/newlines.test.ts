@@ -8,7 +8,7 @@ const vhost = 'line feeds'
 const inVhost = `/vhosts/${encodeURIComponent(vhost)}`
 afterEach(() => callApi(broker, 'DELETE', inVhost))
 
-describe('a queue whose name has a line feed', () => {
+describe('a queue whose name has a newline', () => {
   it('is not mistaken for the queue of the same name without it', async () => {
     await callApi(broker, 'PUT', inVhost, {})
     const queues = ['a\nb', 'ab'].map((name) => ({vhost, name, durable: true, auto_delete: false, arguments: {}}))

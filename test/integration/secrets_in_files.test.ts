@@ -70,7 +70,7 @@ queues: [{name: 'q \${env:TEST_KEY}', type: classic}]
 bindings: [{source: 'e-\${env:TEST_KEY}', destination: 'q \${env:TEST_KEY}', routing_key: '\${env:TEST_KEY}'}]
 global_parameters: [{name: secret_map, value: {key: '\${env:TEST_QUOTE}'}}]`
 
-describe('a text from a reference is shown as the reference', () => {
+describe('an interpolated value is shown as its reference', () => {
   for (const words of [
     ...['string', 'json', 'csv', 'yaml', 'erlang'].map((formatter) => ['diff', '--formatter', formatter]),
     ['apply', '--dry-run'],
@@ -114,7 +114,7 @@ describe('a user in an export', () => {
     expect(await run(`rabbit_version: 3.13.7\n${upstream(`{uri: '${uri}'}`)}`, 'apply')).toMatchObject({exitCode: 65})
   })
 
-  it('can still log in, if the export is older than 3.6 and does not name the kind of hash', async () => {
+  it('can still log in, if the export is older than 3.6 and does not name the hashing algorithm', async () => {
     const salt = Buffer.from([1, 2, 3, 4])
     const hash = Buffer.concat([salt, createHash('md5').update(salt).update('s3cret').digest()]).toString('base64')
     const user = `users: [{name: secret-user, password_hash: '${hash}', tags: management}]`

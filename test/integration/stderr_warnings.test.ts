@@ -16,7 +16,7 @@ const callable = Object.values(commands).filter(
     !viaReason && !isExtension && !others.test(id) && !Object.values(args).some(({required}) => required),
 )
 
-describe('called by the name of an original', () => {
+describe('in compatibility mode', () => {
   it('a command that succeeds prints nothing on stderr', async () => {
     let succeeded = 0
     for (const {id, columns} of callable) {

@@ -19,7 +19,7 @@ const rmqctl = (...args: string[]) => runRmqctl(broker, ['-q', '-p', vhost, ...a
 const get = async (path: string) => (await callApi(broker, 'GET', path)).body
 
 describe('declare_queue', () => {
-  it('creates a queue, and says the second time that it is there', async () => {
+  it('creates a queue, and reports on a second run that it exists', async () => {
     const line = ['declare_queue', '--type', 'quorum', '--argument', 'x-max-length=5', '--argument', 'x-note="6"', name]
     expect(await rmqctl(...line)).toEqual({exitCode: 0, stdout: 'The queue was created\n', stderr: ''})
     expect(await rmqctl(...line)).toEqual({exitCode: 0, stdout: 'The queue already exists\n', stderr: ''})
@@ -77,7 +77,7 @@ describe('declare_binding and delete_binding', () => {
       each.arguments,
     ])
 
-  it('tell bindings of the same two by key and arguments, and delete none if several match', async () => {
+  it('distinguish bindings with the same source and destination by key and arguments, and delete none if several match', async () => {
     await rmqctl('declare_exchange', '--type', 'headers', name)
     await rmqctl('declare_queue', '--type', 'quorum', '--argument', 'x-max-length=5', '--argument', 'x-note="6"', name)
     const key = ['--routing-key', 'x/%2f#']
@@ -97,12 +97,12 @@ describe('declare_binding and delete_binding', () => {
     ])
   })
 
-  it('exit with 65 and name the end that does not exist', async () => {
+  it('exit with 65 and name the source or destination that does not exist', async () => {
     const {exitCode, stderr} = await rmqctl('declare_binding', 'amq.topic', 'nix')
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: `Error: there is no queue 'nix' in vhost '${vhost}'.\n`})
   })
 
-  it('say that the broker kept a binding, although it answered that it is gone', async () => {
+  it('report that the broker kept a binding despite a successful response', async () => {
     // Only 3.10 imports an exchange without `auto_delete` as it is.
     const exchange = {name: 'odd', type: 'fanout', durable: true, internal: false, arguments: {}}
     await callApi(broker, 'POST', `/definitions/${v}`, {exchanges: [exchange]})

@@ -24,7 +24,7 @@ const queueNames = async () =>
   )
 const isTracing = async () => (await callApi(broker, 'GET', `/vhosts/${v}`)).body.tracing
 
-/** Starts trace_tail, waits until it follows, lets something happen, and waits until it ends. */
+/** Starts trace_tail, waits until it is ready, runs an action, and waits until it exits. */
 async function tail(args: string[], act: () => Promise<unknown>, signal?: NodeJS.Signals) {
   const before = (await queueNames()).length
   const child = spawnRmqctl(broker, ['trace_tail', '-q', '-p', vhost, ...args], asRmqctl)
@@ -74,7 +74,7 @@ describe('trace_tail', {timeout: 120_000}, () => {
     expect([await isTracing(), await queueNames()]).toEqual([false, ['invoices']])
   })
 
-  it('prints one event, one exchange or one queue if asked to', async () => {
+  it('filters by event, exchange or queue', async () => {
     await rmqctl('trace_on')
     const act = async () => {
       await rmqctl('publish_message', '--routing-key', 'invoices', 'direct')
@@ -109,7 +109,7 @@ describe('trace_tail', {timeout: 120_000}, () => {
     expect([await isTracing(), await queueNames()]).toEqual([false, ['invoices']])
   })
 
-  it('does not turn tracing off without --enable, although a queue is named like the tap of such a run', async () => {
+  it('does not turn tracing off without --enable, although a queue is named like the temporary queue of such a run', async () => {
     await rmqctl('trace_on')
     await rmqctl('declare_queue', 'rmqctl-trace-off-planted')
     await tail(['--count', '1'], () => rmqctl('delete_queue', 'rmqctl-trace-off-planted').then(() => publish('one')))
@@ -125,7 +125,7 @@ describe('trace_tail', {timeout: 120_000}, () => {
     expect(stderr).toContain("tracing stays on for the queue 'rmqctl-trace-off-planted'")
   })
 
-  it('turns tracing off when the reader of a pipe ends', async () => {
+  it('turns tracing off when the reader of a pipe exits', async () => {
     const child = spawnRmqctl(broker, ['trace_tail', '-p', vhost, '--enable'], asRmqctl)
     child.stdout.destroy()
     const [exitCode] = await once(child, 'close')

@@ -177,7 +177,7 @@ const protection: ParityCase[] = [
   ]),
 ]
 
-describe('changes of permissions on topics', () => compareChanges(broker, {prepare, state}, topics))
+describe('changes to topic permissions', () => compareChanges(broker, {prepare, state}, topics))
 describe('changes of limits', () => compareChanges(broker, {prepare, state}, limits))
 describe('changes of virtual hosts', () => compareChanges(broker, {prepare, state}, vhosts))
 describe.skipIf(isOld)('commands that 3.10.8 lacks', () => compareChanges(broker, {prepare, state}, newer))
@@ -193,7 +193,7 @@ it('starts a stopped virtual host', async () => {
   expect(other.stdout).toContain(`Successfully restarted vhost '${vhost}' on node`)
 })
 
-describe('wrong command lines', () => {
+describe('invalid command lines', () => {
   compareOutcomes(broker, [
     {args: ['set_topic_permissions', 'a', 'b', 'c']},
     {args: ['set_user_limits', 'a']},
@@ -203,7 +203,7 @@ describe('wrong command lines', () => {
   ])
 })
 
-describe.runIf(isOld)('on a release without the command', () => {
+describe.runIf(isOld)('on a version without the command', () => {
   const v = encodeURIComponent(vhost)
   const without = 'RabbitMQ 3.10.8 does not have'
 
@@ -238,7 +238,7 @@ describe.runIf(isOld)('on a release without the command', () => {
     expect(await state()).toEqual(before)
   })
 
-  it('does not send back a tag that the API garbles', async () => {
+  it('does not send back a tag that the API corrupts', async () => {
     await prepare()
     await runRabbitmqctl(broker, ['set_vhost_tags', vhost, 'ä'])
     const before = await state()
@@ -258,7 +258,7 @@ describe.runIf(isOld)('on a release without the command', () => {
   })
 })
 
-describe.skipIf(hasProtection)('on a release without deletion protection', () => {
+describe.skipIf(hasProtection)('on a version without deletion protection', () => {
   for (const args of [
     ['enable_vhost_deletion_protection', vhost],
     ['disable_vhost_deletion_protection', vhost],

@@ -6,7 +6,7 @@ import {afterAll, describe} from 'vitest'
 import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
-// The tools of the original may run in a chroot, which has this folder too.
+// The RabbitMQ CLI tools may run in a chroot, which has this directory too.
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-aliases-'))
 const file = join(folder, 'aliases')
 writeFileSync(
@@ -45,7 +45,7 @@ const theirOptions: KnownDifference = {
 }
 
 describe('aliases', () => {
-  // The original does not sort the queues and virtual hosts that other tests may have left.
+  // rabbitmqctl does not sort the queues and virtual hosts that other tests may have left.
   const sorted = (text: string) => text.replace(/^,|,$/gm, '').split('\n').sort().join('\n')
 
   const lines = [

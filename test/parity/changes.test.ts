@@ -128,7 +128,7 @@ const cases: ParityCase[] = [
   {args: ['clear_permissions', '-p', nowhere, nobody]},
 ]
 
-/** From 3.13.7 on, the script decides by the number of words, including options, whether the tool needs stdin. */
+/** From 3.13.7 on, the script decides by the number of arguments, including options, whether the tool needs stdin. */
 const quietWithInput: ParityCase[] = [
   {args: ['add_user', `${namePrefix}_u`, '-q'], stdin: 's3cret'},
   {args: ['authenticate_user', user, '-q'], stdin: 's3cret\n'},
@@ -173,7 +173,7 @@ describe('tags that the API would change', () => {
   })
 })
 
-describe.runIf(!isOld)('commands that wait forever or crash in the original', () => {
+describe.runIf(!isOld)('commands that wait forever or crash in rabbitmqctl', () => {
   beforeAll(prepare)
 
   for (const {args, stdin = ''} of quietWithInput) {
@@ -183,7 +183,7 @@ describe.runIf(!isOld)('commands that wait forever or crash in the original', ()
   }
 })
 
-/** Wrong command lines, of which only the error is compared. */
+/** Invalid command lines, of which only the error is compared. */
 const wrong = [
   ['authenticate_user'],
   ['change_password'],
@@ -191,7 +191,7 @@ const wrong = [
   ['list_users', '--', '--help'],
   ['list_queues', 'nosuch'],
   ['list_queues', 'name', 'aaa,zzz', 'messages'],
-  // 4.x names the columns in the order of the command line. rmqctl cannot know the release before it asks a broker.
+  // 4.x names the columns in the order of the command line. rmqctl cannot know the version before it queries a broker.
   ...(isOld ? [['list_queues', 'name', 'zzz,aaa', 'messages']] : []),
   ['list_vhosts', '-5'],
   ['list_queues', '--bogus', 'value', '-x', 'y', '-t', 'abc'],

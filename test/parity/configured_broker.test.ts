@@ -1,4 +1,4 @@
-/** Refusals that depend on rabbitmq.conf, so each group needs a broker of its own. */
+/** Refusals that depend on rabbitmq.conf, so each group needs a separate broker. */
 
 import {afterAll, describe, expect, it} from 'vitest'
 
@@ -72,7 +72,7 @@ describe.runIf(hasVhostMax)('a virtual host above vhost_max', () => {
     },
   ])
 
-  it('does not concern one that exists', async () => {
+  it('does not affect an existing virtual host', async () => {
     expect(await compareOnce(byLength, {args: ['add_vhost', '/']})).toMatchObject({exitCode: 0})
   })
 })

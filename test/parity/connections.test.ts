@@ -77,7 +77,7 @@ class Client {
   openChannel = () => this.connection.createChannel()
 }
 
-/** Only the original knows the pid of a connection. */
+/** Only rabbitmqctl knows the pid of a connection. */
 async function pidOf(name: string): Promise<string> {
   const {stdout} = await runRabbitmqctl(broker, ['-s', 'list_connections', 'name', 'pid'])
   return (
@@ -110,7 +110,7 @@ describe('side by side: close_connection', () => {
     [''],
     ['x'.repeat(300), '-s'],
   ] as const) {
-    it(`tells the client the reason ${JSON.stringify([explanation.slice(0, 30), ...options])}`, async () => {
+    it(`sends the client the reason ${JSON.stringify([explanation.slice(0, 30), ...options])}`, async () => {
       const {own, original, stderr} = await closed(explanation, ...options)
       expect(own).toMatch(/CONNECTION_FORCED/)
       expect(own).toBe(original)
@@ -122,7 +122,7 @@ describe('side by side: close_connection', () => {
   const failsBeyondLatin1 = inject('release') === '3.13.7'
 
   it.runIf(failsBeyondLatin1)(
-    'tells the client the Latin-1 characters of a reason at which the original fails',
+    'sends the client the Latin-1 characters of a reason that makes rabbitmqctl fail',
     async () => {
       recordDifference('rabbitmqctl 3.13.7 fails if the reason is not Latin-1')
       const [one, other] = [await Client.open(), await Client.open()]
@@ -135,7 +135,7 @@ describe('side by side: close_connection', () => {
   )
 
   it.skipIf(failsBeyondLatin1)(
-    'tells the client all characters on 3.10.8, and only Latin-1 on later releases',
+    'sends the client all characters on 3.10.8, and only Latin-1 on later versions',
     async () => {
       const {own, original, stderr} = await closed('schön ключ 🐰')
       expect(original).toContain('schön ключ 🐰')
@@ -147,7 +147,7 @@ describe('side by side: close_connection', () => {
     },
   )
 
-  it('tells the client the reason in one line', async () => {
+  it('sends the client the reason in one line', async () => {
     const {own, original, stderr} = await closed('one\ntwo ')
     expect(original).toContain('one\ntwo ')
     expect(own).toBe(original?.replace('one\ntwo ', 'one two'))
@@ -160,7 +160,7 @@ describe('side by side: close_connection', () => {
     expect(await client.state()).toContain('at once')
   })
 
-  it('closes only own connections of a user without the administrator tag', async () => {
+  it('closes only the connections of the current user without the administrator tag', async () => {
     const [mine, other] = [await Client.open(`/${v}`, user, 's3cret'), await Client.open()]
     const env = {RMQCTL_USERNAME: user, RMQCTL_PASSWORD: 's3cret'}
     const known = async () => (await callApi(broker, 'GET', `/connections/${encodeURIComponent(other.name)}`)).status
@@ -207,7 +207,7 @@ describe('side by side: close_connection', () => {
     expect(await client.state()).toContain('bye')
   })
 
-  it('refuses a pid of the broker, which is all that the original accepts', async () => {
+  it('refuses a pid of the broker, which is all that rabbitmqctl accepts', async () => {
     const client = await Client.open()
     const {exitCode, stderr} = await runRmqctl(broker, ['close_connection', await pidOf(client.name), 'why'])
     expect(exitCode).toBe(65)
@@ -248,7 +248,7 @@ describe('side by side: many connections', () => {
     clients.push(await Client.open(`/${v}`), await Client.open())
     await tracked(clients)
   }
-  /** A limit closes any of the connections, so the test compares only how many are left and what the others were told. */
+  /** A limit closes any of the connections, so the test compares only how many are left and the close reason. */
   const state = async () => {
     const states = await Promise.all(clients.map((client) => client.state()))
     const inVhost = states.slice(0, 3).sort()
@@ -310,7 +310,7 @@ describe('side by side: many connections', () => {
     expect(child.exitCode).toBeNull()
   })
 
-  it('closes only own connections of a user with few permissions, and says that there may be others', async () => {
+  it('closes only the connections of the current user if permissions are limited, and notes that there may be others', async () => {
     const env = {RMQCTL_USERNAME: user, RMQCTL_PASSWORD: 's3cret'}
     expect(await runRmqctl(broker, ['-q', 'close_all_connections', '-p', vhost, 'why'], {env, ...asRmqctl})).toEqual({
       exitCode: 0,

@@ -13,7 +13,7 @@ import {createToolLink, normalizeStderr, recordDifference, runRabbitmqctl, runRm
 
 const release = inject('release')
 const isOld = release === '3.10.8'
-/** Up to 4.0 the original writes pairs instead of maps, and leaves out internal exchanges. */
+/** Up to 4.0 rabbitmqctl writes pairs instead of maps, and omits internal exchanges. */
 const isLossy = isOld || release === '4.0.5'
 
 const folder = mkdtempSync(join(tmpdir(), 'definitions-'))
@@ -58,7 +58,7 @@ async function populate() {
   await put('/global-parameters/def_list', {value: [{a: 1.5}, 'ä']})
 }
 
-/** Creates what the original loses up to 4.0. Later the API does not export internal exchanges either. */
+/** Creates what rabbitmqctl loses up to 4.0. Later the API does not export internal exchanges either. */
 async function populateMore() {
   await callApi(own, 'PUT', '/global-parameters/def_map', {value: {b: {c: [1, 'ä']}, a: {}}})
   if (!isLossy) return
@@ -75,7 +75,7 @@ async function wipe() {
 
 const byText = (a: unknown, b: unknown) => (textOf(a) < textOf(b) ? -1 : 1)
 
-/** Returns JSON with sorted object members. */
+/** Returns JSON with sorted keys. */
 const textOf = (value: unknown) =>
   JSON.stringify(value, (_, item) =>
     item && typeof item === 'object' && !Array.isArray(item) ? Object.fromEntries(Object.entries(item).sort()) : item,
@@ -91,7 +91,7 @@ async function state() {
   }
 }
 
-/** Both tools import the same file. From a pipe, the original of 4.0.5 would read forever. */
+/** Both tools import the same file. From a pipe, rabbitmqctl 4.0.5 would read forever. */
 function imported(tool: typeof runRmqctl, definitions: object, ...more: string[]) {
   writeFileSync(file, JSON.stringify(definitions))
   return tool(own, ['import_definitions', file, ...more])
@@ -131,7 +131,7 @@ describe('definitions', () => {
   }
 
   for (const importer of ['ours', 'theirs'] as const) {
-    it(`keep what the original loses, exported by rmqctl and imported by ${importer}`, async () => {
+    it(`keep what rabbitmqctl loses, exported by rmqctl and imported by ${importer}`, async () => {
       await populateMore()
       // rabbitmqctl reads null as the word "null".
       if (importer === 'ours') await callApi(own, 'PUT', '/global-parameters/def_null', {value: [null]})
@@ -141,7 +141,7 @@ describe('definitions', () => {
     })
   }
 
-  it('are exported in the form of the original', async () => {
+  it('are exported in the format of rabbitmqctl', async () => {
     const [one, other] = [
       await runRmqctl(own, ['export_definitions', '-']),
       await runRabbitmqctl(own, ['export_definitions', '-']),
@@ -213,7 +213,7 @@ describe('definitions', () => {
     expect(readdirSync(folder).filter((name) => name.startsWith('.'))).toEqual([])
   })
 
-  it('give the same bytes if nothing has changed, in a file that keeps its mode', async () => {
+  it('are byte-identical if nothing has changed, in a file that keeps its mode', async () => {
     const {stdout} = await runRmqctl(own, ['export_definitions', '-'])
     writeFileSync(file, 'old')
     chmodSync(file, 0o640)
@@ -240,7 +240,7 @@ describe('definitions', () => {
     if (isOld) expect(one).toEqual(await runRabbitmqctl(own, ['import_definitions'], {stdin}))
   })
 
-  it('are skipped if the broker has them, which the original never does', async () => {
+  it('are skipped if the broker has them, which rabbitmqctl never does', async () => {
     await runRmqctl(own, ['export_definitions', file])
     const skip = ['import_definitions', '--skip-if-unchanged', file]
     const banner = `Importing definitions in JSON from a file at "${file}" ...\n`
@@ -336,7 +336,7 @@ describe('files that cannot be used', () => {
     {args: ['import_definitions', broken], differs: parser},
   ])
 
-  // The usage line is that of the newest release.
+  // The usage line is that of the newest version.
   const unread = [[missing], [file, '--format', 'bogus'], ['-'], ['a', 'b']].map((words) => [
     'import_definitions',
     ...words,

@@ -21,7 +21,7 @@ const lacksChecks = !isVersionAtLeast('4.2')
 /** On 4.x the tools print extra text between the results. */
 const unlessOld = (differs: KnownDifference) => (isOld ? {} : {differs})
 
-/** From 4.3 on the original prints a list of ports as characters. */
+/** From 4.3 on rabbitmq-diagnostics prints a list of ports as characters. */
 const withoutPorts = (text: string) => sortJsonKeys(text).replace(/"ports":[^\]]*[\]"],/, '')
 
 const withoutNumbers = (text: string) => sortJsonKeys(text).replace(/\d+(\.\d+)?(e-\d+)?/g, 'N')
@@ -107,7 +107,7 @@ describe('diagnostics of a healthy node', () => {
     {tool, args: ['resolve_hostname', '127.0.0.1', '--offline', '--formatter', 'json', '-n', 'rabbit@localhost']},
   ])
 
-  /** Some releases lack these commands. */
+  /** Some versions lack these commands. */
   const recent = [
     ['check_if_metadata_store_is_initialized'],
     ['check_if_metadata_store_is_initialized_with_data'],
@@ -117,7 +117,7 @@ describe('diagnostics of a healthy node', () => {
   ]
   if (lacksChecks) {
     for (const words of recent) {
-      it(`says that ${release} lacks ${words[0]}`, async () => {
+      it(`reports that ${release} lacks ${words[0]}`, async () => {
         expect(await runRmqctl(broker, [...words, '-q'], {link: createToolLink(tool)})).toEqual({
           exitCode: 69,
           stdout: '',
@@ -150,7 +150,7 @@ describe('diagnostics of a healthy node', () => {
   )
   compareOutcomes(
     broker,
-    // The original cannot print a sentence as CSV.
+    // rabbitmq-diagnostics cannot print a sentence as CSV.
     formats
       .filter(([, format]) => format !== 'csv')
       .map((options) => ({

@@ -112,7 +112,7 @@ describe('the effective policy is that of the broker', () => {
         })
         return [type, policy?.name ?? null, operatorPolicy?.name ?? null, definition]
       })
-      // The API gets to know the policies of quorum queues and streams after some seconds.
+      // The API reports the policies of quorum queues and streams after some seconds.
       let actual: unknown
       await waitForBroker('agree with the broker', async () => {
         const {body: queues} = await callApi(broker, 'GET', `/queues/${v}`)
@@ -149,7 +149,7 @@ const names = [
   ...['[', '', 'b', 'me@x', 'z-', 'a_b'],
 ]
 
-it('patterns match what they match in the Erlang of the broker', async () => {
+it("patterns match the same names as in the broker's Erlang runtime", async () => {
   const binary = (text: string) => `<<${[...Buffer.from(text)].join()}>>`
   const lists = [patterns, names].map((texts) => `[${texts.map(binary).join()}]`)
   const {stdout} = await runRabbitmqctl(broker, [

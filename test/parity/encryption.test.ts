@@ -82,7 +82,7 @@ describe('each tool decrypts what the other has encrypted', {timeout: 300_000}, 
     await expectExchange(both.map((cipher) => ['<<"bunny">>', ['--cipher', cipher]]))
   })
 
-  it('for each hash that both list, except those without a length', async () => {
+  it('for each hash that both list, except those without a fixed length', async () => {
     const {all, own} = await listedByBoth('list_hashes')
     const both = all.filter((name) => own.includes(name))
     expect(both, 'all of the original').toEqual(all)
@@ -112,10 +112,10 @@ describe('each tool decrypts what the other has encrypted', {timeout: 300_000}, 
 })
 
 describe('lists', () => {
-  // The list of ciphers is complete from 4.x on, that of hashes from a later release on.
+  // The list of ciphers is complete from 4.x on, that of hashes from a later version on.
   const hasSame = {list_ciphers: isVersionAtLeast('4.0'), list_hashes: release === '4.3'}
   for (const [command, isSame] of Object.entries(hasSame).filter(([command]) => !isOld || command === 'list_hashes')) {
-    it(`${command} prints the names of the newest release`, async () => {
+    it(`${command} prints the names of the newest version`, async () => {
       const [mine] = (await oursLegacy([[command]])) as [string]
       // The order is different in an Erlang runtime that has run other commands.
       const other = await runRabbitmqctl(broker, [command], {stdin: ''})
@@ -135,7 +135,7 @@ const base64 = 'w6MeeAv4Iyv8L0bNL6Vr2JmJQB6Bk4ngxMIZS+6rOODgWGebM93OBNjB80/DHw+1
 const withoutNode = (text: string) => text.replace(/"node":"[^"]*"/, '"node":""')
 const quiet = (args: string[]): ParityCase => ({args: ['-q', ...args]})
 
-/** Values that cannot be processed. The releases from 4.x on also print a stack trace. */
+/** Values that cannot be processed. The versions from 4.x on also print a stack trace. */
 const failing = {
   encode: [
     ['Foo', 'pw'],
@@ -173,7 +173,7 @@ function describeTraces() {
   }
 }
 
-/** Wrong options, or one word too many, after a value and a passphrase. */
+/** Invalid options, or one argument too many, after a value and a passphrase. */
 const badOptions = [
   ['--cipher', 'nope'],
   ['--hash', 'nope'],
@@ -183,7 +183,7 @@ const badOptions = [
   ['--iterations', 'x'],
 ]
 
-/** The tools differ only in how they repeat a wrong command line with a secret, so one test covers all. */
+/** The tools differ only in how they echo an invalid command line with a secret, so one test covers all. */
 function describeMasks() {
   for (const command of ['encode', 'decode']) {
     it(`${command} prints neither value nor passphrase in errors`, async () => {
@@ -222,7 +222,7 @@ describe('encode and decode', () => {
     ...(hasConfValues ? [] : named.flatMap(([, lines]) => lines.map((args): ParityCase => ({args})))),
     {args: ['decode']},
     {args: ['decode', '--iterations', '0']},
-    // Without other words there are no secrets to repeat, and stdin is not read before the options are checked.
+    // Without other arguments there are no secrets to echo, and stdin is not read before the options are checked.
     ...[...badOptions, ['--cipher'], ['--iterations', '1.5'], ['--cipher', '', '--hash', '']].map((options) => ({
       args: ['encode', ...options],
     })),

@@ -15,7 +15,7 @@ const isOld = release === '3.10.8'
 const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-q'], ['-s'], ['--formatter', 'json']]
 
-describe('a node in trouble', () => {
+describe('an unhealthy node', () => {
   const ca = new CertificateAuthority(2)
   let broker: StartedBroker
   const compare = (each: ParityCase) => compareOn(broker, each)
@@ -43,7 +43,7 @@ describe('a node in trouble', () => {
   afterAll(() => broker?.stop())
 
   describe('whose certificates expire', () => {
-    /** Sorts the members of Elixir maps, for releases whose maps have no order. */
+    /** Sorts the keys of Elixir maps, for versions whose maps have no order. */
     const steady = (text: string) =>
       isOld || !text.startsWith('%{') ? sortJsonKeys(text) : text.split('\n').map(sortedMap).join('\n')
     const sortedMap = (line: string) =>
@@ -57,7 +57,7 @@ describe('a node in trouble', () => {
     const json = ['--formatter', 'json']
 
     const periods = [['--within', '3', '--unit', 'days'], [], ['--within', '1', '--unit', 'YEARS']]
-    it('passes if they last longer than the period', async () => {
+    it('passes if they are valid beyond the period', async () => {
       await compare({tool, args: [...expire, '--within', '1', '--unit', 'days']})
       await compare({tool, args: [...expire, '--within', '0', '--unit', 'weeks', ...json]})
     })
@@ -84,7 +84,7 @@ describe('a node in trouble', () => {
     })
   })
 
-  it('knows every name of a protocol over TLS', async () => {
+  it('accepts every alias of a protocol over TLS', async () => {
     for (const name of ['amqps', 'AMQP/SSL']) await compare({tool, args: ['check_protocol_listener', name]})
     await compare({tool, args: ['listeners']})
   })

@@ -40,7 +40,7 @@ describe('feature flags', () => {
     })),
     ...['bogus', 'ä/b "c"', '..', '日本'].map((name) => ({args: ['enable_feature_flag', name]})),
     {args: ['enable_feature_flag', 'bogus', ...json]},
-    // Usage and options are those of the newest release.
+    // Usage and options are those of the newest version.
     ...(hasOptIn ? [{args: ['enable_feature_flag', '']}] : []),
     ...[...(isOld ? [] : ['--experimental', '-e']), ...(hasOptIn ? ['--opt-in', '-o'] : [])].map((option) => ({
       args: ['enable_feature_flag', 'all', option],
@@ -48,7 +48,7 @@ describe('feature flags', () => {
   ])
 })
 
-describe.runIf(isOld)('deprecated features of a release without them', () => {
+describe.runIf(isOld)('deprecated features of a version without them', () => {
   for (const [tool, args] of [
     ['rabbitmqctl', ['list_deprecated_features']],
     ['rabbitmqctl', ['list_deprecated_features', '--used', ...json]],
@@ -64,7 +64,7 @@ describe.runIf(isOld)('deprecated features of a release without them', () => {
   }
 })
 
-describe.skipIf(isOld)('a broker with features of its own', () => {
+describe.skipIf(isOld)('a broker with injected feature flags', () => {
   let own: StartedBroker
   const tool = 'rabbitmq-diagnostics'
 
@@ -81,7 +81,7 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
     return one
   }
 
-  /** A new node enables all stable flags, so the test adds flags that no release has. */
+  /** A new node enables all stable flags, so the test adds flags that no version has. */
   async function inject(name: string, stability: string) {
     const flag = `#{${name} => #{provided_by => rabbit, desc => "A \\"flag\\"", stability => ${stability}}}`
     const outcome = await own.rabbitmqctl('eval', `rabbit_feature_flags:inject_test_feature_flags(${flag}).`)
@@ -90,7 +90,7 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
   const stateOf = async (name: string) =>
     (await callApi(own, 'GET', '/feature-flags')).body.find((each: {name: string}) => each.name === name)?.state
 
-  it('lists deprecated features as the original does', async () => {
+  it('lists deprecated features as rabbitmqctl does', async () => {
     const columns = ['name', 'deprecation_phase', 'provided_by', 'desc', 'doc_url']
     for (const format of ['table', 'json', 'csv', 'erlang', 'json_stream'])
       for (const names of [[], columns]) {

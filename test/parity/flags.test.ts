@@ -27,7 +27,7 @@ const formats = ['erlang', 'string', 'table'].map((name) => ['--formatter', name
 const options = [['-n', broker.node], ['-t', '30'], ['--dry-run'], ['-s', '-q'], ['--no-table-headers'], ...formats]
 
 /** Commands that print one fact about a node, checks, and failures that need no state. */
-const one: [tool: string, ...words: string[]][] = [
+const one: [tool: string, ...argv: string[]][] = [
   ...[
     'server_version check_alarms alarms check_local_alarms check_running is_running is_booting check_virtual_hosts',
     'check_certificate_expiration check_if_node_is_quorum_critical check_if_node_is_mirror_sync_critical',
@@ -57,7 +57,7 @@ const one: [tool: string, ...words: string[]][] = [
   ...(isOld ? [] : [[streams, 'list_stream_tracking', 'nosuch'] as [string, string, string]]),
 ]
 
-/** JSON keys have no order after 3.10.8, and usage lines differ between releases. */
+/** JSON keys have no order after 3.10.8, and usage lines differ between versions. */
 const steady = (text: string) => sortJsonKeys(stripUsage(text))
 
 const withOptions = (lines: typeof one): ParityCase[] =>
@@ -65,7 +65,7 @@ const withOptions = (lines: typeof one): ParityCase[] =>
     options.map((more): ParityCase => ({tool, args: [...words, ...more], normalize: steady})),
   )
 
-describe('side by side: options of every command', () => {
+describe('side by side: global options', () => {
   compareOutcomes(broker, withOptions(one))
   compareRows(
     broker,
@@ -94,7 +94,7 @@ describe('side by side: several options at once', () => {
     ['rabbitmqctl', 'list_vhost_limits', '--global'],
   ]
   const isFit = ({args}: ParityCase) =>
-    // With -p rmqctl lists the permissions in one virtual host, the original those in all.
+    // With -p rmqctl lists the permissions in one virtual host, rabbitmqctl those in all.
     !(args[0] === 'list_user_permissions' && args.includes('-p')) &&
     (canPrintListsAsCsv || !/^list_(users|bindings|consumers),-s,--formatter=csv/.test(`${args}`))
   compareRows(
@@ -109,7 +109,7 @@ describe('side by side: several options at once', () => {
   )
 })
 
-describe('the node of -n', () => {
+describe('the node given by -n', () => {
   const add = ['add_vhost', 'option-node']
   const exists = async () => (await callApi(broker, 'GET', '/vhosts/option-node')).status === 200
   const refused = {exitCode: 69, stdout: ''}

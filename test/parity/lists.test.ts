@@ -102,7 +102,7 @@ describe('side by side: lists', () => {
   }
 
   for (const formatter of fit) {
-    it(`prints argument types that JSON can tell apart as ${formatter}`, async () => {
+    it(`prints argument types that JSON can distinguish as ${formatter}`, async () => {
       const args = ['list_queues', '-p', 'sbs_arguments', 'name', 'arguments', '--formatter', formatter]
       const {stdout} = await compareRowsOn(broker, {args})
       expect(stdout).toContain('x-overflow')
@@ -136,12 +136,12 @@ describe('side by side: lists', () => {
 
 interface Disagreement {
   reason: string
-  /** default: every release */
+  /** default: every version */
   on?: BrokerVersion[]
   args: string[]
   theirs: RegExp
   ours: RegExp
-  /** the exit code of the original (default: 0) */
+  /** the exit code of rabbitmqctl (default: 0) */
   exitCode?: number
 }
 

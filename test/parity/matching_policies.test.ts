@@ -53,10 +53,10 @@ beforeAll(async () => {
 afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
 const list = (...args: string[]) => ['list_policies_that_match', '-p', vhost, ...args]
-/** The default, pretty_table, is left out, because rmqctl draws it with other lines. */
+/** The default, pretty_table, is omitted, because rmqctl draws it with other lines. */
 const formatters = ['table', 'json', 'csv', 'erlang']
 
-/** With these formatters the original prints definitions in a form of its own, or crashes. */
+/** With these formatters rabbitmqctl prints definitions in a form of its own, or crashes. */
 const odd = [...(isVersionAtLeast('4.3') ? [] : ['json']), ...(canPrintListsAsCsv ? [] : ['csv'])]
 
 describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
@@ -88,7 +88,7 @@ describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   ])
 
   // The policy of a stream comes with its statistics, every few seconds.
-  it.each(types)('prints the policy in force first, for a queue of type %s', async (type) => {
+  it.each(types)('prints the effective policy first, for a queue of type %s', async (type) => {
     const name = `${type} ${queue}`
     await waitForBroker('put the policy in force', async () => (await inForce(name)) === type)
     const {stdout} = await runRmqctl(broker, list(name, '-s', '--formatter', 'table'), {link: createToolLink(tool)})

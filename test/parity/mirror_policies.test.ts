@@ -77,7 +77,7 @@ describe('without such policies', () => {
     expect(await runRmqctl(broker, ['-q', check], {link})).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  it.skipIf(hasMirroring)('the check of the original fails, because the node lacks its function', async () => {
+  it.skipIf(hasMirroring)('the check of rabbitmqctl fails, because the node lacks its function', async () => {
     const {exitCode, stderr} = await broker.tool(tool, [check])
     expect(exitCode).toBe(69)
     expect(stderr).toContain('undef')

@@ -108,7 +108,7 @@ async function change(line: string[], wanted: object = succeeded) {
   expect(await runRmqctl(broker, line), JSON.stringify(line)).toMatchObject(wanted)
 }
 
-describe.each(kinds)('hostile names of $what', (kind) => {
+describe.each(kinds)('adversarial names of $description', (kind) => {
   let before: string[]
   let others: string[]
   beforeEach(async () => {

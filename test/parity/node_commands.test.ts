@@ -20,7 +20,7 @@ interface Original {
 const file = fileURLToPath(new URL('../data/catalogue.json', import.meta.url))
 const catalogue: Original[] = JSON.parse(readFileSync(file, 'utf8'))
 
-// The original has the commands of enabled plugins only, and this broker has few.
+// rabbitmqctl has the commands of enabled plugins only, and this broker has few.
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-plugins-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 const plugins = join(folder, 'enabled_plugins')
@@ -40,16 +40,16 @@ function isThere(id: string): boolean {
   return original?.releases.some((each) => each.startsWith(release)) ?? false
 }
 
-describe('wrong arguments for commands of a node', () => {
+describe('invalid arguments for node commands', () => {
   const cases = Object.keys(nodeCommands).flatMap((id) => {
     const [name = '', topic] = id.split(':').reverse()
-    // The original crashes at this line.
+    // rabbitmqctl crashes at this line.
     const lines = listInvalidCases(id).filter(([line]) => `${name} ${line}` !== 'eval_file x y')
     return (isThere(id) ? lines : []).map(([line]) => ({
       ...(topic && {tool: `rabbitmq-${topic}`}),
       // No node has this name, so the command fails even if its arguments are accepted.
       args: ['-n', 'nosuch@localhost', '--enabled-plugins-file', plugins, name, ...splitArgs(line)],
-      // Usage lines are those of the newest release.
+      // Usage lines are those of the newest version.
       normalize: (text: string) => normalizeInfoKeyOrder(text).replace(/\n\nUsage\n[\s\S]*/, ''),
       ...(differences[`${name} ${line}`] && {differs: differences[`${name} ${line}`] as KnownDifference}),
     }))

@@ -49,7 +49,7 @@ async function prepare() {
 const ofVhost = async (path: string) =>
   (await callApi(broker, 'GET', path)).body.filter((each: {vhost: string}) => each.vhost === vhost).sort(byText)
 
-/** Reads the parameters from the API and from an export of the original. */
+/** Reads the parameters from the API and from an export of rabbitmqctl. */
 async function state() {
   const {parameters, global_parameters: all} = await exportWithRabbitmqctl(broker)
   return [

@@ -109,7 +109,7 @@ describe('side by side: list_stomp_connections', () => {
 })
 
 describe('side by side: list_mqtt_connections', () => {
-  // The original of 4.0.5 finds only a listener on all addresses.
+  // rabbitmqctl 4.0.5 finds only a listener on all addresses.
   if (isOld) {
     compareRows(
       broker,

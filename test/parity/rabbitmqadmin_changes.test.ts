@@ -55,7 +55,7 @@ async function prepare() {
 
 type Item = Record<string, unknown>
 
-/** Asks the queues themselves, since the counts of the API lag behind a change. */
+/** Queries the queues themselves, since the counts of the API lag behind a change. */
 async function countMessages() {
   const queues = (await get(`/queues/${v}?columns=name&disable_stats=true`)) as {name: string}[]
   const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
@@ -222,7 +222,7 @@ const cases: RabbitmqadminCase[] = [
   },
 ]
 
-/** Cases that lose something with the original, or take it. */
+/** Cases in which rabbitmqadmin loses or removes data. */
 const loses = /nonsense .*ack_requeue_false/
 
 afterAll(() => clear())

@@ -13,7 +13,7 @@ import {
   runRmqctlAsRabbitmqadmin,
 } from './rabbitmqadmin_script.js'
 
-/** The original does not find a virtual host with a space in its name. */
+/** rabbitmqadmin does not find a virtual host with a space in its name. */
 const vhost = 'adm-ä/b"c"'
 const v = encodeURIComponent(vhost)
 const policy = {
@@ -79,7 +79,7 @@ describe('rabbitmqadmin lists', () => {
   )
 })
 
-describe('rabbitmqadmin lists the usual columns', () => {
+describe('rabbitmqadmin lists the default columns', () => {
   const nouns = Object.keys(columns).filter((noun) => !/nodes|vhosts/.test(noun))
   compareOutcomes(broker, [
     ...nouns.map((noun) => ({args: ['list', noun]})),

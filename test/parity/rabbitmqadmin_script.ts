@@ -138,7 +138,7 @@ export function expectSame(
 }
 
 export const formatTitle = ({args, stdin}: RabbitmqadminInvocation) =>
-  [...args, ...(stdin === undefined ? [] : [`< ${JSON.stringify(stdin)}`])].join(' ') || 'no words'
+  [...args, ...(stdin === undefined ? [] : [`< ${JSON.stringify(stdin)}`])].join(' ') || 'no arguments'
 
 /** Defines one test for each read-only command line. */
 export function compareOutcomes(broker: Broker, cases: RabbitmqadminCase[]): void {

@@ -145,11 +145,11 @@ const files: RabbitmqadminCase[] = [
   },
 ]
 
-describe('rabbitmqadmin reads', () => {
+describe('rabbitmqadmin input', () => {
   compareOutcomes(broker, [...commandLines.map((args) => ({args})), ...files])
 })
 
-/** Runs the completion of a script in bash, for words of which the last is completed. */
+/** Runs the bash completion of a script for the last argument. */
 function complete(script: string, words: string[]) {
   const file = join(workDirectory, 'completion')
   writeFileSync(file, script)
@@ -158,7 +158,7 @@ function complete(script: string, words: string[]) {
   return stdout.split('\n').filter(Boolean)
 }
 
-describe('rabbitmqadmin explains', () => {
+describe('rabbitmqadmin help', () => {
   it('--bash-completion', async () => {
     const line = {args: ['--bash-completion']}
     const [mine, its] = [await runRmqctlAsRabbitmqadmin(broker, line), await runRabbitmqadmin(broker, line)]

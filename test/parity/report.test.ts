@@ -37,7 +37,7 @@ describe('report', () => {
     {args: ['report', '--formatter', 'json']},
   ])
 
-  it('prints the parts of the original, with the same text where it cannot change', () =>
+  it('prints the sections of rabbitmqctl, with the same text where it cannot change', () =>
     pollComparison(async () => {
       const [one, other] = await Promise.all([
         runRmqctl(broker, ['report'], asRmqctl),

@@ -230,7 +230,7 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
 
 const entryOf = ([topic = '', name = '']: string[]) => commands[topic] ?? commands[`${topic}:${name}`]
 
-/** Other tests would notice these changes, or test them with a user with few permissions. */
+/** Other tests would notice these changes, or test them with a user with limited permissions. */
 const apart = [
   'close_all_user_connections',
   'close_connection',
@@ -247,7 +247,7 @@ const apart = [
   'version',
 ]
 
-it('has a line for each command that needs a tag', () => {
+it('has a command line for each command that needs a tag', () => {
   const known = lines.flatMap(([, , all]) => all.map((args) => entryOf(args)?.id))
   const asking = Object.values(commands).filter(
     ({access = '', isExtension}) => !isExtension && /^the \w+ tag\b/.test(access),
@@ -255,7 +255,7 @@ it('has a line for each command that needs a tag', () => {
   expect(asking.map(({id}) => id).filter((id) => !known.includes(id))).toEqual(apart)
 })
 
-/** Some releases answer these requests for every user; others do not. */
+/** Some versions allow these requests for every user; others do not. */
 const isLenient = (args: string[]) =>
   isVersionAtLeast('3.13') &&
   !isVersionAtLeast('4.3') &&

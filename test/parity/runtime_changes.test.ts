@@ -73,7 +73,7 @@ describe('side by side: ping', () => {
   )
   compareOutcomes(broker, [{tool: 'rabbitmq-diagnostics', args: ['ping']}])
 
-  it('fails as the original does if nothing answers, and adds the reason', async () => {
+  it('fails as rabbitmqctl does if nothing responds, and adds the reason', async () => {
     const own = await runRmqctl(broker, ['ping', '-q'], {env: {RMQCTL_URL: 'http://127.0.0.1:1'}})
     expect(own).toMatchObject({exitCode: 69, stdout: ''})
     expect(own.stderr).toMatch(
@@ -136,7 +136,7 @@ describe('side by side: cluster_status', () => {
     }
   })
 
-  it('fails as the original does for a node that does not exist', async () => {
+  it('fails as rabbitmqctl does for a node that does not exist', async () => {
     const args = ['-n', 'nosuch@localhost', 'cluster_status']
     const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
     const start = "Error: unable to perform an operation on node 'nosuch@localhost'"
@@ -211,12 +211,12 @@ describe('side by side: queues that cannot be synchronised', () => {
     )
 
   for (const command of ['sync_queue', 'cancel_sync_queue']) {
-    it.runIf(isOld)(`${command} says that a stream has no mirrors`, async () => {
+    it.runIf(isOld)(`${command} reports that a stream has no mirrors`, async () => {
       const {exitCode, stderr} = await runRmqctl(broker, ['-q', command, '-p', vhost, 'stream'])
       expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error:\nstream_queue_not_supported\n'})
     })
 
-    it.runIf(!isOld)(`${command} says that the release has no mirrors`, async () => {
+    it.runIf(!isOld)(`${command} reports that the version has no mirrors`, async () => {
       for (const queue of ['classic', 'quorum', 'nosuch']) {
         const {exitCode, stderr} = await runRmqctl(broker, [command, '-p', vhost, queue])
         expect(exitCode).toBe(69)

@@ -60,7 +60,7 @@ describe('side by side: connections and channels', () => {
     }
 
     it.runIf(canPrintListsAsCsv || formatter !== 'csv')(
-      `prints client_properties whose types JSON can tell apart as ${formatter}`,
+      `prints client_properties whose types JSON can distinguish as ${formatter}`,
       async () => {
         const args = ['list_connections', 'user', 'client_properties', '--formatter', formatter]
         const sorting = (text: string) =>
@@ -129,7 +129,7 @@ describe('side by side: connections and channels', () => {
     expect(own.stdout).toMatch(/^\[\{"capabilities",.*\{"product","amqplib"\}/m)
   })
 
-  it('shows a user with few permissions only own connections', async () => {
+  it('shows a user with limited permissions only their own connections', async () => {
     const env = {RMQCTL_USERNAME: clients.user, RMQCTL_PASSWORD: 's3cret'}
     for (const [command, count] of [
       ['list_connections', 1],
@@ -140,7 +140,7 @@ describe('side by side: connections and channels', () => {
     }
   })
 
-  it('lists no connections of streams or of the broker itself, but lists their channels', async () => {
+  it('lists neither stream connections nor direct connections, but lists their channels', async () => {
     const stream = await openStreamConnection(broker)
     const closeDirect = await openDirectConnections(broker)
     try {

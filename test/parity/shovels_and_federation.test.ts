@@ -22,7 +22,7 @@ const separators: Record<string, RegExp> = {
 }
 
 /**
- * From 4.x on the original prints the members of a map in any order. So the parts of a row are compared as a set. Erlang
+ * From 4.x on rabbitmqctl prints the keys of a map in any order. So the parts of a row are compared as a set. Erlang
  * terms are compared by their lines, whose layout depends on the order.
  */
 function membersOf(formatter: string): Partial<ParityCase> {
@@ -124,7 +124,7 @@ describe('side by side: no links', () => {
   ])
 })
 
-describe('side by side: shovels that run', () => {
+describe('side by side: running shovels', () => {
   beforeAll(async () => {
     await startShovel('lnk queues')
     await waitForBroker(
@@ -152,7 +152,7 @@ describe('side by side: shovels that run', () => {
     expect(rows.length).toBe(2)
   })
 
-  it('shovel_status says which shovels an administrator cannot see', async () => {
+  it('shovel_status reports which shovels an administrator cannot see', async () => {
     await callApi(broker, 'DELETE', `/permissions/${v}/guest`)
     try {
       const {stdout, stderr} = await runRmqctl(broker, ['-s', 'shovel_status'], asRmqctl)
@@ -222,7 +222,7 @@ describe('delete_shovel', () => {
   })
 })
 
-/** Each shovel has two connections within the broker. */
+/** Each shovel has two direct connections. */
 const connections = async () => {
   const all = (await get('/connections?disable_stats=true')) as {name: string; vhost: string}[]
   return all.flatMap((each) => (each.vhost === vhost ? [each.name] : []))
@@ -253,7 +253,7 @@ describe('side by side: federation links', () => {
       await callApi(broker, 'DELETE', `/parameters/federation-upstream/${v}/${upstream}`)
   })
 
-  // The column names come from the first row, and the original has no order of rows. So each type is compared alone.
+  // The column names come from the first row, and rabbitmqctl has no order of rows. So each type is compared alone.
   describe.each([
     ['exchange', 'exchanges'],
     ['queue', 'queues'],

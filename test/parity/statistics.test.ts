@@ -15,7 +15,7 @@ describe('reset_stats_db', () => {
   // Debian's 3.10.8 does not find the command of its own plugin.
   if (inject('release') !== '3.10.8') for (const each of cases) it(formatTitle(each), () => compareOnce(broker, each))
   else
-    it('empties the statistics', async () => {
+    it('resets the statistics', async () => {
       for (const {args} of cases) expect(await runRmqctl(broker, args)).toMatchObject({exitCode: 0, stderr: ''})
     })
 })

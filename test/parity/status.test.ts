@@ -14,7 +14,7 @@ const release = inject('release')
 const isOld = release === '3.10.8'
 const hasTags = isVersionAtLeast('4.0.4')
 
-/** Lines and members that the API lacks. */
+/** Lines and fields that the API lacks. */
 const beyond = isOld
   ? /^(OS|Crypto library|Enabled plugin file|Raft data directory): .*$/
   : !isVersionAtLeast('4.2')
@@ -24,7 +24,7 @@ const ofObject = ['os', 'vm_memory_high_watermark_setting', 'file_descriptors', 
 const ofOlder = release.startsWith('4.3') ? [] : ['crypto_lib_version']
 const ofOldest = isOld ? ['enabled_plugin_file', 'raft_data_directory'] : []
 
-/** Sorts lines that the original prints in no order, and removes values that change or that only one tool has. */
+/** Sorts lines that rabbitmqctl prints in no order, and removes values that change or that only one tool has. */
 function steady(text: string): string {
   const lines = stripVTControlCharacters(text)
     // 4.0.5 prints a leftover line for debugging.
@@ -109,7 +109,7 @@ describe('status', () => {
       }))
   }
 
-  it('status --formatter json prints the keys of the original, and the values that the API has', () =>
+  it('status --formatter json prints the keys of rabbitmqctl, and the values that the API has', () =>
     pollComparison(async () => {
       const args = ['status', '--formatter', 'json']
       const [one, other] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
@@ -134,7 +134,7 @@ describe('status', () => {
       }
     }))
 
-  /** Splits an Erlang term into its members by name, each as text. */
+  /** Splits an Erlang term into its fields by name, each as text. */
   const membersOf = (text: string) =>
     new Map(
       text
@@ -145,7 +145,7 @@ describe('status', () => {
         .map((member) => [/^ \{(\w+)/.exec(member)?.[1] ?? member, member]),
     )
 
-  it('status --formatter erlang prints the members that the API has', () =>
+  it('status --formatter erlang prints the fields that the API has', () =>
     pollComparison(async () => {
       const args = ['status', '-q', '--formatter', 'erlang']
       const [one, other] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
@@ -203,7 +203,7 @@ describe('a node with alarms', () => {
   })
 })
 
-/** The maps of later releases have no order. */
+/** The maps of later versions have no order. */
 const asBag = (text: string) =>
   text
     .replace(/[\s{}#\]]/g, '')
@@ -231,7 +231,7 @@ describe('environment', () => {
     {args: ['environment', '--dry-run']},
   ])
 
-  it.skipIf(isOld)('prints the members of the original as JSON', async () => {
+  it.skipIf(isOld)('prints the fields of rabbitmqctl as JSON', async () => {
     const args = ['environment', '--formatter', 'json']
     const [one, other] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
     // 4.0.5 prints characters as numbers.

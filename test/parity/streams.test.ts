@@ -37,7 +37,7 @@ afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 const formatters = ['table', 'json', 'json_stream', 'csv', 'erlang', 'string']
 const lists = ['list_stream_connections', 'list_stream_consumers', 'list_stream_publishers']
 
-describe('side by side: no clients of streams', () => {
+describe('side by side: no stream clients', () => {
   compareOutcomes(
     broker,
     lists.flatMap((command): ParityCase[] => [
@@ -63,7 +63,7 @@ describe('side by side: no clients of streams', () => {
   )
 })
 
-describe('side by side: clients of streams', () => {
+describe('side by side: stream clients', () => {
   const clients: StreamClient[] = []
   beforeAll(async () => {
     await put(`/queues/${v}/${s}`, {durable: true, arguments: {'x-queue-type': 'stream'}})
@@ -91,7 +91,7 @@ describe('side by side: clients of streams', () => {
         (await get('/stream/connections')).filter((each: {state?: string}) => each.state === 'running').length === 2
       )
     })
-    // The original prints current numbers, the API those of its last statistics.
+    // rabbitmqctl prints current numbers, the API those of its last statistics.
     let [last, same] = ['', 0]
     await waitForBroker('settle', async () => {
       const now = JSON.stringify([await get('/stream/consumers'), await get('/stream/publishers')])
@@ -125,7 +125,7 @@ describe('side by side: clients of streams', () => {
     stdout: /#\{name => group ä, x => y\}/,
   }
 
-  /** With other formatters later releases crash at a map, or print its keys in another order. */
+  /** With other formatters later versions crash at a map, or print its keys in another order. */
   const hasProperties = (formatter: string) => isOld || formatter.startsWith('json')
 
   compareRows(
@@ -157,7 +157,7 @@ describe('side by side: clients of streams', () => {
   )
 
   if (isOld) {
-    it('list_stream_tracking says that the release lacks it', async () => {
+    it('list_stream_tracking reports that the version lacks it', async () => {
       const outcome = await runRmqctl(broker, ['list_stream_tracking', '-p', vhost, stream], {
         link: createToolLink(tool),
       })
@@ -273,7 +273,7 @@ describe('side by side: super streams', () => {
     {tool, args: ['delete_super_stream']},
   ])
 
-  it('delete_super_stream refuses an exchange that is not a super stream, which the original deletes', async () => {
+  it('delete_super_stream refuses an exchange that is not a super stream, which rabbitmqctl deletes', async () => {
     await prepare()
     const before = await state()
     const outcome = await runRmqctl(broker, ['streams', 'delete_super_stream', '-p', vhost, 'sup there'], {
@@ -312,7 +312,7 @@ describe('side by side: super streams', () => {
       expect(await state()).toEqual(before)
     })
 
-    it('does not say whether a hidden virtual host exists', async () => {
+    it('does not report whether a hidden virtual host exists', async () => {
       const {exitCode, stderr} = await addAsUser('nosuch', 'sup new')
       expect({exitCode, stderr}).toEqual({
         exitCode: 77,
@@ -332,7 +332,7 @@ describe('side by side: set_stream_retention_policy', () => {
   })
 
   const others = {reason: 'the API can set retention only through a policy', exitCode: 69, stderr: /only with a policy/}
-  // The original lacks the command from 4.2 on.
+  // rabbitmqctl lacks the command from 4.2 on.
   const cases: ParityCase[] = [
     {args: [command, '-p', vhost, 'kept ä', '24h']},
     {args: [command, '-p', vhost, 'kept ä', '1D', '--formatter', 'json']},

@@ -109,7 +109,7 @@ const policyCases: ParityCase[] = [
   {args: set(one, '--priority=+7')},
   {args: set(' {"overflow" : "reject-publish",\n "max-length": 9007199254740993 } ')},
   {args: set('{"max-length":123456789012345678901234567890}')},
-  // If a key is there twice, later releases use the first one.
+  // If a key is there twice, later versions use the first one.
   ...(isOld ? [{args: set('{"max-length":1,"max-length":2}')}] : []),
   {args: set('{"dead-letter-exchange":"ä \\u00e9 \\n \\"","dead-letter-routing-key":""}')},
   {args: set('{"federation-upstream-set":"all"}', '--apply-to', 'all')},
@@ -241,14 +241,14 @@ describe('known differences', () => {
   }
 })
 
-/** Wrong command lines, of which only the error is compared. */
+/** Invalid command lines, of which only the error is compared. */
 const wrong = [
   ['set_policy', 'a', 'b'],
   ...['abc', '1.5', '', '1_000', '1e3'].map((priority) => ['set_policy', 'p', 'x', one, `--priority=${priority}`]),
   ['set_policy', 'p', 'x', one, '--apply-to'],
   ['purge_queue', 'a', '--if-empty'],
 ]
-/** The usage line is that of the newest release. */
+/** The usage line is that of the newest version. */
 const wrongOfNewest = [
   ['delete_queue', ''],
   ['delete_queue', 'a', '-x'],

@@ -21,7 +21,7 @@ const formatters = ['table', 'json', 'json_stream', 'csv', 'erlang', 'string']
 const inVhost = ['-p', routingVhosts.special]
 const inPlain = ['-p', routingVhosts.plain]
 
-/** The columns without pids. If types cannot be told apart in JSON, also without arguments. */
+/** The columns without pids. If types cannot be distinguished in JSON, also without arguments. */
 const columns = {
   list_exchanges: ['name', 'type', 'durable', 'auto_delete', 'internal', 'policy'],
   list_bindings: ['source_name', 'source_kind', 'destination_name', 'destination_kind', 'routing_key'],

@@ -27,7 +27,7 @@ function entryOf({name, tools}: Original): ManifestEntry {
   return Object.values(commands).find(isIt) as ManifestEntry
 }
 
-/** These commands have the usage line of the newest release, which differs from older ones. */
+/** These commands have the usage line of the newest version, which differs from older ones. */
 const late: Partial<Record<BrokerVersion, string[]>> = {
   '3.10.8': [
     ...['add_member', 'add_super_stream', 'add_user', 'check_port_connectivity', 'delete_queue', 'enable_feature_flag'],
@@ -36,11 +36,11 @@ const late: Partial<Record<BrokerVersion, string[]>> = {
   '3.13.7': ['delete_queue', 'enable_feature_flag', 'import_definitions', 'rebalance', 'update_vhost_metadata'],
   '4.0.5': ['delete_queue', 'import_definitions', 'update_vhost_metadata'],
 }
-/** These commands mask a password on the command line. */
+/** These commands redact a password on the command line. */
 const masking = ['add_user', 'authenticate_user', 'change_password', 'hash_password']
-/** These commands name connections where the original has pids, or have an option of 4.3. */
+/** These commands name connections where rabbitmqctl has pids, or have an option of 4.3. */
 const own = ['close_connection', 'delete_shovel']
-/** The usage line of the original names another command. */
+/** The usage line of rabbitmqctl names another command. */
 const misnamed = [
   ...['check_if_metadata_store_is_initialized', 'check_if_metadata_store_is_initialized_with_data'],
   'list_node_auth_attempt_stats',
@@ -65,13 +65,13 @@ function wrong(each: Original): ParityCase[] {
   ]
 }
 
-/** Compares only the error above the usage line, without a password to mask. */
+/** Compares only the error above the usage line, without a password to redact. */
 const wrongAbove = (each: Original): ParityCase[] =>
   wrong(each)
     .filter(({args}) => !masking.includes(each.name) || args.length === 1)
     .map((line) => ({...line, normalize: stripUsage}))
 
-describe('side by side: errors above the usage lines of another release', () =>
+describe('side by side: errors above the usage lines of another version', () =>
   compareOutcomes(broker, catalogue.filter((each) => isHere(each) && !isAlike(each)).flatMap(wrongAbove)))
 
 describe('side by side: too few and too many arguments', () =>

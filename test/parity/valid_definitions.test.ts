@@ -14,7 +14,7 @@ const isAnswered = (name: string) => isVersionAtLeast('4.0') || !name.endsWith('
 
 const isWrong = (definitions: object) => findSchemaViolations(definitions as never).length > 0
 
-it('validate refuses no setting of a policy that the broker takes', async () => {
+it('validate accepts every policy key that the broker accepts', async () => {
   const takenOf = async (name: string) => {
     const taken: string[] = []
     for (const value of values) {
@@ -31,7 +31,7 @@ it('validate refuses no setting of a policy that the broker takes', async () => 
   expect(all.flat()).toEqual([])
 })
 
-it('validate refuses no argument of a queue that the broker takes and reads', async () => {
+it('validate accepts every queue argument that the broker accepts and uses', async () => {
   const declare = async (type: string, name: string, value: unknown) => {
     const body = {durable: true, arguments: {'x-queue-type': type, [name]: value}}
     const {status} = await callApi(broker, 'PUT', `/queues/%2F/${name}-${type}`, body)
@@ -40,7 +40,7 @@ it('validate refuses no argument of a queue that the broker takes and reads', as
   }
   const takenOf = async (name: string, type: string) => {
     const taken: string[] = []
-    // What a release does not read may have any value.
+    // What a version does not read may have any value.
     if (await declare(type, name, {})) return taken
     for (const value of values)
       if (isWrong({queues: [{name, arguments: {[name]: value}}]}) && (await declare(type, name, value)))
@@ -54,7 +54,7 @@ it('validate refuses no argument of a queue that the broker takes and reads', as
   expect(all.flat()).toEqual([])
 })
 
-/** Arguments with a value that brokers take, unless it is 1. */
+/** Arguments with a value that brokers accept, unless it is 1. */
 const valid: Record<string, object> = {
   'x-overflow': {'x-overflow': 'drop-head'},
   'x-max-age': {'x-max-age': '7D'},
@@ -66,7 +66,7 @@ const valid: Record<string, object> = {
   'x-dead-letter-strategy': {'x-dead-letter-strategy': 'at-most-once'},
 }
 
-it('validate refuses no argument for a type of queue that the broker takes', async () => {
+it('validate accepts every argument that the broker accepts for a queue type', async () => {
   const declare = async (type: string, name: string) => {
     const own = {'x-queue-type': type, ...(valid[name] ?? {[name]: 1})}
     const {status} = await callApi(broker, 'PUT', `/queues/%2F/${type}${name}`, {durable: true, arguments: own})

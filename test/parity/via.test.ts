@@ -63,7 +63,7 @@ describe('with --via', () => {
     ['rabbitmq-plugins', 'list', '-E', '-m'],
     ['rabbitmq-plugins', 'is_enabled', 'rabbitmq_shovel', '--offline'],
   ] as [string, ...string[]][]) {
-    it(`${tool} ${args.join(' ')} prints what the original prints`, async () => {
+    it(`${tool} ${args.join(' ')} prints what rabbitmqctl prints`, async () => {
       const [one, other] = [
         await asked(args, {env, link: createToolLink(tool)}),
         await runRabbitmqctl(broker, args, {tool}),
@@ -85,7 +85,7 @@ describe('with --via', () => {
     })
   }
 
-  it('uses the API for everything that it has', async () => {
+  it('uses the API for everything that it supports', async () => {
     for (const args of [
       ['list_queues'],
       ['list_connections', 'name'],
@@ -111,8 +111,8 @@ describe('with --via', () => {
   })
 })
 
-describe('with --via, if the management API does not answer', () => {
-  it('runs commands that read on the node', async () => {
+describe('with --via, if the management API does not respond', () => {
+  it('runs read-only commands on the node', async () => {
     const {exitCode, stdout, stderr, told} = await asked(['list_feature_flags', '-q'], {env: nowhere})
     expect({exitCode, stderr, told}).toEqual({
       exitCode: 0,
@@ -122,7 +122,7 @@ describe('with --via, if the management API does not answer', () => {
     expect(stdout).toMatch(/^quorum_queue\tenabled$/m)
   })
 
-  it('runs changes on the node, without passwords on its command line', async () => {
+  it('runs writes on the node, without passwords on its command line', async () => {
     const {exitCode, told} = await asked(['add_user', user, 's3cret'], {env: nowhere})
     expect({exitCode, told}).toEqual({exitCode: 0, told: [`rabbitmqctl add_user ${user}`]})
     expect((await runRabbitmqctl(broker, ['authenticate_user', user, 's3cret'])).exitCode).toBe(0)
@@ -130,7 +130,7 @@ describe('with --via, if the management API does not answer', () => {
     expect((await callApi(broker, 'GET', `/users/${user}`)).body.tags).toEqual(['monitoring'])
   })
 
-  it('prints the text of the original and exits with its code', async () => {
+  it('prints the text of rabbitmqctl and exits with its code', async () => {
     const args = ['delete_user', 'via nosuch']
     const {told, ...own} = await asked(args, {env: nowhere})
     expect(told).toHaveLength(1)
@@ -141,7 +141,7 @@ describe('with --via, if the management API does not answer', () => {
 describe('standard input with --via', () => {
   const always = ['--via-always', '-n', broker.node]
 
-  it('stays with a shell loop if the command does not read it', async () => {
+  it('is left to a shell loop if the command does not read it', async () => {
     // Like ssh, it consumes its input even if the remote command does not.
     const greedy = join(folder, 'greedy')
     writeFileSync(greedy, `#!/bin/sh\ncat | ${way} "$@"\n`, {mode: 0o755})

@@ -106,7 +106,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
     expect(await drainQueue(broker, vhost, 'filling')).toEqual([])
   })
 
-  it('loses nothing if the reader of a pipe ends early', async () => {
+  it('loses nothing if the reader of a pipe exits early', async () => {
     await declare('piped', type)
     await fillQueue(broker, vhost, 'piped', 1000)
     const {stdout, stderr} = await inShell('"$@" | head -1', [...backup, '1000', 'piped'])
@@ -122,7 +122,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
       await declare('killed', type)
       await fillQueue(broker, vhost, 'killed', 1000)
       const child = spawnInShell('exec "$@" > "$file"', [...backup, '1000', 'killed'], watched)
-      // The messages are taken in 16 portions, with two requests each.
+      // The messages are taken in 16 chunks, with two requests each.
       const {moment, stderr} = await killer.kill(child, 28, signal)
       expect(moment, stderr).toBeDefined()
       if (signal === 'SIGKILL') await closeAbandonedConnections()
@@ -134,20 +134,20 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
         return distinct([...saved, ...left])
       }
       await expect.poll(listAll, {message: `${signal} ${moment}`}).toEqual(numbers(1000))
-      // At most one portion is in both, and a signal that can be caught leaves no doubt.
+      // At most one chunk is duplicated, and none after a signal that can be caught.
       expect(saved.length + left.length).toBeLessThanOrEqual(1100)
       const taken = /^(\d+) messages? w\w+ removed/m.exec(stderr)?.[1]
       if (taken) expect(left).toHaveLength(1000 - Number(taken))
     }
   })
 
-  it('says what may be in both places if an answer is lost', async () => {
+  it('reports possible duplicates if a response is lost', async () => {
     await declare('lost', type)
     await fillQueue(broker, vhost, 'lost', 100)
     const gate = new TcpProxy(Number(new URL(broker.url).port))
     await gate.open()
     let requests = 0
-    // Each portion has two: one reads, the other removes.
+    // Each chunk has two: one reads, the other removes.
     gate.onRequest = (request, cut) => {
       if (request.endsWith('/get') && ++requests === 8) cut()
     }
@@ -160,7 +160,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
     expect(distinct([...payloadsIn(file), ...left])).toEqual(numbers(100))
   })
 
-  it('saves each message of a queue that somebody else reads at the same time', async () => {
+  it('saves each message of a queue that another client reads at the same time', async () => {
     await declare('shared', type)
     await fillQueue(broker, vhost, 'shared', 1000)
     const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
@@ -221,7 +221,7 @@ const send = (exchange: string, key: string, options: Options.Publish, payload =
   withClient(async (channel) => void channel.publish(exchange, key, Buffer.from(payload), options))
 
 /**
- * Closes the connection that the broker may keep if the client of `POST /api/queues/{vhost}/{name}/get` goes away, so that no request
+ * Closes the connection that the broker may keep if the client of `POST /api/queues/{vhost}/{name}/get` disconnects, so that no request
  * of a killed process holds or removes messages while they are counted.
  */
 async function closeAbandonedConnections(): Promise<void> {
@@ -239,8 +239,8 @@ const receive = (queue: string) =>
 
 const typed = (type: string, value: unknown) => ({'!': type, value})
 
-describe('a message that comes back', {timeout: 60_000}, () => {
-  it('is what it was', async () => {
+describe('a restored message', {timeout: 60_000}, () => {
+  it('is identical to the message that was saved', async () => {
     await declare('exact')
     const options = {
       persistent: true,
@@ -280,7 +280,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     ['a timestamp', {at: typed('timestamp', 1_700_000_000)}, "its header 'at' may be a timestamp"],
     ['a decimal', {price: typed('decimal', {places: 2, digits: 314})}, "its header 'price' may be a decimal"],
     ['a timestamp in a table', {a: {b: [typed('timestamp', 1_700_000_000)]}}, "its header 'a' may be a timestamp"],
-  ])('stays in the queue if it has %s, which could not come back', async (_, headers, reason) => {
+  ])('stays in the queue if it has %s, which cannot be restored', async (_, headers, reason) => {
     await declare('typed')
     await send('', 'typed', {headers: {fine: 1}})
     await send('', 'typed', {headers})
@@ -291,7 +291,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     expect((await receive('typed'))?.properties.headers).toEqual(headers)
   })
 
-  it('can leave out headers that cannot be published', async () => {
+  it('can omit headers that cannot be published', async () => {
     await declare('lossy')
     await send('', 'lossy', {headers: {id: '7', eta: null, timelimit: [null, null]}})
     await inShell('"$@" > "$file"', [...backup, '1', '--allow-data-loss', 'lossy'])
@@ -356,12 +356,12 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     for (const name of ['many', 'others']) await rmqctl('declare_binding', 'both', name)
     for (let at = 0; at < 3; at++) await send('both', '', {}, `${at}`)
     await inShell('"$@" > "$file"', [...backup, '3', 'many'])
-    // Each line again and again, so that there is time to end the command.
+    // Repeats each line, so that there is time to interrupt the command.
     const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean)
     const endless = join(folder, 'endless.jsonl')
     writeFileSync(endless, Array<string>(100).fill(lines.join('\n')).join('\n'))
     const restore = ['publish_message', '-p', vhost, '--from']
-    // The broker has done the fifth publish, and nothing else is on its way.
+    // The broker has done the fifth publish, and nothing else is in flight.
     const end = async (signal: NodeJS.Signals, sent = 0) => {
       const wire = new FaultProxy()
       const child = spawnRmqctl(await wire.proxy(broker), [...restore, endless], asRmqctl)
@@ -380,7 +380,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     expect(await drainQueue(broker, vhost, 'many')).toEqual(numbers(3))
   })
 
-  it('goes through its exchange if that leads to no other queue', async () => {
+  it('goes through its exchange if that routes to no other queue', async () => {
     await declare('alone')
     await rmqctl('declare_exchange', '--type', 'topic', 'single')
     await rmqctl('declare_binding', '--routing-key', '#', 'single', 'alone')
@@ -390,7 +390,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     expect(await receive('alone')).toMatchObject({exchange: 'single', routingKey: 'a.b'})
   })
 
-  it('is published only if all lines of the file are right', async () => {
+  it('is published only if all lines of the file are valid', async () => {
     await declare('checked')
     await fillQueue(broker, vhost, 'checked', 3)
     await inShell('"$@" > "$file"', [...backup, '3', 'checked'])
@@ -399,7 +399,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     expect(await drainQueue(broker, vhost, 'checked')).toEqual([])
   })
 
-  it('says how far it is if a queue takes no more', async () => {
+  it('reports its progress if the queue rejects publishes', async () => {
     await callApi(broker, 'DELETE', `/queues/${v}/narrow`)
     await rmqctl('declare_queue', '--argument', 'x-max-length=5', '--argument', 'x-overflow=reject-publish', 'narrow')
     await fillQueue(broker, vhost, 'narrow', 5)
@@ -414,7 +414,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     expect(await drainQueue(broker, vhost, 'narrow')).toHaveLength(3 + Number(/\d/.exec(stderr)?.[0]))
   })
 
-  it('makes a full queue drop nothing, unless that is allowed', async () => {
+  it('does not overflow a full queue, unless that is allowed', async () => {
     await callApi(broker, 'DELETE', `/queues/${v}/short`)
     await rmqctl('declare_queue', '--argument', 'x-max-length=5', 'short')
     await fillQueue(broker, vhost, 'short', 5)
@@ -433,7 +433,7 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     expect(await drainQueue(broker, vhost, 'short')).toEqual(numbers(5))
   })
 
-  it('of a dead letter can be sent back to the queue that rejected it', async () => {
+  it('that is a dead letter can be requeued to the queue that rejected it', async () => {
     await declare('dead')
     await callApi(broker, 'DELETE', `/queues/${v}/work`)
     await rmqctl(

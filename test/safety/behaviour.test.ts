@@ -76,7 +76,7 @@ async function publishEach(channel: ConfirmChannel, queue: string, count: number
 }
 
 describe.concurrent('a converted queue', {timeout: 180_000}, () => {
-  it('stays unlimited if its policy only hid a limit', async ({own, expect}) => {
+  it('stays unlimited if its policy only shadowed a limit', async ({own, expect}) => {
     await own.setPolicy('all', '.*', 0, {...classicOnly, 'max-length': 5})
     await own.setPolicy('big', '^big$', 1, classicOnly)
     for (const name of ['big', 'small']) await own.declare(name)
@@ -86,7 +86,7 @@ describe.concurrent('a converted queue', {timeout: 180_000}, () => {
     expect(await drainQueue(broker, own.vhost, 'small')).toEqual(['15', '16', '17', '18', '19'])
   })
 
-  it('keeps its messages if its policy only hid a limit that other queues have', async ({own, expect}) => {
+  it('keeps its messages if its policy only shadowed a limit that other queues have', async ({own, expect}) => {
     await own.setPolicy('all', '.*', 0, {'max-length': 5})
     await own.setPolicy('big', '^big$', 1, classicOnly)
     await own.declare('big')
@@ -131,7 +131,7 @@ describe.concurrent('a converted queue', {timeout: 180_000}, () => {
 })
 
 describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
-  it('says that a hash exchange remaps keys, and that TTLs are reset', async ({own, expect}) => {
+  it('reports that a hash exchange remaps keys, and that TTLs are reset', async ({own, expect}) => {
     await sendRequest(broker, 'PUT', `/exchanges/${own.vhost}/shards`, {type: 'x-consistent-hash', durable: true})
     for (const name of ['a', 'b', 'c']) {
       await own.declare(name)
@@ -144,7 +144,7 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
     expect(stdout).toMatch(/\* queue +delay +the TTL of moved messages is reset/)
   })
 
-  it('keeps out a worker that polls, so that it never misses its queue', async ({own, expect}) => {
+  it('blocks a worker that polls, so that it never misses its queue', async ({own, expect}) => {
     await own.declare('jobs')
     const channel = await own.connect()
     await channel.get('jobs')
@@ -212,7 +212,7 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
 })
 
 describe('with relaxed checks on redeclaration', {timeout: 180_000}, () => {
-  it('the plan says whether a declaration without a type fails', async ({expect, onTestFinished}) => {
+  it('the plan reports whether a declaration without a type fails', async ({expect, onTestFinished}) => {
     const relaxed = await startNode({
       config: ['quorum_queue.property_equivalence.relaxed_checks_on_redeclaration = true'],
     })

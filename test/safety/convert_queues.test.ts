@@ -77,7 +77,7 @@ async function expectConverted(vhost: string, names: Awaited<ReturnType<typeof b
 }
 
 describe('convert_queues', {timeout: 600_000}, () => {
-  it('keeps all messages and bindings, and clients go on', async () => {
+  it('keeps all messages and bindings, and clients resume', async () => {
     const vhost = 'upgraded'
     const names = await build(vhost)
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
@@ -96,7 +96,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     expect(first.stdout).toContain('temporarily blocks clients of worker')
     if (isOld)
       expect(first.stderr).toMatch(/"jobs" stays classic: declarations without x-queue-type: quorum fail .* worker \(/)
-    // 4.0 to 4.2 do not tell who has a prefetch for a whole channel. Celery has one, and looks like any program with kombu.
+    // 4.0 to 4.2 do not report global prefetch. Celery uses it, and looks like any other kombu client.
     const isSuspect = isVersionAtLeast('4.0') && !isVersionAtLeast('4.3')
     if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) may use global QoS/)
     const done = await convert(vhost, '--disconnect', ...(isSuspect ? ['--ignore-clients'] : []))
@@ -126,7 +126,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     await expect.poll(() => drainQueue(broker, 'typed', 'failed'), {interval: 500}).toEqual(['0'])
   })
 
-  it('advises to use another user if clients have the same one', async () => {
+  it('suggests another user if clients share the current one', async () => {
     await createVhost(broker, 'shared')
     await send('PUT', '/queues/shared/jobs', {durable: true})
     const client = await amqp.connect(`${broker.amqpUrl}/shared`)
@@ -183,7 +183,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     }
   })
 
-  it('loses nothing if it is killed, and goes on', async ({annotate}) => {
+  it('loses nothing if it is killed, and resumes', async ({annotate}) => {
     const vhost = 'killed'
     const names = await build(vhost)
     const before = await bindingsOf(vhost)

@@ -74,7 +74,7 @@ const limitLength = (vhost: string) => [
 ]
 const pruneVhost = (vhost: string) => ['apply', '--prune-vhosts', '--only', `vhosts/^${vhost}$`, file({vhosts: []})]
 
-/** Each has a virtual host of its own, with `orders` on the third node. Those that need it have `spare` on the first. */
+/** Each has a separate virtual host, with `orders` on the third node. Those that need it have `spare` on the first. */
 const refusals: {title: string; args: (vhost: string) => string[]; exitCode: number; hasSpare?: boolean}[] = [
   {title: 'convert_queues', args: (vhost) => ['convert_queues', '-p', vhost], exitCode: 2},
   {title: 'apply --replace', args: replaceQueue, exitCode: 2},
@@ -140,7 +140,7 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
       expect(await listQueues(vhostOf(index))).toEqual(before)
     })
 
-  it('--if-exists does not take the queue or its binding for missing', async () => {
+  it('--if-exists does not treat the queue or its binding as missing', async () => {
     for (const args of [
       ['purge_queue', 'orders'],
       ['delete_binding', 'amq.fanout', 'orders'],
@@ -216,7 +216,7 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     }
   })
 
-  it('the plan says "unknown"', async () => {
+  it('the plan reports "unknown"', async () => {
     for (const args of [replaceQueue, pruneQueues, limitLength, pruneVhost]) {
       const plan = [...args('observed'), '--allow-data-loss', '--dry-run']
       expect((await rmqctl(...plan)).stdout).toContain('loses an unknown number of messages')
@@ -231,7 +231,7 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     expect(exitCode).toBe(isVersionAtLeast('3.13') ? 0 : 2)
   })
 
-  // Before 3.13 the queue is "not found". After a shutdown, 4.x answers a deletion with `badrpc,nodedown`.
+  // Before 3.13 the queue is "not found". After a shutdown, 4.x responds to a deletion with `badrpc,nodedown`.
   const canDelete = isVersionAtLeast('3.13') && !(outage === 'shutdown' && isVersionAtLeast('4.0'))
 
   it.runIf(!canDelete)('the queue stays where RabbitMQ itself cannot delete it', async () => {
@@ -357,7 +357,7 @@ describe('a node that stops while a command runs', () => {
     ['classic', {}, 20],
     ['quorum', {'x-queue-type': 'quorum'}, 20],
     ['strict', {'x-queue-type': 'quorum'}, 3],
-  ])('ends move_messages from a %s queue with 3 if it has the destination', async (vhost, args, limit) => {
+  ])('makes move_messages from a %s queue exit with 3 if it hosts the destination', async (vhost, args, limit) => {
     const many = Array.from({length: 1000}, (_, id) => `${id}`)
     await createVhost(first, vhost)
     await declare(third, vhost, 'orders', 0)
@@ -373,7 +373,7 @@ describe('a node that stops while a command runs', () => {
     expect(exitCode).toBe(3)
   })
 
-  it('costs a default quorum queue with earlier redeliveries no message if it has the destination', async () => {
+  it('loses no previously redelivered message of a default quorum queue if it hosts the destination', async () => {
     const [vhost, count] = ['redelivered', 30_000]
     await createVhost(first, vhost)
     await declare(third, vhost, 'orders', 0)
@@ -389,7 +389,7 @@ describe('a node that stops while a command runs', () => {
     expect(await sendRequest(first, 'GET', `/policies/${vhost}`)).toEqual([])
   })
 
-  it('ends move_messages to another virtual host with 3', async () => {
+  it('makes move_messages to another virtual host exit with 3', async () => {
     await createVhost(first, 'there')
     await createVhost(first, 'here')
     await declare(third, 'there', 'empty', 0)
@@ -400,7 +400,7 @@ describe('a node that stops while a command runs', () => {
     expect(exitCode).toBe(3)
   })
 
-  it('ends requeue_messages with 3 if it has the queue that the messages come from', async () => {
+  it('makes requeue_messages exit with 3 if it hosts the queue of origin', async () => {
     await createVhost(first, 'dead')
     await declare(first, 'dead', 'failed', 0)
     await declare(third, 'dead', 'orders', 0, {
@@ -435,7 +435,7 @@ describe('a node that stops while a command runs', () => {
   })
 })
 
-describe('a destination on another node than the source', () => {
+describe('a destination on a node other than the source', () => {
   const namesIn = async (vhost: string, kind: string): Promise<string[]> =>
     (await sendRequest(first, 'GET', `/${kind}/${vhost}?disable_stats=true`)).map(({name}: {name: string}) => name)
 

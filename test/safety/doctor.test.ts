@@ -87,12 +87,12 @@ describe.concurrent('doctor', () => {
     expect(await describeQueue('imports')).toContain('keeps requeueing')
     expect(await describeQueue('logs')).toContain('has reached its limit')
 
-    // The only command that changes something has a test of its own.
+    // The only command that changes something has a separate test.
     for (const finding of findings.filter(({rule}) => rule !== 'stuck-consumer'))
       expect((await runSuggestion(broker, finding)).stdout, finding.command).toMatch(/\n.*\n/)
   })
 
-  it('frees the messages of a stuck consumer with its command, and loses none', async (context) => {
+  it('requeues the messages of a stuck consumer with its command, and loses none', async (context) => {
     await createVhost(broker, 'stuck')
     await declare('stuck', 'jobs', {'x-queue-type': 'quorum'})
     await fillQueue(broker, 'stuck', 'jobs', 100)
@@ -161,7 +161,7 @@ describe.concurrent('doctor', () => {
     expect(finding).toMatchObject({severity: 'warning', message: expect.stringContaining('basic.get')})
   })
 
-  it('does not take someone who peeks at messages for a worker', async ({expect}) => {
+  it('does not mistake someone who peeks at messages for a worker', async ({expect}) => {
     await createVhost(broker, 'peeked')
     await declare('peeked', 'jobs')
     await fillQueue(broker, 'peeked', 'jobs', 10)

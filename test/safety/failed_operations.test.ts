@@ -68,7 +68,7 @@ describe('the preflight check', () => {
       await expectRefusal([...args, '-p', 'alarm'], `node ${broker.node} has a disk alarm`)
   })
 
-  it('needs room for the lease and the temporary queues below the limit of the virtual host', async () => {
+  it('needs capacity for the lease and the temporary queues below the limit of the virtual host', async () => {
     await createOrders('crowded')
     const setLimit = (value: number) => sendRequest(broker, 'PUT', '/vhost-limits/crowded/max-queues', {value})
     await setLimit(4)
@@ -215,7 +215,7 @@ describe('an unfinished conversion', () => {
     expect(await drainQueue(broker, 'trapped', 'orders')).toEqual(ids)
   })
 
-  it('says in a log that it waits for a dead broker', async () => {
+  it('logs that it is waiting for an unavailable broker', async () => {
     await createOrders('silent')
     const pid = await findPid(broker)
     let restart: Promise<void> | undefined
@@ -229,7 +229,7 @@ describe('an unfinished conversion', () => {
     }
     const {output} = await runUntil(broker, ['convert_queues', '-p', 'silent', 'orders'], whileMoving, () => {
       process.kill(pid, 'SIGKILL')
-      // The broker stays away for longer than the first line takes.
+      // The outage lasts until after the first log line.
       restart = sleep(7000).then(() => cluster.restart(broker))
     })
     await restart
@@ -267,7 +267,7 @@ describe('with a crashed shovel supervisor', () => {
     await expectRerunAfterCure('early')
   })
 
-  it('a conversion that has begun restores service, and says where the messages are', async () => {
+  it('a conversion that has begun restores service, and reports where the messages are', async () => {
     await createConsumedQueue(broker, 'midway')
     const {exitCode, output} = await runUntil(
       broker,

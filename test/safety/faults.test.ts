@@ -49,7 +49,7 @@ const lines: Record<Kind, string[]> = {
   change: ['-q', 'set_global_parameter', parameter, '{"password":"s3cret"}'],
 }
 
-/** Runs rmqctl in a process of its own, to measure its memory. */
+/** Runs rmqctl in a separate process, to measure its memory. */
 async function run(args: string[], url: string) {
   const env = {
     RMQCTL_URL: url,
@@ -125,7 +125,7 @@ async function testFault({fault, route}: Fault, kind: Kind, promised: FaultExpec
   expect(megabytes).toBeLessThan(700)
 }
 
-describe('an endpoint at fault', () => {
+describe('a faulty endpoint', () => {
   for (const fault of faults) {
     for (const kind of ['read', 'change'] as const)
       it(`${fault.fault}: ${kind}`, () => testFault(fault, kind, fault[kind]))

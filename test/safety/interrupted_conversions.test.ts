@@ -38,7 +38,7 @@ async function readState(vhost = 'shop') {
   ])
 }
 
-/** The statistics may still show a publisher, which would have to be kept out. */
+/** The statistics may still show a publisher, which would have to be blocked. */
 const untilNobodyIsSeen = (vhost = 'shop') =>
   expect
     .poll(() => send('GET', `/vhosts/${vhost}/channels`), {timeout: 30_000, interval: 250})
@@ -121,7 +121,7 @@ async function convertGroup(vhost: string, isTarget: (write: string) => boolean)
   expect(exitCode, `${request}: ${stderr}${stdout}`).toBe(0)
   expect(await readState(vhost), request).toEqual(before)
   for (const name of names) expect((await send('GET', `/queues/${vhost}/${name}`)).type, request).toBe('quorum')
-  // Only what is published while two queues have the binding comes twice.
+  // Only what is published while two queues have the binding is duplicated.
   expect((await drainQueue(broker, vhost, 'jobs')).join(), request).toMatch(new RegExp(`^${numbers}(,late){1,2}$`))
   expect((await drainQueue(broker, vhost, 'idle')).join(), request).toMatch(/^late(,late)?$/)
   await send('DELETE', `/vhosts/${vhost}`)
@@ -166,7 +166,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
       expect(stdout + stderr).toContain('another run may have taken over')
     })
 
-  it('is found by doctor while it is suspended, and goes on if nobody has taken over', async () => {
+  it('is found by doctor while it is suspended, and resumes if no other run has taken over', async () => {
     const before = await build()
     const wire = new FaultProxy()
     const child = spawnRmqctl(await wire.proxy(broker), words, asRmqctl)
@@ -185,7 +185,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
   })
 })
 
-describe('messages that come between two runs', () => {
+describe('messages that arrive between two runs', () => {
   /** Kills a command when the temporary queue has the binding. */
   async function interrupt(args: string[]) {
     const wire = new FaultProxy()
@@ -197,7 +197,7 @@ describe('messages that come between two runs', () => {
     await endLeases()
   }
 
-  it('keep a queue from being replaced by one that has no room for them', async () => {
+  it('prevent the replacement of a queue by one that lacks the capacity for them', async () => {
     const before = await build()
     const file = join(folder, 'short.json')
     writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: {'x-max-length': 55}}]}))
@@ -228,7 +228,7 @@ describe('messages that come between two runs', () => {
     expect([...first, ...(await drainQueue(broker, 'shop', 'jobs'))]).toEqual([...numbers, ...Array(10).fill('late')])
   })
 
-  it('push out no others if the queue would have refused them', async () => {
+  it('displace no others if the queue would have refused them', async () => {
     await build({'x-overflow': 'reject-publish'})
     await send('PUT', '/operator-policies/shop/short', {pattern: '.*', definition: {'max-length': 55}})
     await interrupt(words)

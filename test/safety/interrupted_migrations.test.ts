@@ -14,7 +14,7 @@ useClusters()
 
 const login = ({url, username, password}: Broker) => url.replace('//', `//${username}:${password}@`)
 
-/** Asks a classic queue itself for its count, which includes unacknowledged messages. */
+/** Queries a classic queue itself for its count, which includes unacknowledged messages. */
 async function countOn(broker: Broker, vhost: string, name: string): Promise<number | undefined> {
   const path = `/queues/${vhost}?disable_stats=true&enable_queue_totals=true`
   const queues: {name: string; messages?: number}[] = await sendRequest(broker, 'GET', path)

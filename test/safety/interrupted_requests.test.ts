@@ -15,7 +15,7 @@ const send = (method: string, path: string, body?: unknown) => sendRequest(broke
 const rmqctl = (...words: string[]) => runRmqctl(broker, ['-q', '-p', 'marked', ...words], asRmqctl)
 const exists = async () => (await callApi(broker, 'GET', '/exchanges/marked/events')).status === 200
 
-/** Leaves what the broker leaves if a client goes away while an exchange is deleted. */
+/** Creates the state that results if a client disconnects while an exchange is being deleted. */
 const mark = (name: string) => send('PUT', `${marks}/${name}`, {value: true})
 
 afterAll(async () => {
@@ -44,7 +44,7 @@ describe('an exchange whose deletion was interrupted', () => {
     expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
   })
 
-  it('makes a user without the policymaker tag ask for a command that helps', async () => {
+  it('suggests a working command to a user without the policymaker tag', async () => {
     await send('PUT', '/users/marked', {password: 's3cret', tags: 'management'})
     await send('PUT', '/permissions/marked/marked', {configure: '.*', write: '', read: ''})
     const declare = () => rmqctl('--username', 'marked', '--password', 's3cret', 'declare_exchange', 'events')
@@ -55,7 +55,7 @@ describe('an exchange whose deletion was interrupted', () => {
     expect(await exists()).toBe(true)
   })
 
-  it('is named by doctor, and its mark is not dumped', async () => {
+  it('is named by doctor, and its marker is not dumped', async () => {
     expect((await rmqctl('doctor')).stdout).toMatch(/^stuck +exchange "events" .*cannot be created/m)
     expect(await rmqctl('dump')).toMatchObject({exitCode: 0, stdout: expect.not.stringContaining('events')})
     await applySuggestion(broker, 'interrupted-deletion', 'marked')
@@ -63,7 +63,7 @@ describe('an exchange whose deletion was interrupted', () => {
     expect(await exists()).toBe(true)
   })
 
-  it('does not stop convert_queues, if it is one of its own', async () => {
+  it('does not stop convert_queues, if it is one of its temporary exchanges', async () => {
     await send('PUT', '/queues/marked/jobs', {durable: true})
     await fillQueue(broker, 'marked', 'jobs', 2)
     for (const way of ['out', 'back']) await mark(`${temporaryObjectName({kind: 'queue', name: 'jobs'})}-${way}`)
@@ -74,20 +74,25 @@ describe('an exchange whose deletion was interrupted', () => {
   })
 })
 
-it.each([1, 2, 4, 8])('apply leaves a whole virtual host if its connection ends after %d ms', async (ms) => {
-  await callApi(broker, 'DELETE', '/vhosts/marked')
-  const gate = new TcpProxy(broker.managementPort)
-  await gate.open()
-  gate.onRequest = (request, cut) => {
-    if (request.startsWith('GET ')) return
-    cut()
-    setTimeout(() => gate.close(), ms)
-  }
-  const options = {...asRmqctl, stdin: JSON.stringify({vhosts: [{name: 'marked'}]})}
-  expect((await runRmqctl({...broker, url: gate.url}, ['apply', '--retries', '0', '-'], options)).exitCode).not.toBe(0)
-  expect(await runRmqctl(broker, ['apply', '-'], options)).toMatchObject({exitCode: 0})
-  await expect
-    .poll(() => send('GET', '/vhosts/marked'), {timeout: 10_000})
-    .toMatchObject({cluster_state: {[broker.node]: 'running'}})
-  expect(await send('GET', '/exchanges/marked')).toHaveLength(7)
-})
+it.each([1, 2, 4, 8])(
+  'apply leaves a fully initialised virtual host if its connection closes after %d ms',
+  async (ms) => {
+    await callApi(broker, 'DELETE', '/vhosts/marked')
+    const gate = new TcpProxy(broker.managementPort)
+    await gate.open()
+    gate.onRequest = (request, cut) => {
+      if (request.startsWith('GET ')) return
+      cut()
+      setTimeout(() => gate.close(), ms)
+    }
+    const options = {...asRmqctl, stdin: JSON.stringify({vhosts: [{name: 'marked'}]})}
+    expect((await runRmqctl({...broker, url: gate.url}, ['apply', '--retries', '0', '-'], options)).exitCode).not.toBe(
+      0,
+    )
+    expect(await runRmqctl(broker, ['apply', '-'], options)).toMatchObject({exitCode: 0})
+    await expect
+      .poll(() => send('GET', '/vhosts/marked'), {timeout: 10_000})
+      .toMatchObject({cluster_state: {[broker.node]: 'running'}})
+    expect(await send('GET', '/exchanges/marked')).toHaveLength(7)
+  },
+)

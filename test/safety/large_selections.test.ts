@@ -47,7 +47,7 @@ describe('of thousands of queues', () => {
     expect(await names()).toHaveLength(2401)
   })
 
-  it('deletes them, but none that has a consumer, or gets one in the middle', async () => {
+  it('deletes them, but none that has a consumer, or gets one midway', async () => {
     const client = await amqp.connect(url)
     const channel = await client.createChannel()
     await channel.consume(used, () => {})

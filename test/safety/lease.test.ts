@@ -65,7 +65,7 @@ describe('when the node with the lease is killed', () => {
     await expectConverted('kept')
   })
 
-  it('--abort unblocks the users although the queue is down too, and says where the messages are', async () => {
+  it('--abort unblocks the users although the queue is down too, and reports where the messages are', async () => {
     await createConsumedQueue(third, 'aborted')
     let restart = async () => {}
     onTestFinished(() => restart())

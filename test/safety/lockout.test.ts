@@ -95,7 +95,7 @@ it.each([
   ['no password', {password_hash: '', tags: 'administrator'}],
   ['an empty password', {password: '', tags: 'administrator'}],
   ['another tag', {password: 's3cret', tags: 'monitoring'}],
-])('does not count on a user with %s', async (_, user) => {
+])('does not rely on a user with %s', async (_, user) => {
   await send('PUT', '/users/ops', user)
   await expectRefusal(['rmqctl', 'delete_user', 'guest'])
 })
@@ -104,7 +104,7 @@ it.each<CommandLine>([
   ['rmqctl', 'apply', '--prune-users', {users: [demoted]}],
   ['rmqctl', 'apply', '--prune-users', '--dry-run', {users: [demoted]}],
   ['rmqctl', 'import_definitions', {users: [demoted, {...ops, tags: []}]}],
-])('does not count on an administrator that the command removes: %s %s %j %j', async (...line) => {
+])('does not rely on an administrator that the command removes: %s %s %j %j', async (...line) => {
   await send('PUT', '/users/ops', ops)
   await expectRefusal(line)
 })

@@ -28,9 +28,9 @@ const publish = () =>
   })
 
 /**
- * Runs rmqctl, which gets no answer to its first change.
+ * Runs rmqctl, which gets no response to its first change.
  *
- * @param meanwhile changes that others make before rmqctl looks at the state
+ * @param meanwhile changes that others make before rmqctl reads the state
  */
 async function run(args: string[], meanwhile: () => Promise<unknown> = async () => {}) {
   let isLost = false
@@ -53,7 +53,7 @@ const messages = async () => {
   return body.find((each: {name: string}) => each.name === name)?.messages
 }
 
-describe('after a lost answer', () => {
+describe('after a lost response', () => {
   it('a queue that no longer exists counts as deleted', async () => {
     expect(await run(['delete_queue', name])).toMatchObject({exitCode: 0, stderr: ''})
     expect(await messages()).toBeUndefined()

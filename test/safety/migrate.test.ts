@@ -77,7 +77,7 @@ class App {
 }
 
 describe('migrate', {timeout: 600_000}, () => {
-  it('is as its page says', async () => {
+  it('works as documented', async () => {
     await sendRequest(blue, 'PUT', '/vhosts/orders', {})
     await sendRequest(blue, 'PUT', '/permissions/orders/guest', all)
     await sendRequest(blue, 'PUT', '/queues/orders/invoices', {durable: true})
@@ -131,7 +131,7 @@ describe('migrate', {timeout: 600_000}, () => {
     for (const app of [office, worker, shop]) await app.startOn(blue)
     await waitForTraffic()
     expect(await runMigrate('start', '--queue-type', 'quorum')).toMatchObject({exitCode: 0})
-    // The publisher may go first, since its messages find the way back.
+    // The publisher may go first, since its messages are forwarded back.
     await shop.moveTo(green)
     await waitForTraffic()
     await worker.moveTo(green, 'orders')
@@ -156,7 +156,7 @@ describe('migrate', {timeout: 600_000}, () => {
     expect(status.text).toContain('2 of 3 queues are active on the new cluster.')
     for (const app of [worker, office]) await app.stop()
 
-    // Each turn may double what is on its way.
+    // Each switch may duplicate the messages in flight.
     expect(arrived.length - sent.length).toBeLessThan(400)
     expect(arrived.every(({id, key, note}) => key === `invoices.${id}` && note === id)).toBe(true)
 
@@ -181,7 +181,7 @@ describe('migrate', {timeout: 600_000}, () => {
     expect((await sendRequest(green, 'GET', `/queues/${v}/orders`)).type).toBe('quorum')
   })
 
-  it('says that retained MQTT messages stay, and does not let a single active consumer run twice', async () => {
+  it('reports that retained MQTT messages stay, and does not let a single active consumer run twice', async () => {
     await createVhost(blue, 'single')
     await sendRequest(blue, 'PUT', '/queues/single/jobs', {
       durable: true,

@@ -12,7 +12,7 @@ const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}
 
 describe.concurrent('move_messages', () => {
   for (const type of ['classic', 'quorum'])
-    it(`moves all messages of a ${type} queue in order, or as many as wanted`, async ({own}) => {
+    it(`moves all messages of a ${type} queue in order, or as many as requested`, async ({own}) => {
       const {vhost, rmqctl, declare, shovels} = own
       const [from, to] = [`${type} ä/b "c"`, `${type} to`]
       await Promise.all([declare(from, '--type', type), declare(to, '--type', type)])
@@ -29,7 +29,7 @@ describe.concurrent('move_messages', () => {
       expect((await rmqctl('move_messages', from, to)).stdout).toBe('0 messages moved\n')
     })
 
-  it('keeps properties, headers and bytes, also of a message whose user is another', async ({own}) => {
+  it('keeps properties, headers and bytes, also of a message published by another user', async ({own}) => {
     const {rmqctl, declare} = own
     await Promise.all([declare('whole'), declare('whole to')])
     const options = [
@@ -81,7 +81,7 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'kept')).toHaveLength(3)
   })
 
-  it('exits with 3 if the destination is full, and says how many messages were moved', async ({own}) => {
+  it('exits with 3 if the destination is full, and reports how many messages were moved', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await declare('many')
     await declare('full', '--argument', 'x-max-length=10', '--argument', 'x-overflow=reject-publish')
@@ -138,7 +138,7 @@ describe.concurrent('move_messages', () => {
       expect(await drainQueue(broker, vhost, 'large')).toHaveLength(30)
     })
 
-  it('counts on a direct dead-letter exchange only once an alternate exchange catches other keys', async ({own}) => {
+  it('relies on a direct dead-letter exchange only once an alternate exchange catches other keys', async ({own}) => {
     const {vhost, segment, rmqctl, declare} = own
     const limits = ['--argument', 'x-max-length=10', '--argument', 'x-dead-letter-exchange=amq.direct']
     await Promise.all([declare('large'), declare('small', ...limits), declare('dead')])
@@ -154,7 +154,7 @@ describe.concurrent('move_messages', () => {
     expect(kept).toEqual(Array.from({length: 30}, (_, id) => `${id}`))
   })
 
-  it('moves nothing to an exchange behind which messages would be lost', async ({own}) => {
+  it('moves nothing to an exchange that routes to a queue that would lose messages', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await Promise.all([declare('whole'), declare('short', '--argument', 'x-max-length=10')])
     for (const [name, ...more] of [['dead end'], ['behind'], ['before'], ['lossy', '--type', 'direct']])
@@ -172,7 +172,7 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'whole')).toHaveLength(30)
   })
 
-  it('gives a quorum queue no messages back that it would drop', async ({own}) => {
+  it('does not requeue messages that a quorum queue would drop', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     const limit = ['--type', 'quorum', '--argument', 'x-delivery-limit=0']
     const small = ['--argument', 'x-max-length-bytes=20', '--argument', 'x-overflow=reject-publish']
@@ -201,7 +201,7 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'mixed')).toEqual(['a.info'])
   })
 
-  it('takes no part of a quorum queue that would drop the messages behind it', async ({own}) => {
+  it('refuses a partial move if the quorum queue would drop the remaining messages', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await Promise.all([declare('once', '--type', 'quorum', '--argument', 'x-delivery-limit=0'), declare('once to')])
     await fillQueue(broker, vhost, 'once', 50)
@@ -210,7 +210,7 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'once to')).toEqual(numbers(50))
   })
 
-  it('takes nothing out of a queue that would end with the move', async ({own}) => {
+  it('moves nothing out of a queue that the move would auto-delete', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await Promise.all([declare('ending', '--auto-delete'), declare('ending to')])
     await fillQueue(broker, vhost, 'ending', 3)
@@ -278,7 +278,7 @@ describe('move_messages', () => {
   })
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
-    it(`loses and doubles nothing if it is interrupted by ${signal}`, async ({own}) => {
+    it(`neither loses nor duplicates messages if it is interrupted by ${signal}`, async ({own}) => {
       const {vhost, declare, shovels} = own
       const [from, to] = [`from ${signal}`, `to ${signal}`]
       await Promise.all([declare(from), declare(to)])

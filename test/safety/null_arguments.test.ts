@@ -57,7 +57,7 @@ describe('an argument that is null', () => {
     expect(stderr).toContain('only an AMQP client')
   })
 
-  it('keeps its queue from being converted', async () => {
+  it('prevents the conversion of its queue', async () => {
     const outcome = await rmqctl('convert_queues', '--allow-data-loss', '--disconnect', 'jobs')
     expect(await isRouted('acme')).toBe(true)
     expect(outcome).toMatchObject(refusal)
@@ -87,7 +87,7 @@ describe('an argument that is null', () => {
   it.each([
     ['null', false],
     ['undefined', true],
-  ])('is told apart by delete_binding --argument tenant=%s', async (value, isKept) => {
+  ])('is distinguished by delete_binding --argument tenant=%s', async (value, isKept) => {
     await bind('undefined')
     expect(await rmqctl('delete_binding', 'events', 'jobs', '--argument', `tenant=${value}`)).toMatchObject({
       exitCode: 0,

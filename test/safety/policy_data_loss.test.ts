@@ -27,7 +27,7 @@ interface Policy {
   priority?: number
   'apply-to'?: string
   definition: object
-  /** Whether it limits what other policies can set. */
+  /** Whether it is an operator policy. */
   isOperators?: boolean
 }
 
@@ -59,7 +59,7 @@ async function fill(policies: readonly Policy[], queues: Record<string, object>)
   await Promise.all(Object.keys(queues).flatMap((name) => Array.from({length: size}, () => answered(name))))
 }
 
-/** How many messages each queue has; nothing for one that is gone. */
+/** How many messages each queue has; `undefined` for a deleted queue. */
 async function countAll(queues: readonly string[]): Promise<Record<string, number | undefined>> {
   const counts: Record<string, number | undefined> = {}
   for (const name of queues) {
@@ -102,7 +102,7 @@ function applyTo(url: string, policies: readonly Policy[], ...options: string[])
 
 const quorum = {'x-queue-type': 'quorum'}
 
-/** Policies before and after; `lost` is what apply says of the queue `one`, and nothing if it needs no option. */
+/** Policies before and after; `lost` is what apply reports for the queue `one`, and absent if it needs no option. */
 const cases: Record<string, {before: Policy[]; after: Policy[]; queue?: object; lost?: object; left?: number}> = {
   'a pruned policy uncovers a stricter one': {
     before: [
@@ -167,7 +167,7 @@ const cases: Record<string, {before: Policy[]; after: Policy[]; queue?: object; 
     lost: {fields: [{path: 'delivery-limit', to: 5}]},
     left: size,
   },
-  // RabbitMQ tells a classic queue of its length first, while it still drops messages.
+  // RabbitMQ applies the length limit to a classic queue first, while it still drops messages.
   'a classic queue gets a length above which it refuses messages': {
     before: [],
     after: [{name: 'full', definition: {'max-length': 5, overflow: 'reject-publish'}}],
@@ -218,7 +218,7 @@ describe('apply, when', () => {
     })
   }
 
-  it('a replaced queue has a lower limit of its own, needs --allow-data-loss and says what is lost', async () => {
+  it('a replaced queue has a lower limit of its own, needs --allow-data-loss and reports what is lost', async () => {
     await fill([], {one: {'x-max-length': 100}})
     const file = join(folder, 'queues.json')
     const queues = [{name: 'one', type: 'classic', arguments: {'x-max-length': 5}}]
@@ -244,7 +244,7 @@ describe('apply, when', () => {
     expect(await countAll(['one'])).toEqual({one: size})
   })
 
-  it('the broker is cut off after any request, loses nothing, and the next run completes it', async () => {
+  it('the broker becomes unreachable after any request, loses nothing, and the next run completes it', async () => {
     const {before, after} = cases['the policies swap what they are for'] as (typeof cases)[string]
     await fill(before, {one: {}, two: {}})
     let cuts = 0
@@ -342,7 +342,7 @@ describe('apply without --allow-data-loss', () => {
   const classic = {one: {}, two: {'x-max-length': 15}, three: {}, 'two o': {}}
   const queues = fc.constantFrom(classic, classic, {...classic, three: quorum})
 
-  it('loses no message, whatever policies there were and will be', async () => {
+  it('loses no message for any current and desired policies', async () => {
     const seed = Number(process.env.RMQCTL_TEST_SEED ?? 9)
     const numRuns = Number(process.env.RMQCTL_TEST_RUNS ?? 10)
     await fc.assert(

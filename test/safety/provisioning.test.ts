@@ -79,7 +79,7 @@ function fileOf(content: unknown, extension = typeof content === 'string' ? 'yam
 
 const rmqctl = (...args: string[]) => runRmqctl(broker, args, asRmqctl)
 
-/** What `diff` or `apply` says as JSON. */
+/** The JSON output of `diff` or `apply`. */
 async function planOf(...args: string[]) {
   const {stdout, stderr, exitCode} = await rmqctl(...args, '--formatter', 'json')
   return {exitCode, stderr, ...(stdout === '' ? {} : JSON.parse(stdout))}
@@ -122,16 +122,16 @@ describe('an export of the broker', () => {
     }
   })
 
-  it('may have an exchange that was imported without auto_delete, of which 3.10 says `undefined`', async () => {
+  it('may have an exchange that was imported without auto_delete, which 3.10 reports as `undefined`', async () => {
     await send('PUT', `/vhosts/${v}`, {})
     const odd = {vhost, name: 'odd', type: 'direct', durable: true, internal: false, arguments: {}}
-    // What other releases make of it does not matter here.
+    // What other versions make of it does not matter here.
     await callApi(broker, 'POST', '/definitions', {exchanges: [odd]})
     const definitions = await send('GET', '/definitions')
     expect(await planOf('diff', '--prune', fileOf(definitions))).toMatchObject({changes: [], exitCode: 0, stderr: ''})
   })
 
-  it('leaves out the bindings of exclusive queues that are gone', async () => {
+  it('omits the bindings of exclusive queues that are gone', async () => {
     await populate()
     const client = await amqp.connect(`${broker.amqpUrl}/${v}`)
     const channel = await client.createChannel()
@@ -193,7 +193,7 @@ describe('an export of the broker', () => {
 })
 
 describe('apply', () => {
-  it('finds nothing to do the second time', async () => {
+  it('is idempotent', async () => {
     await send('PUT', `/vhosts/${v}`, {})
     const file = fileOf(`
 rmqctl: {vhost: 'shop/ä "1"'}
@@ -211,7 +211,7 @@ parameters: [{component: federation-upstream, name: up, value: {uri: [amqp://h]}
     expect(exitCode).toBe(0)
   })
 
-  it('takes classic queues for the default where a virtual host names none', async () => {
+  it('assumes classic queues if a virtual host has no default queue type', async () => {
     await send('PUT', `/vhosts/${v}`, {})
     const file = fileOf({vhosts: [{name: vhost, default_queue_type: 'classic', description: 'Shop'}]})
     expect((await planOf('apply', file)).changes).toMatchObject([{fields: [{path: 'description'}], result: 'done'}])
@@ -229,7 +229,7 @@ parameters: [{component: federation-upstream, name: up, value: {uri: [amqp://h]}
     expect((await send('GET', `/policies/${v}/ttl`)).definition).toEqual({'message-ttl': 60000})
   })
 
-  it('tells bindings apart by their arguments', async () => {
+  it('distinguishes bindings by their arguments', async () => {
     await populate()
     const source = {source: 'amq.headers', destination: 'plain'}
     const bindings = ['all', 'any'].map((match) => ({...source, arguments: {'x-match': match, level: 1}}))
@@ -349,7 +349,7 @@ policies: [{name: ttl, pattern: '^c', definition: {max-length: 1}}]
   })
 })
 
-describe('apply that is disturbed', () => {
+describe('apply under interference', () => {
   const big = () =>
     fileOf({
       vhosts: [{name: vhost}],
@@ -361,7 +361,7 @@ describe('apply that is disturbed', () => {
       bindings: Array.from({length: 30}, (_, at) => ({vhost, source: 'e', destination: `q${at}`, routing_key: 'k'})),
     })
 
-  it('says what was done when the broker goes away in the middle, and goes on from there', async () => {
+  it('reports its progress if the broker becomes unavailable midway, and resumes from there', async () => {
     const file = big()
     const gate = new TcpProxy(broker.managementPort)
     await gate.open()
@@ -386,7 +386,7 @@ describe('apply that is disturbed', () => {
     expect((await planOf('diff', '--prune', file)).changes).toEqual([])
   })
 
-  it('comes to the same when two of them run at once', async () => {
+  it('converges if two runs are concurrent', async () => {
     const file = big()
     const both = await Promise.all([1, 2].map(() => runRmqctlInNewProcess(broker, ['apply', file], asRmqctl)))
     for (const {exitCode, stdout, stderr} of both) expect({exitCode, stderr}, stdout).toEqual({exitCode: 0, stderr: ''})
@@ -425,7 +425,7 @@ queues: [{name: plain, type: classic, arguments: {x-max-length: '\${env:TEST_MAX
 })
 
 describe('dump', () => {
-  it('sorts by virtual host and name, keeps the type of classic queues, and says what it leaves out', async () => {
+  it('sorts by virtual host and name, keeps the type of classic queues, and reports what it omits', async () => {
     await send('PUT', `/vhosts/${v}`, {})
     for (const name of ['z', 'a', 'm'])
       await send('PUT', `/queues/${v}/${name}`, {durable: true, arguments: {'x-queue-type': 'classic'}})
@@ -439,7 +439,7 @@ describe('dump', () => {
     expect(stderr).toContain('exchange "brief"')
   })
 
-  it('leaves out the bindings of queues that the broker has named', async () => {
+  it('omits the bindings of server-named queues', async () => {
     await send('PUT', `/vhosts/${v}`, {})
     await send('PUT', `/permissions/${v}/${broker.username}`, {configure: '.*', write: '.*', read: '.*'})
     const client = await amqp.connect(`${broker.amqpUrl}/${v}`)

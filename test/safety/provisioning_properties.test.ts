@@ -69,7 +69,7 @@ interface Named {
   name: string
 }
 
-/** Bindings whose ends are there. */
+/** Bindings whose source and destination exist. */
 const bindingsOf = (exchanges: Named[], queues: Named[]) => {
   const pairs = exchanges.flatMap(({vhost, name: source}) =>
     queues.filter((each) => each.vhost === vhost).map(({name: destination}) => ({vhost, source, destination})),
@@ -146,7 +146,7 @@ const unchanged = {exitCode: 0, stderr: '', changes: []}
 
 type Topology = Record<string, readonly ({vhost: string} | {name: string})[]>
 
-/** A folder with a file for each virtual host, which also lists what is not to be there. */
+/** A directory with a file for each virtual host, which also lists what must be absent. */
 const folderOf = (name: string, {vhosts: _, ...lists}: Topology) => {
   const path = join(folder, name)
   mkdirSync(path, {recursive: true})
@@ -156,7 +156,7 @@ const folderOf = (name: string, {vhosts: _, ...lists}: Topology) => {
       items.filter((item) => 'vhost' in item && item.vhost === vhost),
     ])
     const content = {rmqctl: {vhost}, vhosts: [{name: vhost}], ...Object.fromEntries(own)}
-    // A name such as `${x}` is no reference.
+    // A name such as `${x}` is not a reference.
     const text = JSON.stringify(content).replaceAll('${', () => '$${')
     writeFileSync(join(path, `${at}.json`), text)
   }

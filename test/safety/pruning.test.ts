@@ -34,7 +34,7 @@ afterEach(async () => {
   await callApi(broker, 'DELETE', '/users/prune-user')
 })
 
-/** Writes files into an empty folder. */
+/** Writes files into an empty directory. */
 function filesOf(files: Record<string, string>): string {
   const path = mkdtempSync(join(folder, 'files-'))
   for (const [name, text] of Object.entries(files)) {
@@ -85,7 +85,7 @@ policies: [{vhost: prune-b, name: p, pattern: '^x', definition: {max-length: 9}}
     expect(await prune(file, '--prune-users', '--vhost', 'prune-a')).toEqual(nothing)
   })
 
-  it('everything for which a person has written an empty list', async () => {
+  it('everything for which a handwritten file has an empty list', async () => {
     const path = filesOf({'a.yaml': 'rmqctl: {vhost: prune-a}\npolicies: []'})
     expect(await prune(path)).toMatchObject({exitCode: 0, deleted: ['delete policy prune-a p']})
     const file = join(filesOf({'b.yaml': 'queues: []'}), 'b.yaml')
@@ -113,7 +113,7 @@ policies: [{vhost: prune-b, name: p, pattern: '^x', definition: {max-length: 9}}
     expect(await prune(path, '--allow-data-loss')).toMatchObject({deleted: ['delete policy prune-a p']})
   })
 
-  it('not the subscriptions of clients that are away', async () => {
+  it('not the subscriptions of offline clients', async () => {
     const names = ['mqtt-subscription-meterqos1', 'stomp-subscription-PcuNq2pNLFaDSq7zr2lkQA', 'sharding: e - n - 0']
     for (const name of names) {
       await send('PUT', `/queues/prune-a/${encodeURIComponent(name)}`, queue)
@@ -124,7 +124,7 @@ policies: [{vhost: prune-b, name: p, pattern: '^x', definition: {max-length: 9}}
   })
 })
 
-describe('apply looks again right before a change:', () => {
+describe('apply revalidates right before a change:', () => {
   /** Runs apply, and does something at the first request whose method and path begin like this. */
   async function applyWhile(text: string, start: string, act: () => Promise<unknown>, ...options: string[]) {
     const gate = new TcpProxy(broker.managementPort)
@@ -169,7 +169,7 @@ describe('apply looks again right before a change:', () => {
     expect((await callApi(broker, 'GET', '/queues/prune-b/new')).status).toBe(200)
   })
 
-  it('messages that have come meanwhile stay', async () => {
+  it('messages that have arrived meanwhile stay', async () => {
     const text = `
 vhosts: [{name: prune-c}]
 policies: [{vhost: prune-a, name: small, pattern: '^q$', definition: {max-length: 1}}]`

@@ -167,7 +167,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     expect(await expectAllThere(vhost, before)).toEqual(none)
   })
 
-  it('loses nothing if it is killed again and again', async ({annotate}) => {
+  it('loses nothing if it is killed repeatedly', async ({annotate}) => {
     const vhost = 'killed'
     await build(vhost)
     const before = await surroundings(vhost)
@@ -186,7 +186,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     expect(await expectAllThere(vhost, before)).toEqual(none)
   })
 
-  // After a crash, older releases leave shovels that hold messages and do nothing. rmqctl waits for each, which takes minutes.
+  // After a crash, older versions leave shovels that hold messages and do nothing. rmqctl waits for each, which takes minutes.
   it.runIf(inject('release') === '4.3')('loses nothing if the broker is killed', async () => {
     const vhost = 'broker killed'
     await build(vhost)
@@ -214,7 +214,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await expectAllThere(vhost, before)
   })
 
-  it('refuses to replace an exchange that somebody publishes to, or with a binding that it cannot copy', async () => {
+  it('refuses to replace an exchange that has a publisher, or with a binding that it cannot copy', async () => {
     await createVhost(broker, 'risky')
     for (const name of ['busy', 'matched'])
       await send('PUT', `/exchanges/risky/${name}`, {type: 'headers', durable: true})
@@ -259,7 +259,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     expect(await surroundings(vhost)).toEqual(before)
   })
 
-  it('deletes queues that the broker has declared by half, and no others', async () => {
+  it('deletes queues that the broker has only partly declared, and no others', async () => {
     await createVhost(broker, 'halves')
     const body = JSON.stringify({durable: true, arguments: {'x-queue-type': 'quorum'}})
     const login = Buffer.from(`${broker.username}:${broker.password}`).toString('base64')
@@ -288,14 +288,14 @@ describe('apply --replace', {timeout: 600_000}, () => {
     // rmqctl has read the first message, which 3.13 requeues at the tail of a queue without a delivery limit.
     const isRotated = isVersionAtLeast('3.13') && !isVersionAtLeast('4.0')
     expect(await drainQueue(broker, 'halves', 'full')).toEqual(isRotated ? ['1', '2', '0'] : ['0', '1', '2'])
-    // All that are left answer.
+    // All remaining queues respond.
     const left: {name: string}[] = await send('GET', '/queues/halves?columns=name')
     expect(left.map(({name}) => name)).toEqual(expect.arrayContaining(young))
     expect(left.length).toBeLessThan(halves.length)
     for (const {name} of left) expect(await drainQueue(broker, 'halves', name)).toEqual([])
   })
 
-  it('lets only one of two runs finish what another one has left', async () => {
+  it('lets only one of two runs recover an interrupted run', async () => {
     const notes = {vhost: '/', items: [], shovels: [], keptOut: []}
     await send('PUT', '/global-parameters/rmqctl-replacing-0-00000000', {value: notes})
     let finished = 0
@@ -312,7 +312,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     expect(await send('GET', '/queues/%2F?columns=name')).toEqual([])
   })
 
-  it('keeps what somebody has changed since a run was interrupted', async () => {
+  it('keeps what another client has changed since a run was interrupted', async () => {
     const vhost = 'since'
     const v = e(vhost)
     await createVhost(broker, vhost)
@@ -349,7 +349,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await send('DELETE', journalPath)
   })
 
-  it('keeps clients out that would lose messages, and lets them in again', async () => {
+  it('blocks clients that would lose messages, and unblocks them afterwards', async () => {
     const vhost = 'in use'
     const v = e(vhost)
     await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
@@ -378,7 +378,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
 })
 
 describe('convert_queues', {timeout: 120_000}, () => {
-  it('lets clients in again if their virtual host is deleted in the middle', async () => {
+  it('unblocks clients if their virtual host is deleted midway', async () => {
     await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
     await createVhost(broker, 'short', ['guest', 'worker'])
@@ -404,7 +404,7 @@ describe('convert_queues', {timeout: 120_000}, () => {
 
 // Here, since it leaves a dead shovel in the status of 4.0.5.
 describe('move_messages', {timeout: 120_000}, () => {
-  it('loses nothing if the destination is deleted in the middle', async () => {
+  it('loses nothing if the destination is deleted midway', async () => {
     const vhost = 'moving'
     const v = e(vhost)
     await createVhost(broker, vhost)

@@ -11,7 +11,7 @@ import {waitForMessages} from './statistics.js'
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 
 describe.concurrent('requeue_messages', () => {
-  it('counts more messages than its own queues keep', async ({own}) => {
+  it('counts more messages than its counter queues hold', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await declare('dead')
     await declare('many', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
@@ -26,7 +26,7 @@ describe.concurrent('requeue_messages', () => {
   })
 
   for (const type of ['classic', 'quorum'])
-    it(`sends dead letters of ${type} queues back to where they come from, and keeps the others`, async ({own}) => {
+    it(`sends dead letters of ${type} queues back to their queues of origin, and keeps the others`, async ({own}) => {
       const {vhost, rmqctl, declare, namesOf} = own
       const dead = `${type} dead`
       const origins = [`${type} orders`, `${type} "ä/1"`] as const
@@ -103,7 +103,7 @@ describe.concurrent('requeue_messages', () => {
     expect([await namesOf('queues'), await namesOf('exchanges')].flat().join()).not.toContain('rmqctl-')
   })
 
-  it('doubles nothing if a policy gives every queue a dead-letter exchange', async ({own}) => {
+  it('duplicates nothing if a policy gives every queue a dead-letter exchange', async ({own}) => {
     const {vhost, segment, rmqctl, declare} = own
     const policy = `/policies/${segment}/all`
     await Promise.all([
@@ -122,7 +122,7 @@ describe.concurrent('requeue_messages', () => {
     expect(await drainQueue(broker, vhost, 'usual failed')).toEqual([])
   })
 
-  it('removes what an earlier command has left, because it was killed', async ({own}) => {
+  it('removes the temporary objects of a killed run', async ({own}) => {
     const {vhost, rmqctl, declare, namesOf} = own
     const left = `rmqctl-move-${(Date.now() - 2 * 86_400_000).toString(36)}-00000000`
     await Promise.all([declare('again dead'), declare('again', '--argument', 'x-dead-letter-exchange=amq.fanout')])
@@ -134,7 +134,7 @@ describe.concurrent('requeue_messages', () => {
     expect((await namesOf('exchanges')).filter((name: string) => name.startsWith('rmqctl-'))).toEqual([])
   })
 
-  it('says how many went where, one line for each queue', async ({own}) => {
+  it('prints the number of requeued messages for each queue', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await declare('lone', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=lone dead')
     await declare('lone dead')
@@ -147,7 +147,7 @@ describe.concurrent('requeue_messages', () => {
     expect((await rmqctl('requeue_messages', 'nowhere')).exitCode).toBe(65)
   })
 
-  it('says of how many messages the others stayed, if it took only some', async ({own}) => {
+  it('reports how many of the processed messages stayed in a partial run', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await declare('part dead')
     const letters = ['--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=part dead']

@@ -24,7 +24,7 @@ describe('rolling_restart of three nodes under load', {timeout: 900_000}, () => 
   afterEach(() => fixture.control.reset())
   afterAll(() => fixture?.close())
 
-  it('plans the order of the nodes, names the queue with one copy, and runs nothing', async () => {
+  it('plans the order of the nodes, names the queue with one replica, and runs nothing', async () => {
     await fixture.awaitAccepted()
     const {report} = await fixture.runJson(['--dry-run'], {hasVia: true})
     expect(report).toMatchObject({

@@ -190,7 +190,7 @@ describe('the routing model', () => {
     } finally {
       await connection.close()
     }
-    // A model that always answers "possibly" would never be contradicted.
+    // A model that always returns "possibly" would never be contradicted.
     expect(seen.size).toBe(6)
   })
 })

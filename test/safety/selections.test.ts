@@ -38,7 +38,7 @@ describe('a condition on messages', () => {
   const words = ['delete_queue', '-p', vhost, '--match', '^m-', '--where', 'messages=0', '--yes']
   const left = async () => (await names()).filter((name) => name.startsWith('m-'))
 
-  it('does not rely on the old counts of quorum queues and streams', async () => {
+  it('does not rely on the stale counts of quorum queues and streams', async () => {
     for (const queue of ['m-filled-quorum', 'm-stream', 'm-filled-classic']) await publish(queue)
     const {exitCode, stderr} = await run(...words)
     expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('Add --allow-data-loss')})
@@ -50,13 +50,13 @@ describe('a condition on messages', () => {
     expect(await left()).toEqual(['m-empty-quorum', 'm-filled-classic', 'm-filled-quorum', 'm-stream'])
   })
 
-  it('takes the others with --allow-data-loss', async () => {
+  it('deletes the others with --allow-data-loss', async () => {
     expect(await run(...words, '--where', 'name~empty', '--allow-data-loss')).toMatchObject({exitCode: 0})
     expect(await left()).toEqual(['m-filled-classic', 'm-filled-quorum', 'm-stream'])
   })
 })
 
-it('purges what matches, and says which queues cannot be purged', async () => {
+it('purges what matches, and reports which queues cannot be purged', async () => {
   await send('PUT', `/queues/${vhost}/p-classic`, {durable: true})
   await send('PUT', `/queues/${vhost}/p-stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
   await publish('p-classic')
@@ -80,7 +80,7 @@ it('finds a tag among the others of a user', async () => {
   expect(await left()).toBeNull()
 })
 
-it('sees the consumers of others, also with few rights', async () => {
+it('sees the consumers of other users, even with limited permissions', async () => {
   const lesser = {RMQCTL_USERNAME: 'selecting', RMQCTL_PASSWORD: 's3cret'}
   await send('PUT', '/users/selecting', {password: 's3cret', tags: 'management'})
   await send('PUT', `/permissions/${vhost}/selecting`, all)
@@ -101,7 +101,7 @@ it('sees the consumers of others, also with few rights', async () => {
 })
 
 describe('a pattern that matches everything', () => {
-  it('leaves the exchanges of the broker', async () => {
+  it('skips built-in exchanges', async () => {
     const before = await names('exchanges')
     await send('PUT', `/exchanges/${vhost}/${segment('ä/b "c"')}`, {type: 'fanout', durable: true})
     expect(await run('delete_exchange', '-p', vhost, '--match', '.*', '--yes')).toMatchObject({exitCode: 0})
@@ -115,7 +115,7 @@ describe('a pattern that matches everything', () => {
     expect(await names('policies')).toEqual([])
   })
 
-  it('cannot delete the own user, or the virtual host /', async () => {
+  it('cannot delete the current user, or the virtual host /', async () => {
     const {exitCode, stdout} = await run('delete_user', '--match', `^${broker.username}$`, '--yes')
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('No users match.')})
     expect(await run('delete_vhost', '--match', '^/$', '--yes')).toMatchObject({exitCode: 0})

@@ -134,7 +134,7 @@ describe('a journal that a tenant writes', () => {
 })
 
 describe('the journal of an interrupted run', () => {
-  it('is not followed once a tenant has changed it', async () => {
+  it('is not trusted once a tenant has changed it', async () => {
     await createOrders('altered')
     await runUntil(broker, ['convert_queues', '-p', 'altered'], whileQueueIsMissing, (kill) => kill())
     const [name] = await listJournalNames(tenant)
@@ -157,7 +157,7 @@ describe('the journal of an interrupted run', () => {
     expect(await rmqctl('apply', '--abort', '-p', 'pending')).toMatchObject({exitCode: 2})
   })
 
-  it('is not followed once a tenant has restored its previous version', async () => {
+  it('is not trusted once a tenant has restored its previous version', async () => {
     await createConsumedQueue(broker, 'replayed')
     const args = ['convert_queues', '-p', 'replayed']
     await runUntil(

@@ -88,7 +88,7 @@ describe('add_vhost', () => {
     return runRmqctl({...broker, url: gate.url}, ['add_vhost', ...args])
   }
 
-  it('leaves a whole virtual host or none if it is killed', async () => {
+  it('leaves a fully initialised virtual host or none if it is killed', async () => {
     for (const delayMs of [1, 2, 4, 8, 16]) {
       await addAndDisconnect(delayMs, 'cut', '--retries', '0')
       expect(await runRmqctl(broker, ['add_vhost', 'cut'])).toMatchObject({exitCode: 0})

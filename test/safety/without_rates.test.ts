@@ -18,7 +18,7 @@ beforeAll(async () => {
 })
 
 describe('with management.rates_mode = none', () => {
-  it('a replacement takes every client for a publisher', async ({onTestFinished}) => {
+  it('a replacement treats every client as a publisher', async ({onTestFinished}) => {
     const connection = await amqp.connect(`amqp://app:s3cret@127.0.0.1:${broker.amqpPort}/app`)
     onTestFinished(() => connection.close())
     const channel = await connection.createConfirmChannel()
@@ -39,7 +39,7 @@ describe('with management.rates_mode = none', () => {
     }
   })
 
-  it('doctor says that it has no rates', async () => {
+  it('doctor reports that it has no rates', async () => {
     const {findings} = await runDoctor(broker, '/')
     expect(findings).toContainEqual(expect.objectContaining({message: expect.stringContaining('rates_mode is none')}))
   })

@@ -61,13 +61,13 @@ describe('a user of the broker', () => {
     }
   })
 
-  it('says that the list is filtered to a user who sees little', async () => {
+  it('warns a user with limited permissions that the list is filtered', async () => {
     const {exitCode, stdout, stderr} = await as(`${namePrefix}_management`, '-q', 'list_vhosts')
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: '\n'})
     expect(stderr).toBe(`Note: the list is limited to objects visible to user '${namePrefix}_management'.\n`)
   })
 
-  it('says that a virtual host is missing to a user who sees all', async () => {
+  it('reports a missing virtual host to a user who can see all of them', async () => {
     const {exitCode, stdout, stderr} = await as(
       `${namePrefix}_monitoring`,
       '-q',

@@ -62,7 +62,7 @@ async function stateOf({residents}: Side) {
   return told
 }
 
-describe("Ansible's modules, with the original tools and with links to rmqctl", () => {
+describe("Ansible's modules, with the RabbitMQ CLI tools and with links to rmqctl", () => {
   const folder = mkdtempSync(join(tmpdir(), 'rmqctl-ansible-'))
   const sides: Side[] = []
   let plays: Record<string, TaskOutcomes>[] = []

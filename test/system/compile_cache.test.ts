@@ -37,8 +37,8 @@ async function start(env: NodeJS.ProcessEnv = {}) {
 
 const files = () => readdirSync(compiled, {recursive: true})
 
-describe('compiled code', () => {
-  it('is stored from the second call on, for the user alone', async () => {
+describe('the compile cache', () => {
+  it('is stored from the second call on, with owner-only permissions', async () => {
     await start()
     expect(files()).toEqual([])
     await start()
@@ -47,7 +47,7 @@ describe('compiled code', () => {
     await start()
   })
 
-  it('is stored in the cache folder that the user has chosen', async () => {
+  it('is stored in the cache directory that the user has chosen', async () => {
     await start({XDG_CACHE_HOME: join(home, 'mine')})
     expect(readdirSync(home)).toEqual(['mine'])
   })
@@ -59,7 +59,7 @@ describe('compiled code', () => {
     expect(files()).toEqual([])
   })
 
-  it('is not stored without a folder for it', async () => {
+  it('is not stored without a directory for it', async () => {
     for (const HOME of ['/dev/null', '/proc', '/proc/self', 'relative']) await start({HOME})
     await start({XDG_CACHE_HOME: 'relative'})
     expect(existsSync(join(home, 'relative'))).toBe(false)

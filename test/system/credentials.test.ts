@@ -82,7 +82,7 @@ describe('an LDAP password that changes', () => {
     useCredentials({username: name, password: 's3cret'})
   })
 
-  it('ends top without locking the account', async () => {
+  it('stops top without locking the account', async () => {
     const command = `'${process.execPath}' '${asRmqctl.link}' top; echo "code $?"; read line`
     const terminal = await Terminal.open(['sh', '-c', command], {env: {RMQCTL_CONFIG: configFile}})
     onTestFinished(async () => void (await terminal.close()))
@@ -96,7 +96,7 @@ describe('an LDAP password that changes', () => {
     ['list_exchanges --watch 1', /api\/exchanges.* 200 /, 'refused the user'],
     ['await check_queue jobs messages=1', /api\/queues.* 200 /, 'refused the user'],
     ['trace_tail --enable', /\/get 200 /, 'tracing may still be on'],
-  ])('ends %s without locking the account', async (line, request, message) => {
+  ])('stops %s without locking the account', async (line, request, message) => {
     const {child, output, outcome} = start(line)
     await expect.poll(() => output.stderr, polling).toMatch(request)
     await ldap.setPassword(name, 'hunter2')
@@ -123,7 +123,7 @@ describe('a user who changes their own password', () => {
     expect(await start(`change_password ${name} hunter2 --formatter json`).outcome).toMatchObject({exitCode: 0})
   })
 
-  it('ends a batch', async () => {
+  it('stops a batch', async () => {
     const lines = `change_password ${name} hunter2\nlist_users\nlist_users`
     expect(await start('batch - --keep-going --parallel 1', lines).outcome).toMatchObject({
       exitCode: 77,

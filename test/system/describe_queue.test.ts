@@ -104,7 +104,7 @@ describe('with more than 1,000 queues', () => {
     )
   })
 
-  it('says that it has not looked for the source of dead letters', async () => {
+  it('reports that it has not searched for the source of dead letters', async () => {
     const {findings} = (await describeQueue('dead')).report
     expect(findings).toMatchObject([{severity: 'error', message: expect.stringContaining('run doctor to check')}])
   })

@@ -11,23 +11,27 @@ import {writeTemporaryFile} from '../helpers/stub_broker.js'
 /** Only in its own mount namespace can a process get another /etc/resolv.conf, and only root can create one. */
 const canMount = spawnSync('unshare', ['-m', 'true']).status === 0
 
-it.runIf(canMount)('the timeout ends the program when the name servers are silent', {timeout: 100_000}, async () => {
-  const nameServer = createSocket('udp4')
-  onTestFinished(() => void nameServer.close())
-  await once(nameServer.bind(53, '127.0.0.9'), 'listening')
-  // With these options, the lookup would take 150 seconds: longer than the test may.
-  const file = writeTemporaryFile('resolv.conf', 'nameserver 127.0.0.9\noptions timeout:30 attempts:5\n')
-  const mount = `mount --bind ${file} /etc/resolv.conf && exec "$@"`
-  const command = [process.execPath, program, 'list_users', '-t', '1', '--url', 'http://mq.example']
-  const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_PASSWORD: 's3cret'}
+it.runIf(canMount)(
+  'the timeout terminates the process when the name servers do not respond',
+  {timeout: 100_000},
+  async () => {
+    const nameServer = createSocket('udp4')
+    onTestFinished(() => void nameServer.close())
+    await once(nameServer.bind(53, '127.0.0.9'), 'listening')
+    // With these options, the lookup would take 150 seconds: longer than the test may.
+    const file = writeTemporaryFile('resolv.conf', 'nameserver 127.0.0.9\noptions timeout:30 attempts:5\n')
+    const mount = `mount --bind ${file} /etc/resolv.conf && exec "$@"`
+    const command = [process.execPath, program, 'list_users', '-t', '1', '--url', 'http://mq.example']
+    const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_PASSWORD: 's3cret'}
 
-  const child = spawn('unshare', ['-m', 'sh', '-c', mount, 'sh', ...command], {
-    env,
-    stdio: ['ignore', 'ignore', 'pipe'],
-  })
-  onTestFinished(() => void child.kill('SIGKILL'))
-  const [stderr, [exitCode]] = await Promise.all([text(child.stderr), once(child, 'close')])
+    const child = spawn('unshare', ['-m', 'sh', '-c', mount, 'sh', ...command], {
+      env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    })
+    onTestFinished(() => void child.kill('SIGKILL'))
+    const [stderr, [exitCode]] = await Promise.all([text(child.stderr), once(child, 'close')])
 
-  expect(exitCode).toBe(75)
-  expect(stderr).toMatch(/timed out\. Timeout value used: 1\n$/)
-})
+    expect(exitCode).toBe(75)
+    expect(stderr).toMatch(/timed out\. Timeout value used: 1\n$/)
+  },
+)

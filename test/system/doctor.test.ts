@@ -4,7 +4,7 @@ import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {runRmqctl} from '../helpers/live/tools.js'
 
-// Doctor looks at the whole broker, and one test ends its statistics.
+// doctor checks the whole broker, and one test stops its statistics.
 const broker = await startBroker({version: inject('release')})
 const own = 'doctor'
 const secret = 'hunter2-ä'
@@ -35,7 +35,7 @@ async function doctor(env: Record<string, string>, ...args: string[]) {
 const as = (username: string, password = secret) => ({RMQCTL_USERNAME: username, RMQCTL_PASSWORD: password})
 
 describe('doctor', () => {
-  it('reports that all is well', async () => {
+  it('reports no problems', async () => {
     const {exitCode, rows, amiss} = await doctor({})
     expect({exitCode, amiss}).toEqual({exitCode: 0, amiss: []})
     const of = (name: string) => rows.find(({check}) => check === name)?.detail
@@ -51,7 +51,7 @@ describe('doctor', () => {
     expect(await doctor({}, '-n', broker.node)).toMatchObject({exitCode: 0, amiss: []})
   })
 
-  it('reports a node whose statistics have ended, and most commands do without them', async () => {
+  it('reports a node whose statistics have stopped, which most commands do not need', async () => {
     await broker.rabbitmqctl('eval', 'exit(whereis(rabbit_mgmt_agent_sup), kill).')
     try {
       await expect.poll(() => doctor({})).toMatchObject({exitCode: 69, amiss: ['statistics failed']})

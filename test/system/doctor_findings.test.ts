@@ -19,7 +19,7 @@ const put = async (kind: string, name: string, body: object) => {
   expect((await callApi(broker, 'PUT', path, body)).status, path).toBeLessThan(300)
 }
 
-/** Clients that work as they should, each in a way that could be taken for a fault. */
+/** Healthy clients, each of which could cause a false positive. */
 async function work(): Promise<() => Promise<void>> {
   const at = encodeURIComponent(healthy)
   await callApi(broker, 'DELETE', `/vhosts/${at}`)
@@ -56,7 +56,7 @@ async function work(): Promise<() => Promise<void>> {
   await shop.assertExchange('again', 'fanout')
   await shop.bindQueue('classic', 'again', '')
   for (const name of ['classic', 'quorum', 'stream']) await shop.bindQueue(name, 'events', 'sold')
-  // Some events interest nobody.
+  // Some events have no subscriber.
   for (const key of ['sold', 'sold', 'seen']) often(50, () => shop.publish('events', key, body))
   for (let i = 0; i < 20; i++) shop.sendToQueue('retry', body)
 
@@ -69,7 +69,7 @@ async function work(): Promise<() => Promise<void>> {
   await reader.consume('stream', (message) => message && reader.ack(message), {
     arguments: {'x-stream-offset': 'first'},
   })
-  // One film takes minutes.
+  // Each message takes minutes to process.
   const cinema = await open('cinema')
   await cinema.prefetch(1)
   for (let i = 0; i < 5; i++) cinema.sendToQueue('films', body)
@@ -80,7 +80,7 @@ async function work(): Promise<() => Promise<void>> {
   let collected = 0
   often(1000, () => collector.sendToQueue('reports', body))
   await collector.consume('reports', (message) => message && ++collected % 10 === 0 && collector.ack(message, true))
-  // Answers go to a queue of the client.
+  // Replies go to the client's reply queue.
   const client = await open('client')
   const {queue} = await client.assertQueue('', {exclusive: true})
   await client.consume(queue, () => {}, {noAck: true})
@@ -116,7 +116,7 @@ describe('doctor', () => {
     for (const end of ends) await end()
   })
 
-  it('finds each trouble with the application that causes it, and nothing else', async () => {
+  it('finds each failure with the application that causes it, and nothing else', async () => {
     const readFindings = async () =>
       (await doctor(troubled)).findings
         .map(({rule, objects: [object], clients}) => [rule, object?.name, clients[0]?.name])
@@ -139,17 +139,17 @@ describe('doctor', () => {
       ...{exitCode: 0, name: 'invoices', type: 'quorum', messages: 200, leader: broker.node},
     })
     expect(consumers).toMatchObject([{client: {name: 'billing-worker'}, messages_unacknowledged: 50}])
-    // The command that helps must reach the same broker.
+    // The suggested command must reach the same broker.
     const command = expect.stringMatching(/^rmqctl --username guest close_connection /)
     expect(findings).toMatchObject([{rule: 'stuck-consumer', clients: [{name: 'billing-worker'}], command}])
   })
 
-  it('finds nothing on a broker that works', async () => {
+  it('finds nothing on a healthy broker', async () => {
     for (let i = 0; i < 10; i++)
       expect(await doctor(healthy)).toEqual({exitCode: 0, stderr: '', findings: [], hidden: []})
   })
 
-  it('says what it has not looked at, and takes nothing for a fault that the user may not see', async () => {
+  it('lists the skipped checks, and reports no false findings for objects that the user cannot see', async () => {
     const [ofNodes, ofOthers] = [['federation links', 'nodes', 'shovels'], 'connections of other users']
     const contents = ['exchanges', 'operator policies', 'policies', 'queues']
     const visible = [

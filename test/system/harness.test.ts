@@ -20,7 +20,7 @@ async function start(options?: Parameters<typeof startBroker>[0]) {
 afterEach(() => Promise.all(started.splice(0).map((broker) => broker.stop())))
 
 describe('the shared broker', () => {
-  it('answers the tools of its release', async () => {
+  it('responds to the CLI tools of its version', async () => {
     expect(await broker.rabbitmqctl('-q', 'list_vhosts')).toEqual({exitCode: 0, stdout: 'name\n/\n', stderr: ''})
   })
 
@@ -54,7 +54,7 @@ describe('startBroker', () => {
     await waitForCleanup(two.folder)
   })
 
-  it('chooses other ports if some are taken, and notices when the node ends', async () => {
+  it('chooses other ports if some are in use, and detects when the node exits', async () => {
     const ports = await findFreePorts(1)
     const taken = ports[0]?.amqp
     const quicker = createServer().listen(taken, '127.0.0.1')
@@ -75,7 +75,7 @@ describe('startBroker', () => {
   })
 })
 
-describe.concurrent('a broker ends with the run that started it', () => {
+describe.concurrent('a broker stops with the run that started it', () => {
   it.each(['return', 'throw'] as const)('when the run ends with a %s', async (how) => {
     const {exited, folder} = await spawnAbandoningProcess(how, release)
     expect((await exited)[0]).toBe(how === 'return' ? 0 : 1)

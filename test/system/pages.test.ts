@@ -22,7 +22,7 @@ const endpoints = '"src-uri": "amqp:///orders", "dest-uri": "amqp:///orders"'
 
 const isNew = 'rmqctl config remove default'
 
-/** What the readers of a page have already. */
+/** The prerequisites of the pages. */
 const prepared: Record<string, string> = {
   'README.md': `
     rmqctl declare_queue invoices
@@ -64,7 +64,7 @@ for (const [page, text] of Object.entries(pages)) {
       guide.remove()
     })
 
-    it('has command lines that run one after the other, and print what it says', async () => {
+    it('has examples that run in order and print the documented output', async () => {
       for (const step of guide.steps) {
         const {exitCode, output} = await guide.runStep(step)
         expect(exitCode, `${step.script}\n${output}`).toBe(step.exitCode)

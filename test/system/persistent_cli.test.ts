@@ -9,7 +9,7 @@ import {normalizeStderr} from '../helpers/live/tools.js'
 const residents = new PersistentCliPool()
 afterAll(() => residents.close())
 
-/** All residents load their code from one folder, which is in their command lines. */
+/** All persistent processes load their code from one directory, which is in their command lines. */
 const processes = () => findProcesses(join(broker.folder, 'resident'))
 
 const rabbitmqctl: Record<string, string[]> = {
@@ -35,9 +35,9 @@ const cases = [
   {what: 'a third tool', tool: 'rabbitmq-queues', args: ['quorum_status', 'res nosuch']},
 ]
 
-describe.runIf(broker.tools.isHere)('a tool that stays resident', () => {
+describe.runIf(broker.tools.isHere)('a persistent CLI process', () => {
   for (const {what, tool, args} of cases) {
-    it(`answers as a new process does: ${what}`, async () => {
+    it(`behaves as a new process does: ${what}`, async () => {
       const [resident, started] = [await residents.run(broker, tool, args), await broker.tool(tool, args)]
       expect({...resident, stderr: steady(resident.stderr)}).toEqual({...started, stderr: steady(started.stderr)})
       expect(resident.stdout + resident.stderr).not.toBe('')

@@ -25,20 +25,20 @@ const lines: Record<string, string[]> = {
   'a connection refused': ['--url', 'http://127.0.0.1:1', 'list_users'],
   'a wrong password': ['--username', 'guest', '--password', 'hunter2', 'list_users'],
   'a profile that is not there': ['--profile', 'nosuch', 'list_users'],
-  'no words': [],
+  'no arguments': [],
 }
 
-describe('rmqctl as a resident process', () => {
+describe('rmqctl as a persistent process', () => {
   const all = [
     ...Object.entries(lines).map(([what, args]) => ({what, args, tool: 'rabbitmqctl'})),
     ...['rabbitmq-diagnostics', 'rabbitmq-plugins', 'rmqctl'].flatMap((tool) => [
-      {what: 'no words', args: [], tool},
+      {what: 'no arguments', args: [], tool},
       {what: 'help', args: ['help'], tool},
       {what: 'its own', args: ['list'], tool},
     ]),
   ]
   for (const {what, args, tool} of all) {
-    it(`answers as a new process does: ${what}, as ${tool}`, async () => {
+    it(`behaves as a new process does: ${what}, as ${tool}`, async () => {
       const link = createToolLink(tool)
       const [resident, started] = [
         await runRmqctl(broker, args, {link}),

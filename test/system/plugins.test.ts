@@ -54,7 +54,7 @@ describe('side by side: plugins', () => {
     ]),
   )
 
-  it('list --formatter json prints the members of the original', async () => {
+  it('list --formatter json prints the fields of rabbitmq-plugins', async () => {
     for (const options of [['-e'], ['-E', '-m'], ['-e', '-v', 'shovel']]) {
       const args = ['list', ...options, ...json]
       const [own, its] = [await run(...args), await runRabbitmqctl(broker, args, {tool})]
@@ -63,7 +63,7 @@ describe('side by side: plugins', () => {
     }
   })
 
-  /** Removes dependencies, which the API lacks, and turns the original's lists of numbers into text. */
+  /** Removes dependencies, which the API lacks, and turns rabbitmq-plugins's lists of numbers into text. */
   function steady(stdout: string) {
     const {plugins, ...rest} = JSON.parse(stdout) as {plugins: Record<string, unknown>[]}
     const text = (value: unknown) => (Array.isArray(value) ? String.fromCharCode(...value) : value)
@@ -72,7 +72,7 @@ describe('side by side: plugins', () => {
     return {...rest, plugins: plugins.map((plugin) => Object.fromEntries(members(plugin)))}
   }
 
-  it('list prints the enabled plugins from the list of the original', async () => {
+  it('list prints the enabled plugins from the list of rabbitmq-plugins', async () => {
     const args = ['list', '-q']
     const [own, its] = [await run(...args), await runRabbitmqctl(broker, args, {tool})]
     const enabled = its.stdout.split('\n').filter((line) => !line.startsWith('[  ]'))

@@ -10,7 +10,7 @@ import {program} from '../helpers/paths.js'
 import {Servers} from '../helpers/servers.js'
 import {Terminal} from '../helpers/terminal.js'
 
-describe('the last line of a terminal', {timeout: 60_000}, () => {
+describe('the progress line on a terminal', {timeout: 60_000}, () => {
   const servers = new Servers()
   const terminals: Terminal[] = []
   const folder = mkdtempSync(join(tmpdir(), 'rmqctl-progress-'))
@@ -30,7 +30,7 @@ describe('the last line of a terminal', {timeout: 60_000}, () => {
     const env = {
       PATH: `${bin}:${process.env.PATH}`,
       HOME: folder,
-      // Programs that end with their terminal would write compiled code while the folder is removed.
+      // Programs that end with their terminal would write compiled code while the directory is removed.
       NODE_DISABLE_COMPILE_CACHE: '1',
       // So would bash write its history.
       HISTFILE: '/dev/null',
@@ -43,7 +43,7 @@ describe('the last line of a terminal', {timeout: 60_000}, () => {
     return terminal
   }
 
-  it('says what a command waits for, and is gone after Ctrl-C', async () => {
+  it('shows what a command is waiting for, and is cleared after Ctrl-C', async () => {
     const port = await servers.tcp(() => {})
     const terminal = await type('rmqctl list_users', port)
     const screen = await terminal.waitFor(/Waiting/)
@@ -56,7 +56,7 @@ describe('the last line of a terminal', {timeout: 60_000}, () => {
     expect(await terminal.waitFor(/\$$/)).toBe('Listing users ...\n\n$')
   })
 
-  it('is cut if the terminal is narrow, and is gone when the answer comes', async () => {
+  it('is truncated on a narrow terminal, and is cleared when the response arrives', async () => {
     let held: ServerResponse | undefined
     const port = await servers.http((_, response) => {
       held = response
@@ -67,7 +67,7 @@ describe('the last line of a terminal', {timeout: 60_000}, () => {
     expect(await terminal.waitFor(/alice/)).not.toContain('Waiting')
   })
 
-  it('stays empty with --quiet, under the name of an original, and if stderr is no terminal', async () => {
+  it('stays empty with --quiet, in compatibility mode, and if stderr is not a terminal', async () => {
     const port = await servers.tcp(() => {})
     const lines = ['rmqctl list_users -q', 'rabbitmqctl list_users -q', 'rmqctl list_users 2>&1 >/dev/null | cat']
     const all = await Promise.all(lines.map((line) => type(line, port)))

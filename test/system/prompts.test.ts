@@ -14,7 +14,7 @@ const servers = new Servers()
 const ca = new CertificateAuthority()
 afterAll(() => rmSync(ca.directory, {recursive: true}))
 
-/** The `authorization` headers that the servers have got. */
+/** The `authorization` headers that the servers have received. */
 let sent: string[] = []
 beforeEach(() => {
   sent = []
@@ -24,7 +24,7 @@ afterEach(() => servers.close())
 const program = join(import.meta.dirname, '../../bin/run.cjs')
 const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', TERM: 'dumb'}
 
-/** Runs the tool in a terminal of its own, and types when the last line is a question. */
+/** Runs the tool in a separate terminal, and types when the last line is a prompt. */
 async function atTerminal(args: string[], typed: string, command = ['list_vhosts', '-s']) {
   const words = [process.execPath, program, ...command, ...args].map((word) => `'${word}'`)
   const child = spawn('script', ['-qec', words.join(' '), '/dev/null'], {env, stdio: 'pipe'})
@@ -45,7 +45,7 @@ const listener: Parameters<Servers['http']>[0] = (request, response) => {
 const basic = (text: string) => `Basic ${Buffer.from(text).toString('base64')}`
 
 describe('at a terminal', () => {
-  it('asks once for a missing password, without showing it', async () => {
+  it('prompts once for a missing password, without echoing it', async () => {
     const url = `http://127.0.0.1:${await servers.http(listener)}`
     const dead = `http://127.0.0.1:${await findUnusedPort()}`
     const outcome = await atTerminal(['--username', 'alice', '--url', dead, '--url', url], 's3cret word')
@@ -53,7 +53,7 @@ describe('at a terminal', () => {
     expect(sent).toEqual([basic('alice:s3cret word')])
   })
 
-  it('asks for the password of the user in the URL', async () => {
+  it('prompts for the password of the user in the URL', async () => {
     const [a, b] = [await findUnusedPort(), await servers.http(listener)]
     const urls = ['--url', `http://alice@127.0.0.1:${a}`, '--url', `http://bob@127.0.0.1:${b}`]
     const {screen} = await atTerminal(urls, 's3cret')
@@ -62,7 +62,7 @@ describe('at a terminal', () => {
     expect(sent).toEqual([basic('bob:s3cret')])
   })
 
-  it('asks for no password for a user that --if-not-exists skips', async () => {
+  it('does not prompt for the password of a user that --if-not-exists skips', async () => {
     const port = await servers.http((_, response) => response.writeHead(200, brokerHeaders).end('{"name":"app"}'))
     const {screen} = await atTerminal(['--url', `http://127.0.0.1:${port}`], 'x', [
       'add_user',
@@ -72,11 +72,11 @@ describe('at a terminal', () => {
     expect(screen).toMatch(/^Adding user .*\r\nSkipped: /)
   })
 
-  it('asks for nothing in a dry run', async () => {
+  it('does not prompt in a dry run', async () => {
     expect(await atTerminal(['--username', 'alice', '--dry-run'], 'x')).toEqual({screen: '', exitCode: 0})
   })
 
-  it('asks for the passphrase of a key, and refuses a wrong one', async () => {
+  it('prompts for the passphrase of a key, and refuses a wrong one', async () => {
     const client = ca.sign('client', 'DNS:client')
     const key = join(ca.directory, 'locked.key')
     encryptKey(client.key, 'hunter2', key)
@@ -89,7 +89,7 @@ describe('at a terminal', () => {
     expect({exitCode, requests: sent.length}).toEqual({exitCode: 78, requests: 1})
   })
 
-  it('warns once that others can read the traffic, but not for this machine', async () => {
+  it('warns once about an unencrypted connection, except on loopback', async () => {
     const urls = ['--url', 'http://nope.invalid', '--url', 'http://neither.invalid']
     const {screen} = await atTerminal(urls, '')
     expect(screen.match(/Warning: the password is sent to \S+ without encryption/g)).toEqual([

@@ -20,7 +20,7 @@ const [haproxy = ''] = documented('haproxy')
 
 const behind = `http://127.0.0.1:${broker.managementPort}`
 
-/** The last value is the path below which the gateway serves the management API. */
+/** The last value is the path below which the reverse proxy serves the management API. */
 const faithful = [
   ['nginx', 'nginx', nginxPlain, ''],
   ['nginx below a path', 'nginx', nginxBelow, '/rabbitmq'],
@@ -33,7 +33,7 @@ const altering = [
   ['Apache that refuses encoded slashes', 'apache2', `ProxyPass "/" "${behind}/"`, ''],
 ] as const
 
-// This queue exists, so a request that a gateway misdirects would delete it.
+// This queue exists, so a request that a reverse proxy misdirects would delete it.
 const vhost = 'gwa'
 const names = ['gwa/b', 'gwa%2Fb']
 
@@ -79,7 +79,7 @@ describe.each(faithful)('behind %s, as documented', (_, software, lines, prefix)
     ['list_users'],
     ['diagnostics', 'check_alarms'],
   ])
-    it(`answers ${args.join(' ')} as without the gateway`, async () => {
+    it(`runs ${args.join(' ')} with the same result as without the proxy`, async () => {
       const {stdout, exitCode} = await through(broker.url, ...args)
       expect(await through(url, ...args)).toMatchObject({stdout, exitCode})
     })
@@ -153,10 +153,10 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
   })
 })
 
-describe('behind an API gateway that lets only some paths through', () => {
+describe('behind a reverse proxy that allows only some paths', () => {
   const refusals = [
-    ['RabbitMQ’s words', `return 404 '{"error":"Object Not Found","reason":"Not Found"}'`],
-    ['words of its own', `return 404 '{"message":"no Route matched with those values"}'`],
+    ['a 404 like that of RabbitMQ', `return 404 '{"error":"Object Not Found","reason":"Not Found"}'`],
+    ['the 404 of the proxy', `return 404 '{"message":"no Route matched with those values"}'`],
     ['a refusal', `return 403 '{"message":"Missing Authentication Token"}'`],
   ] as const
   const letThrough = (paths: string, refusal: string) =>
@@ -165,7 +165,7 @@ describe('behind an API gateway that lets only some paths through', () => {
   beforeAll(() => callApi(broker, 'PUT', path('/', 'gwa/b'), {}))
 
   for (const [words, refusal] of refusals) {
-    it(`never takes ${words} for an empty list`, async () => {
+    it(`never mistakes ${words} for an empty list`, async () => {
       const some = await gateways.start('nginx', letThrough('overview|whoami$|queues', refusal))
       expect(await through(some, '-q', 'list_queues', 'name')).toEqual({
         exitCode: 78,
@@ -178,7 +178,7 @@ describe('behind an API gateway that lets only some paths through', () => {
       expect([69, 77]).toContain(others.exitCode)
     })
 
-    it(`reads the virtual host / if only the question about slashes gets ${words}, as with LavinMQ`, async () => {
+    it(`reads the virtual host / if only the probe for encoded slashes gets ${words}, as with LavinMQ`, async () => {
       const url = await gateways.start('nginx', letThrough('(?!whoami(%2F|%252F))', refusal))
       const {stdout} = await through(broker.url, '-q', 'list_queues', 'name')
       expect(await through(url, '-q', 'list_queues', 'name')).toEqual({exitCode: 0, stdout, stderr: ''})

@@ -57,7 +57,7 @@ describe('in a shell', () => {
     expect({lines: stdout.split('\n').length, stderr}).toEqual({lines: 3, stderr: ''})
   })
 
-  it('runs a batch in an order that works', async () => {
+  it('runs a batch in dependency order', async () => {
     const users = Array.from({length: 30}, (_, index) => `${namePrefix}_u${index}`)
     const commands = [
       `add_vhost ${namePrefix}_v`,
@@ -87,7 +87,7 @@ describe('in a shell', () => {
   })
 })
 
-/** Runs a command line in a terminal of its own, and types after it has printed a prompt. */
+/** Runs a command line in a separate terminal, and types after it has printed a prompt. */
 async function atTerminal(args: string[], typed?: string): Promise<{screen: string; exitCode: number}> {
   const words = [process.execPath, createToolLink('rmqctl'), ...args].map(
     (word) => `'${word.replaceAll("'", `'\\''`)}'`,
@@ -104,7 +104,7 @@ async function atTerminal(args: string[], typed?: string): Promise<{screen: stri
 }
 
 describe('at a terminal', () => {
-  it('asks for a password without showing it', async () => {
+  it('prompts for a password without echoing it', async () => {
     await clearState(broker)
     const {screen, exitCode} = await atTerminal(['add_user', `${namePrefix}_typed`], 'new s3crett\x7f\r')
     expect(screen).toBe(

@@ -14,7 +14,7 @@ const vhost = 'tab ä'
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-tab-'))
 const servers = new Servers()
 
-/** Names, each with a start that no other name has, as it is typed. */
+/** Names, each with a unique prefix as it is typed. */
 const names: Record<string, string> = {
   '$(touch x)': '\\$',
   '`touch x`': '\\`',
@@ -73,7 +73,7 @@ const shells = {
 }
 
 for (const [name, {words, prompt, load}] of Object.entries(shells)) {
-  describe(`the Tab key in ${name}`, () => {
+  describe(`tab completion in ${name}`, () => {
     let terminal: Terminal
 
     async function open(url: string, tool = 'rmqctl') {
@@ -95,7 +95,7 @@ for (const [name, {words, prompt, load}] of Object.entries(shells)) {
     it.each([
       ['hostile names', names],
       ['names in open quotes', quoted],
-    ])('completes %s to lines that run as they stand', async (_, all) => {
+    ])('completes %s to lines that run unchanged', async (_, all) => {
       await open(broker.url)
       for (const queue of [...Object.keys(all), 'other'])
         await callApi(broker, 'PUT', `/queues/${encodeURIComponent(vhost)}/${encodeURIComponent(queue)}`, {})
@@ -127,7 +127,7 @@ for (const [name, {words, prompt, load}] of Object.entries(shells)) {
       await terminal.waitFor(/"name":"tab ä"/)
     })
 
-    it('gives up if the broker never answers', async () => {
+    it('gives up if the broker never responds', async () => {
       const port = await servers.tcp(() => {})
       await open(`http://127.0.0.1:${port}`)
       await terminal.type('rmqctl delete_queue orders')

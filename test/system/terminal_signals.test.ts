@@ -4,11 +4,11 @@ import {describe, expect, it} from 'vitest'
 
 import {program} from '../helpers/paths.js'
 
-// These tests need Python, which can give a program a terminal of its own.
+// These tests need Python, which can give a program a separate terminal.
 const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', TERM: 'dumb'}
 
 describe('an interruption at a terminal', () => {
-  /** Runs the tool in a terminal of its own, and prints the terminal's settings afterwards. */
+  /** Runs the tool in a separate terminal, and prints the terminal's settings afterwards. */
   const terminal = String.raw`
 import os, pty, signal, subprocess, sys, termios, time
 kind, *words = sys.argv[1:]
@@ -30,7 +30,7 @@ print(code, termios.tcgetattr(follower)[3] == before[3])
     ['SIGTERM', -15],
     ['SIGHUP', -1],
   ] as const) {
-    it(`shows typed text again after a password prompt and ${kind}`, () => {
+    it(`restores echo after a password prompt and ${kind}`, () => {
       const words = [process.execPath, program, 'list_users', '--username', 'alice', '--url', 'http://127.0.0.1:1']
       const text = execFileSync('python3', ['-c', terminal, kind, ...words], {env, encoding: 'utf8', timeout: 50_000})
       expect(text).toBe(`${code} True\n`)
@@ -72,7 +72,7 @@ sys.stdout.write(screen.decode() + str(child.wait()))
     })
   }
 
-  it('belongs to the program, and Ctrl-C ends only what the program lets it end', () => {
+  it('is controlled by the child process, which handles Ctrl-C', () => {
     const script =
       'trap "echo caught" INT; test -t 0 && test -t 1 && test -t 2 && echo ready; read a; read b; echo "<$a$b>"; exit 7'
     const screen = type(

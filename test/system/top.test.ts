@@ -45,7 +45,7 @@ describe('top', () => {
     await terminal.waitFor(/QUEUE/)
   }
 
-  /** Whether the terminal is as it was. */
+  /** Whether the terminal modes were restored. */
   async function expectRestored(exitCode: number) {
     await terminal.type('echo "code $?"; [ "$before" = "$(stty -a)" ] && echo same modes\n')
     const screen = await terminal.waitFor(/^same modes$/m)
@@ -53,7 +53,7 @@ describe('top', () => {
     expect(screen).not.toContain('READY')
   }
 
-  it('shows a queue that fills at the top, and its details', async () => {
+  it('shows a growing queue first, and its details', async () => {
     await start()
     await terminal.waitFor(/^>top +idle +classic +1 /m)
     await publish('busy', 5)
@@ -77,13 +77,13 @@ describe('top', () => {
       async (): Promise<unknown> => process.kill(Number(readFileSync(join(folder, 'pid'), 'utf8')), 'SIGTERM'),
       143,
     ],
-  ] as const)('leaves the terminal as it was after %s', async (_, end, exitCode) => {
+  ] as const)('restores the terminal after %s', async (_, end, exitCode) => {
     await start(broker.url, {columns: 60, rows: 12})
     await end()
     await expectRestored(exitCode)
   })
 
-  it('goes on after Ctrl-Z and fg', async () => {
+  it('resumes after Ctrl-Z and fg', async () => {
     await start()
     await terminal.press('C-z')
     await terminal.waitFor(/Stopped/)
@@ -93,7 +93,7 @@ describe('top', () => {
     await expectRestored(0)
   })
 
-  it('says that the broker is away, and goes on when it is back', async () => {
+  it('reports that the broker is unavailable, and resumes when it recovers', async () => {
     const {hostname, port} = new URL(broker.url)
     const relay = (at?: number): Promise<number> => {
       const server = createServer((socket) => {

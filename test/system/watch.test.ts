@@ -18,7 +18,7 @@ afterAll(async () => {
 })
 
 describe('--watch', () => {
-  it('prints each refresh whole in a pipe, JSON on one line', async () => {
+  it('prints each refresh in full in a pipe, JSON on one line', async () => {
     const child = spawnRmqctl(broker, ['list_users', '--watch', '1', '--formatter', 'json'], {
       link: createToolLink('rmqctl'),
     })
@@ -42,7 +42,7 @@ describe('--watch', () => {
       await terminal.type(`clear; '${process.execPath}' '${createToolLink('rmqctl')}' -q list_users --watch 1\n`)
     }
 
-    it('writes in place, says how many rows are hidden, and leaves the last state', async () => {
+    it('writes in place, reports how many rows are hidden, and leaves the last state', async () => {
       await start(broker.url, 20)
       await terminal.waitFor(/^\d+ more lines do not fit$/m)
       await terminal.resize(120, 50)
@@ -54,7 +54,7 @@ describe('--watch', () => {
       expect(screen.match(/^watch_new /gm)).toHaveLength(1)
     })
 
-    it('leaves no old states in the history of the terminal', async () => {
+    it('leaves no old frames in the scrollback', async () => {
       await start(broker.url, 50)
       await terminal.waitFor(/^watch_00 /m)
       for (const tag of ['one', 'two', 'three']) {
@@ -65,7 +65,7 @@ describe('--watch', () => {
       expect((await terminal.screen('-S', '-')).match(/^watch_00 /gm)).toHaveLength(1)
     })
 
-    it('keeps the last state while the broker is away', async () => {
+    it('keeps the last state while the broker is unavailable', async () => {
       const front = new InterceptingProxy(broker.url)
       let isAway = false
       const url = await front.http((request, response, self) =>

@@ -9,7 +9,7 @@ import {sendRequest} from '../../helpers/live/requests.js'
 import {RestartFixture, restartPollOptions} from '../../helpers/live/restart_fixture.js'
 
 // The tests are attempts at one rolling restart, so each needs those before it.
-describe('a rolling restart that fails again and again', {timeout: 900_000}, () => {
+describe('a rolling restart that fails repeatedly', {timeout: 900_000}, () => {
   let fixture: RestartFixture
   let mq1: Broker
   let mq2: Broker
@@ -98,7 +98,7 @@ describe('a rolling restart that fails again and again', {timeout: 900_000}, () 
     expect(await fixture.listJournals()).toEqual([])
   })
 
-  it('stops if the node returns with another version than that of --upgrade-to', async () => {
+  it('stops if the node returns with a version other than that of --upgrade-to', async () => {
     await expectFailure(
       /runs RabbitMQ 4.2.5 instead of 4.3/,
       ['failed', 'pending', 'pending'],
@@ -108,7 +108,7 @@ describe('a rolling restart that fails again and again', {timeout: 900_000}, () 
     expect(fixture.listCalls()).toEqual(['restart mq1'])
   })
 
-  it('waits for a node that goes down out of turn, says so, and restarts no further node', async () => {
+  it('waits for a node that goes down unexpectedly, reports it, and restarts no further node', async () => {
     fixture.control.override(mq1, 'restart', async (proceed) => {
       await proceed()
       await fixture.cluster.restart()

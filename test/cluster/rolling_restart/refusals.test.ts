@@ -63,7 +63,7 @@ describe('rolling_restart refuses', () => {
     expect(await fixture.run(['--dry-run', '--allow-data-loss'])).toMatchObject({exitCode: 0})
   })
 
-  it('what check_upgrade finds blocking, but only with --upgrade-to', async () => {
+  it('an upgrade that check_upgrade blocks, but only with --upgrade-to', async () => {
     await sendRequest(mq1, 'PUT', '/queues/%2F/tmp', {durable: false})
     deleteAfterTest('tmp')
     await fixture.expectRefusal(/tmp/, ['--upgrade-to', '4.3'])
@@ -134,7 +134,7 @@ describe('rolling_restart, when one statistics collector is behind the other', (
 
   const getStatistics = () => sendRequest(mq2, 'GET', '/queues/%2F/busy')
 
-  it('does not take new persistent messages for transient ones', async () => {
+  it('does not mistake new persistent messages for transient ones', async () => {
     await suspendCollector('queue_metrics')
     await fillQueue(mq2, '/', 'busy', 5)
     await expect.poll(getStatistics).toMatchObject({messages: 15, messages_persistent: 10})

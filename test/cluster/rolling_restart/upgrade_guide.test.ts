@@ -36,7 +36,7 @@ const policies = {
 }
 
 // The tests are the steps of one upgrade, so each needs those before it.
-describe('the lines of docs/guides/upgrade.md, on three nodes under load', {timeout: 1_200_000}, () => {
+describe('the commands of docs/guides/upgrade.md, on three nodes under load', {timeout: 1_200_000}, () => {
   let cluster: Cluster
   let control: NodeControl
   let mq1: Broker

@@ -3,7 +3,7 @@ import type {Broker} from '../../helpers/broker/index.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {listNames, Rehearsal} from './rehearsal.js'
 
-// The failed boot damages the node, so this has a cluster of its own. A new cluster of 4.2 would have no RAM nodes.
+// The failed boot damages the node, so this has a separate cluster. A new cluster of 4.2 would have no RAM nodes.
 describe('check_upgrade for a RAM node', {timeout: 600_000}, () => {
   let upgrade: Rehearsal
 

@@ -301,7 +301,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
     /** By default, channels look for timeouts once a minute. */
     const checkTimeoutsOften = () => runCtl(node, 'eval', 'application:set_env(rabbit, channel_tick_interval, 200).')
 
-    it('deletes abandoned transient queues, except one that has got a message since', async () => {
+    it('deletes abandoned transient queues, except one that has received a message since', async () => {
       await createVhost(node, 'old')
       for (const queue of ['a', 'b', 'busy']) await upgrade.request('PUT', `/queues/old/${queue}`, {durable: false})
       await upgrade.request('PUT', '/queues/old/durable', {durable: true})

@@ -31,7 +31,7 @@ describe('config check', () => {
     ])
   })
 
-  it('accepts settings that can be used', async () => {
+  it('accepts valid settings', async () => {
     writeFileSync(join(config.folder, 'password'), 's3cret\n')
     const text = `[a]
 url = ["https://x", "http://localhost:1"]

@@ -62,7 +62,7 @@ describe('config show', () => {
     ])
   })
 
-  it('leaves out credentials that belong to another URL', async () => {
+  it('omits credentials that belong to another URL', async () => {
     config.write('[default]\nurl = "http://x"\ntoken = "s3cret"\ninsecure = true\n')
     const rows = await shown({}, '--url', 'http://y')
     expect(rows.slice(2, 5)).toEqual(['url=http://y (--url)', 'username=guest (built in)', 'password=**** (built in)'])
@@ -74,7 +74,7 @@ describe('config show', () => {
     ])
   })
 
-  it('says when the user will be asked for a password', async () => {
+  it('reports when the user will be prompted for a password', async () => {
     config.write('')
     expect(await shown({}, '--username', 'alice')).toContain('password=**** (interactive prompt)')
     expect(await shown({}, '-n', 'rabbit@mq')).toContain('url=http://mq:15672 (--node)')

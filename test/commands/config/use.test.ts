@@ -30,14 +30,14 @@ describe('config use', () => {
     expect(config.read()).toBe(`current_profile = "b"\n\n${profiles}`)
   })
 
-  it('goes back to the profile default', async () => {
+  it('reverts to the default profile', async () => {
     config.write(`current_profile = "a" # mine\n\n${profiles}`)
     await config.run('use', 'default')
     expect(config.read()).toBe(profiles)
     expect(await shown('url')).toMatchObject({value: 'http://d'})
   })
 
-  it('counts less than RMQCTL_PROFILE and --profile', async () => {
+  it('has lower precedence than RMQCTL_PROFILE and --profile', async () => {
     config.write(`current_profile = "a"\n${profiles}`)
     expect(await shown('url', '--profile', 'b')).toMatchObject({value: 'http://b'})
     const env = {RMQCTL_CONFIG: config.file, RMQCTL_PROFILE: 'b'}
@@ -72,7 +72,7 @@ describe('config use', () => {
     expect(config.read()).toBe(text)
   })
 
-  it('never falls back to another broker if the chosen profile has gone', async () => {
+  it('never falls back to another broker if the chosen profile no longer exists', async () => {
     config.write('current_profile = "gone"\n[default]\nurl = "http://d"\n')
     expect(await config.run('show')).toMatchObject({
       exitCode: 78,

@@ -33,7 +33,7 @@ describe('check_alarms', () => {
     },
   })
 
-  it('reads the alarms from the list of nodes if the release has no health checks', async () => {
+  it('reads the alarms from the list of nodes if the version has no health checks', async () => {
     mockOverview('3.8.9')
     get().reply(404, notFound)
     management()

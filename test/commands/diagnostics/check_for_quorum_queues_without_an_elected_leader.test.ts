@@ -66,7 +66,7 @@ describe('check_for_quorum_queues_without_an_elected_leader', () => {
     expect(await run(...words, '-p', '', 'a')).toMatchObject({exitCode: 65})
   })
 
-  it('says that the release lacks the check if it answers 400', async () => {
+  it('reports that the version lacks the check if it returns 400', async () => {
     mockOverview('3.10.8')
     get().reply(400)
     expect(await run(...words, '-q', '^a.*')).toEqual({

@@ -31,7 +31,7 @@ describe('check_if_node_is_mirror_sync_critical', () => {
   })
   testOtherNode(words, 'the synchronised mirrors', '3.10.8')
 
-  it('says that the check does not apply to a single node', async () => {
+  it('reports that the check does not apply to a single node', async () => {
     mockOverview('3.10.8')
     get().reply(200, {status: 'ok', reason: 'single node cluster'})
     const stdout = 'Node rabbit@one seems to be the only one in a single node cluster, the check does not apply\n'
@@ -49,7 +49,7 @@ describe('check_if_node_is_mirror_sync_critical', () => {
     })
   }
 
-  it('says that 3.8.9 lacks the check', async () => {
+  it('reports that 3.8.9 lacks the check', async () => {
     mockOverview('3.8.9')
     get().reply(404, notFound)
     const stderr = 'Error: RabbitMQ 3.8.9 does not have health checks in its management API, added in 3.8.10.\n'

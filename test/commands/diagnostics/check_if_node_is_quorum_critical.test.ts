@@ -38,7 +38,7 @@ describe('check_if_node_is_quorum_critical', () => {
     ['-s', ''],
     ['--formatter=json', `{"message":"Target node ${alone}","result":"ok"}\n`],
   ] as const) {
-    it(`says that the check does not apply to a single node, with ${options}`, async () => {
+    it(`reports that the check does not apply to a single node, with ${options}`, async () => {
       mockOverview()
       get().reply(200, {status: 'ok', reason: 'single node cluster'})
       expect(await run(...words, options)).toEqual({exitCode: 0, stdout, stderr: ''})

@@ -29,7 +29,7 @@ describe('check_local_alarms', () => {
     },
   })
 
-  it('reports only the alarms of the node of -n', async () => {
+  it('reports only the alarms of the node given by -n', async () => {
     mockOverview('3.10.8')
     mockNodes({'rabbit@two': true})
     management().get('/api/health/checks/alarms').reply(503, failed(both))
@@ -40,7 +40,7 @@ describe('check_local_alarms', () => {
     })
   })
 
-  it('reads the alarms from the list of nodes if the release has no health checks', async () => {
+  it('reads the alarms from the list of nodes if the version has no health checks', async () => {
     mockOverview('3.8.9')
     get().reply(404, notFound)
     const all = ['rabbit@one', 'rabbit@two'].map((name) => ({name, disk_free_alarm: name === 'rabbit@two'}))

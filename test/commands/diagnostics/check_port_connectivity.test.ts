@@ -6,7 +6,7 @@ import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {Servers} from '../../helpers/servers.js'
 
-// nock would make every connection succeed, so the command runs in a process of its own.
+// nock would make every connection succeed, so the command runs in a separate process.
 const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
 const words = ['diagnostics', 'check_port_connectivity']
 const node = 'rabbit@127.0.0.1'

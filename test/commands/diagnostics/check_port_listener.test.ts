@@ -39,7 +39,7 @@ describe('check_port_listener', () => {
     expect(stderr).toMatch(/ports: 5672, 15672, 25672\n$/)
   })
 
-  it('checks the node of -n', async () => {
+  it('checks the node given by -n', async () => {
     mockOverview()
     mockNodes({'rabbit@two': true})
     mockListeners()
@@ -66,7 +66,7 @@ describe('check_port_listener', () => {
       'Error: the management API does not report listeners, because statistics are disabled by management_agent.disable_metrics_collector or management.disable_stats.\n',
     ],
   ] as const) {
-    it(`says why a user with the tag ${tags} cannot see the listeners of another node`, async () => {
+    it(`explains why a user with the tag ${tags} cannot see the listeners of another node`, async () => {
       mockOverview()
       mockListeners('hidden')
       mockWhoami([tags])

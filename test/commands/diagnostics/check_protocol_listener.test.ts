@@ -61,7 +61,7 @@ describe('check_protocol_listener', () => {
     })
   }
 
-  it('checks only the node of -n', async () => {
+  it('checks only the node given by -n', async () => {
     mockOverview()
     mockNodes({'rabbit@two': true})
     mockListeners()

@@ -49,7 +49,7 @@ describe('check_virtual_hosts', () => {
     })
   })
 
-  it('reads the state from the list of virtual hosts if the release has no health checks', async () => {
+  it('reads the state from the list of virtual hosts if the version has no health checks', async () => {
     mockOverview('3.8.9')
     get().reply(404, notFound)
     vhosts()

@@ -63,7 +63,7 @@ describe('list_policies_that_match', () => {
     expect(stdout).toMatch(/^Listing .*\n┌.*\n│ vhost │ name │/)
   })
 
-  it('prints the highest priority first, and the policy in force before its equals', async () => {
+  it('prints the highest priority first, and the effective policy first among equal priorities', async () => {
     mockOverview()
     queue({type: 'classic', policy: 'n'})
     policies([
@@ -105,7 +105,7 @@ describe('list_policies_that_match', () => {
       'delivery-limit expires max-age max-in-memory-length queue-leader-locator single-active-consumer',
     ],
   ] as const) {
-    it(`leaves out policies with a setting that ${type} queues lack on ${release}`, async () => {
+    it(`omits policies with a setting that ${type} queues lack on ${release}`, async () => {
       mockOverview(release)
       queue({type})
       const settings = ['max-age', 'delivery-limit', 'expires', 'queue-leader-locator', 'max-in-memory-length']
@@ -137,7 +137,7 @@ describe('list_policies_that_match', () => {
     expect(namesOf(outcome)).toBe('a c d')
   })
 
-  it('refuses a pattern that it cannot read, if the policy could apply', async () => {
+  it('refuses a pattern that it cannot parse, if the policy could apply', async () => {
     mockOverview()
     queue()
     policies([policy('p', {pattern: '(q)\\1'})])
@@ -192,7 +192,7 @@ describe('list_policies_that_match', () => {
   })
 
   for (const status of [200, 404]) {
-    it(`fails for an unknown queue, if the virtual host is answered with ${status}`, async () => {
+    it(`fails for an unknown queue, if the virtual host request returns ${status}`, async () => {
       const arrange = () => {
         mockOverview()
         management()
@@ -215,7 +215,7 @@ describe('list_policies_that_match', () => {
     expect(await run(...words, '-q', '--object-type', 'foo')).toEqual({exitCode: 70, stdout: '', stderr})
   })
 
-  it('says that a release has other rules', async () => {
+  it('reports that a version has other rules', async () => {
     mockOverview('3.9.29')
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)

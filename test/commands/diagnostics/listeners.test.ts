@@ -42,7 +42,7 @@ describe('listeners', () => {
     })
   }
 
-  it('says that there are no listeners', async () => {
+  it('reports that there are no listeners', async () => {
     mockOverview()
     mockListeners([])
     const stdout = 'Node rabbit@one reported no enabled listeners.\n'

@@ -26,7 +26,7 @@ describe('log_location', () => {
     json: object(logs),
   })
 
-  it('prints where the log goes if it goes to no file', async () => {
+  it('prints the log destination if it is not a file', async () => {
     mockOverview()
     get(['<stdout>'])
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: '<stdout>\n', stderr: ''})

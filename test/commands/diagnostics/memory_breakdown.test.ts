@@ -40,7 +40,7 @@ describe('memory_breakdown', () => {
     })
   }
 
-  it('asks the node of -n', async () => {
+  it('queries the node given by -n', async () => {
     mockOverview()
     mockNodes({'rabbit@two': true})
     get(memory, 'two')

@@ -33,7 +33,7 @@ describe('reset_node_auth_attempt_metrics', () => {
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 0, stdout: ''})
   })
 
-  it('fails for a node that does not run', async () => {
+  it('fails for a node that is not running', async () => {
     mockOverview()
     mockNodes({'rabbit@two': false})
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 69})
@@ -45,7 +45,7 @@ describe('reset_node_auth_attempt_metrics', () => {
     expect(await run(...words, '-q')).toMatchObject({exitCode: 77})
   })
 
-  it('says that the release does not count login attempts', async () => {
+  it('reports that the version does not count login attempts', async () => {
     mockOverview('3.8.9')
     remove().reply(404, notFound)
     const stderr = 'Error: RabbitMQ 3.8.9 does not have authentication attempt counters, added in 3.8.10.\n'

@@ -19,7 +19,7 @@ describe('resolve_hostname', () => {
     })
   }
 
-  it('says which machine resolves the name', async () => {
+  it('reports which machine resolves the name', async () => {
     expect(await run(...words, '127.0.0.1')).toEqual({
       exitCode: 0,
       stdout: outputs['127.0.0.1'],

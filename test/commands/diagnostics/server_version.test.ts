@@ -12,7 +12,7 @@ describe('server_version', () => {
     message: '4.3.6',
   })
 
-  it('refuses -n with another node than the one that answers', async () => {
+  it('refuses -n with a node other than the serving node', async () => {
     mockOverview()
     management()
       .get('/api/nodes')

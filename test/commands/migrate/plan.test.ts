@@ -4,7 +4,7 @@ import {mockClusters, runMigrate} from '../../helpers/migration.js'
 import {run} from '../../helpers/run.js'
 
 describe('migrate plan', () => {
-  it('shows what the new cluster gets, and what it cannot get', async () => {
+  it('shows what can and cannot be migrated', async () => {
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, arguments: {}}
     mockClusters({
       blue: {
@@ -100,7 +100,7 @@ describe('migrate plan', () => {
     })
   })
 
-  it('says that a virtual host of the new cluster has another default type than clients rely on', async () => {
+  it('reports that a virtual host of the new cluster has another default type than clients rely on', async () => {
     const queue = {vhost: '/', name: 'jobs', type: 'quorum', durable: true, auto_delete: false, arguments: {}}
     mockClusters({
       blue: {'/api/vhosts': [{name: '/', default_queue_type: 'quorum'}], '/api/queues/%2F': [{...queue, messages: 0}]},
@@ -170,7 +170,7 @@ describe('migrate plan', () => {
     })
   })
 
-  it('asks for the old cluster', async () => {
+  it('requires the old cluster', async () => {
     expect(await run('migrate', 'plan')).toMatchObject({exitCode: 64, stderr: expect.stringContaining('--from')})
   })
 })

@@ -41,7 +41,7 @@ describe('migrate start', () => {
       exitCode: 0,
       last: '2 queues are connected. Messages published on the new cluster are forwarded to http://blue:15672.',
     })
-    // An exchange ends with its queue, so that each run creates what is missing.
+    // An exchange is deleted with its queue, so that each run creates what is missing.
     expect(sent.flatMap(({exchanges = []}) => exchanges.map(({name}) => name)).sort()).toEqual(
       ['a', 'a', 'b', 'b'].map((name) => `rmqctl-migrate-${name}`),
     )

@@ -10,7 +10,7 @@ const createStatus = (queue: string, state: object) => ({
 })
 
 describe('migrate status', () => {
-  it('shows the active cluster of each queue, its messages, and who is still on the old cluster', async () => {
+  it('shows the active cluster of each queue, its messages, and the clients that are still on the old cluster', async () => {
     const connection = {type: 'network', vhost: '/', user: 'web', peer_host: '10.0.0.1'}
     mockClusters({
       blue: {
@@ -51,7 +51,7 @@ describe('migrate status', () => {
     expect((await runMigrate('status')).stderr).toContain(explanation)
   })
 
-  it('says that somebody has made a binding on the old cluster since the start', async () => {
+  it('reports a binding that was added to the old cluster since the start', async () => {
     const both = {
       '/api/vhosts': [{name: '/'}],
       '/api/exchanges/%2F': [{name: 'amq.direct', type: 'direct', durable: true, arguments: {}}],

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest'
 import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
 
 describe('migrate switch', () => {
-  it('turns the shovel of a queue round in one request', async () => {
+  it('reverses the shovel of a queue in one request', async () => {
     const shovels = [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}]
     mockClusters({
       blue: {},
@@ -107,7 +107,7 @@ describe('migrate switch', () => {
     })
   })
 
-  it('takes all messages again after --gradual', async () => {
+  it('forwards all messages again after --gradual', async () => {
     const shovels = [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}]
     const {value, ...shovel} = createMigrationShovel('a', 'new')
     const gradual = {...shovel, value: {...value, 'src-consumer-args': {'x-priority': -5}}}

@@ -22,7 +22,7 @@ describe('plugins is_enabled', () => {
     '-s --online': 'Plugin rabbitmq_shovel is enabled on node rabbit@one\n',
     '--formatter json': '{"message":"Plugin rabbitmq_shovel is enabled on node rabbit@one","result":"ok"}\n',
   })) {
-    it(`says that a plugin is enabled, with ${options || 'no option'}`, async () => {
+    it(`reports that a plugin is enabled, with ${options || 'no option'}`, async () => {
       mockOverview()
       getNode().reply(200, plugins)
       const argv = [...words('rabbitmq_shovel'), ...options.split(' ').filter(Boolean)]
@@ -38,7 +38,7 @@ describe('plugins is_enabled', () => {
   })
 
   for (const name of ['kernel', 'rabbit', 'nope', 'rabbitmq_top']) {
-    it(`says that ${name} is not enabled: not a plugin, not installed or not running`, async () => {
+    it(`reports that ${name} is not enabled: not a plugin, not installed or not running`, async () => {
       mockOverview()
       getNode().reply(200, plugins)
       const stderr = `Error:\nPlugin ${name} is not enabled on node rabbit@one. ${list}\n`
@@ -60,14 +60,14 @@ describe('plugins is_enabled', () => {
     })
   }
 
-  it('prints the result for several plugins as JSON, in lower case as the original does', async () => {
+  it('prints the result for several plugins as JSON, in lower case as rabbitmq-plugins does', async () => {
     mockOverview()
     getNode().reply(200, plugins)
     const stderr = `{"message":"Plugins x, ä y are not enabled on node rabbit@one. ${list}","result":"error"}\n`
     expect(await run(...words('X', 'Ä y', '--formatter', 'json'))).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
-  it('asks the node of -n', async () => {
+  it('queries the node given by -n', async () => {
     mockOverview()
     const nodes = [{name: 'rabbit@two', running: true}]
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, nodes)

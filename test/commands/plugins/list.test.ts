@@ -47,7 +47,7 @@ describe('plugins list', () => {
     })
   }
 
-  it('says that it lists only enabled plugins', async () => {
+  it('reports that it lists only enabled plugins', async () => {
     arrange()
     const {exitCode, stdout, stderr} = await run(...words)
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: banner + legend + rows})

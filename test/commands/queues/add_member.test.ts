@@ -72,7 +72,7 @@ describe('queues add_member', () => {
   })
 
   for (const node of ['rabbit@three', 'rabbit@four']) {
-    it(`refuses ${node}, which does not run in the cluster`, async () => {
+    it(`refuses ${node}, which is not running in the cluster`, async () => {
       nodes().reply(200, all)
       const {exitCode, stdout, stderr} = await run('queues', 'add_member', 'invoices', node)
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
@@ -88,7 +88,7 @@ describe('queues add_member', () => {
     not_found: [65, "queue 'invoices' was not found in virtual host 'orders'\n"],
   } as const
   for (const [reason, [exitCode, stderr]] of Object.entries(failures)) {
-    it(`prints ${reason} as the original does up to 4.2`, async () => {
+    it(`prints ${reason} as rabbitmq-queues does up to 4.2`, async () => {
       nodes().reply(200, all)
       mockOverview('4.2.9')
       post().reply(503, {error: 'service_unavailable', reason})
@@ -112,7 +112,7 @@ describe('queues add_member', () => {
     })
   }
 
-  it('says that the queue does not exist', async () => {
+  it('reports that the queue does not exist', async () => {
     nodes().reply(200, all)
     mockOverview()
     post().reply(404, notFound)
@@ -120,7 +120,7 @@ describe('queues add_member', () => {
     expect(await run(...words, '-q')).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
-  it('says that the release cannot change replicas over HTTP', async () => {
+  it('reports that the version cannot change replicas over HTTP', async () => {
     nodes().reply(200, all)
     mockOverview('3.10.8')
     post().reply(405)
@@ -128,7 +128,7 @@ describe('queues add_member', () => {
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
-  it('says that the administrator has turned off such changes', async () => {
+  it('reports that the administrator has disabled such changes', async () => {
     nodes().reply(200, all)
     mockOverview()
     const reason = 'Broker settings disallow quorum queue replica operations.'

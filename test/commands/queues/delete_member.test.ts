@@ -22,7 +22,7 @@ describe('queues delete_member', () => {
     expect(await run(...argv)).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
-  it('says that the last replica stays, as the original does', async () => {
+  it('reports that the last replica stays, as rabbitmq-queues does', async () => {
     remove().reply(503, {error: 'service_unavailable', reason: 'last_node'})
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr: 'Error:\nlast_node\n'})
   })
@@ -51,7 +51,7 @@ describe('queues delete_member', () => {
       expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: '', stderr: ''})
     })
 
-    it('says that there is a replica on it', async () => {
+    it('reports that there is a replica on it', async () => {
       refuseNode()
       mockQueueLookup('orders/invoices', {type: 'quorum', members: ['rabbit@one', 'rabbit@two']})
       const {exitCode, stderr} = await run(...words, '-q')
@@ -59,7 +59,7 @@ describe('queues delete_member', () => {
       expect(stderr).toMatch(/Node is not a cluster member/)
     })
 
-    it('says that the queue is a classic queue', async () => {
+    it('reports that the queue is a classic queue', async () => {
       refuseNode()
       mockQueueLookup('orders/invoices', {type: 'classic'})
       mockOverview('4.2.5')
@@ -67,7 +67,7 @@ describe('queues delete_member', () => {
       expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
     })
 
-    it('says that the queue has another type', async () => {
+    it('reports that the queue has another type', async () => {
       refuseNode()
       mockQueueLookup('orders/invoices', {type: 'stream', members: ['rabbit@two']})
       mockOverview()
@@ -77,13 +77,13 @@ describe('queues delete_member', () => {
     })
   })
 
-  it('says that the queue does not exist', async () => {
+  it('reports that the queue does not exist', async () => {
     remove().reply(404, notFound)
     const stderr = "queue 'invoices' was not found in virtual host 'orders'\n"
     expect(await run(...words, '-q')).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
-  it('says that the release cannot change replicas over HTTP', async () => {
+  it('reports that the version cannot change replicas over HTTP', async () => {
     remove().reply(405)
     mockOverview('3.10.8')
     const {exitCode, stderr} = await run(...words)
@@ -91,7 +91,7 @@ describe('queues delete_member', () => {
     expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have replica management over HTTP/)
   })
 
-  it('says that the administrator has turned off such changes', async () => {
+  it('reports that the administrator has disabled such changes', async () => {
     remove().reply(405, {error: 'method_not_allowed', reason: 'Broker settings disallow it.'})
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)

@@ -13,7 +13,7 @@ const list = () =>
   management()
     .get('/api/queues')
     .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true', sort: ''})
-/** Answers the list of queues, and says that the user is an administrator. */
+/** Mocks the list of queues, and the user as an administrator. */
 const answerQueues = (queues: object[]) => {
   list().reply(200, queues)
   mockWhoami(['administrator'])
@@ -64,7 +64,7 @@ describe('queues grow', () => {
     expect(outcome).toEqual({exitCode: 0, stdout: '/\teven\t3\tok\n', stderr: ''})
   })
 
-  it('calls its queues quorum queues up to 4.2', async () => {
+  it('refers to quorum queues up to 4.2', async () => {
     expectNode()
     answerQueues([quorum('a', 'rabbit@one')])
     post('a').reply(204)
@@ -87,7 +87,7 @@ describe('queues grow', () => {
     })
   }
 
-  it('sends the change also if the user may not read the status of the queue', async () => {
+  it('sends the change even if the user may not read the status of the queue', async () => {
     expectNode('4.3.0')
     answerQueues([quorum('a', 'rabbit@one')])
     status('a').reply(401, {error: 'not_authorised', reason: 'User not authorised to access virtual host'})
@@ -95,7 +95,7 @@ describe('queues grow', () => {
     expect(await run(...words, '-s')).toEqual({exitCode: 0, stdout: '/\ta\t2\tok\n', stderr: ''})
   })
 
-  it('prints no rows if the broker breaks off', async () => {
+  it('prints no rows if the response is interrupted', async () => {
     expectNode('4.3.0')
     answerQueues([quorum('a', 'rabbit@one')])
     status('a').reply(500, {error: 'internal', reason: 'x'})
@@ -143,7 +143,7 @@ describe('queues grow', () => {
   })
 
   for (const pattern of ['(', '(a)\\1', '(?R)', 'a++']) {
-    it(`refuses the pattern ${pattern}, which it cannot read, before any change`, async () => {
+    it(`refuses the pattern ${pattern}, which it cannot parse, before any change`, async () => {
       expectNode()
       answerQueues([quorum('a', 'rabbit@one')])
       const {exitCode, stderr} = await run(...words, '--queue-pattern', pattern)
@@ -171,7 +171,7 @@ describe('queues grow', () => {
     expect(stderr).toMatch(/^Error: node rabbit@two is not a member of the cluster\n/)
   })
 
-  it('says that the release cannot change replicas over HTTP', async () => {
+  it('reports that the version cannot change replicas over HTTP', async () => {
     expectNode('3.10.8')
     answerQueues([quorum('a', 'rabbit@one')])
     post('a').reply(405)
@@ -180,7 +180,7 @@ describe('queues grow', () => {
     expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have replica management over HTTP/)
   })
 
-  it('refuses a user with few permissions, who sees only some queues', async () => {
+  it('refuses a user with limited permissions, who sees only some queues', async () => {
     expectNode()
     list().reply(200, [])
     mockWhoami(['monitoring'])

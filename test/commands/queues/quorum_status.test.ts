@@ -71,7 +71,7 @@ describe('queues quorum_status', () => {
     expect(await run(...argv)).toEqual({exitCode: 0, stdout: 'rabbit@one\tleader\t2\t-1\n', stderr: ''})
   })
 
-  it('prints the data of the queue if the release has no more', async () => {
+  it('falls back to the queue details on older versions', async () => {
     mockOverview('3.10.8')
     status().reply(400)
     queue().reply(200, {type: 'quorum', leader: 'a@x', members: ['a@x', 'b@x', 'c@x'], online: ['b@x', 'a@x']})
@@ -92,7 +92,7 @@ describe('queues quorum_status', () => {
     expect(await run(...words, '-s', '--formatter', 'table')).toMatchObject({stdout: 'a@x\t\t\t\t\t\t\n'})
   })
 
-  it('calls the queue a quorum queue up to 4.2', async () => {
+  it('refers to a quorum queue up to 4.2', async () => {
     mockOverview('4.2.9')
     status().reply(200, rows.slice(0, 1))
     const {stdout} = await run(...words, '--formatter', 'string')
@@ -129,7 +129,7 @@ describe('queues quorum_status', () => {
     ['4.2.5', 65, 'Object (queue, stream, exchange, etc) was not found\n'],
     ['4.3.6', 65, "queue 'invoices' was not found in virtual host 'orders'\n"],
   ] as const) {
-    it(`says that the queue does not exist, as ${release} does`, async () => {
+    it(`reports that the queue does not exist, as ${release} does`, async () => {
       mockOverview(release)
       status().reply(404, notFound)
       queue().reply(404, notFound)

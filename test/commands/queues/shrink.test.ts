@@ -9,7 +9,7 @@ const list = () =>
   management()
     .get('/api/queues')
     .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true', sort: ''})
-/** Answers the list of queues, and says that the user is an administrator. */
+/** Mocks the list of queues, and the user as an administrator. */
 const answerQueues = (queues: object[]) => {
   list().reply(200, queues)
   mockWhoami(['administrator'])
@@ -58,7 +58,7 @@ describe('queues shrink', () => {
     expect((await run('-s', ...words)).stdout).toBe(`/\ta\t1\t${last}\n`)
   })
 
-  it('calls its queues quorum queues up to 4.2, and does not check the node', async () => {
+  it('refers to quorum queues up to 4.2, and does not check the node', async () => {
     mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     remove('a').reply(202)
@@ -70,7 +70,7 @@ describe('queues shrink', () => {
     ['x@y', ':x@y'],
     ['rabbit@my-host', ':"rabbit@my-host"'],
   ] as const) {
-    it(`refuses ${node}, which does not run, from 4.3 on`, async () => {
+    it(`refuses ${node}, which is not running, from 4.3 on`, async () => {
       mockOverview('4.3.0')
       mockNodes({'rabbit@one': true, [node]: false})
       const stderr = `Error:\n{:node_not_running, ${its}}\n`
@@ -95,7 +95,7 @@ describe('queues shrink', () => {
     expect(await run(...words, '-s', '--errors-only')).toEqual({exitCode: 0, stdout: `/\tb\t1\t${last}\n`, stderr: ''})
   })
 
-  it('tries again if the change came too soon after an election', async () => {
+  it('retries if the change came too soon after an election', async () => {
     mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     remove('a').reply(503, refused('cluster_change_not_permitted'))
@@ -103,7 +103,7 @@ describe('queues shrink', () => {
     expect(await run(...words, '-s')).toEqual({exitCode: 0, stdout: '/\ta\t1\tok\n', stderr: ''})
   })
 
-  it('tries again only once', async () => {
+  it('retries only once', async () => {
     mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     remove('a').times(2).reply(503, refused('cluster_change_not_permitted'))
@@ -117,7 +117,7 @@ describe('queues shrink', () => {
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: '\n', stderr: ''})
   })
 
-  it('prints no rows if the broker breaks off', async () => {
+  it('prints no rows if the response is interrupted', async () => {
     mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two'), quorum('b', 'rabbit@one', 'rabbit@two')])
     remove('a').reply(202)
@@ -125,7 +125,7 @@ describe('queues shrink', () => {
     expect(await run(...words, '-q')).toMatchObject({exitCode: 69, stdout: ''})
   })
 
-  it('says that the release cannot change replicas over HTTP', async () => {
+  it('reports that the version cannot change replicas over HTTP', async () => {
     mockOverview('3.10.8')
     answerQueues([quorum('a', 'rabbit@two')])
     remove('a').reply(405)
@@ -134,7 +134,7 @@ describe('queues shrink', () => {
     expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have replica management over HTTP/)
   })
 
-  it('refuses a user with few permissions, who sees only some queues', async () => {
+  it('refuses a user with limited permissions, who sees only some queues', async () => {
     mockOverview('4.2.9')
     list().reply(200, [])
     mockWhoami(['monitoring'])

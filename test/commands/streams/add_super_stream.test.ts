@@ -9,7 +9,7 @@ const columns = {columns: 'name'}
 /** From 3.12 on streams have this argument by default. */
 const balanced = {'x-queue-leader-locator': 'balanced'}
 
-/** Answers that none of these names exist in the virtual host. */
+/** Mocks these names as absent from the virtual host. */
 function answerNoneOf(...keys: string[]) {
   management().get(exchange).query(columns).reply(404, notFound)
   management().get('/api/vhosts/%2F').query({disable_stats: 'true'}).reply(200, {})
@@ -50,7 +50,7 @@ describe('add_super_stream', () => {
     })
   }
 
-  it('looks for the virtual host in the list of all if the user may not ask for one', async () => {
+  it('looks for the virtual host in the full list if the user may not request one', async () => {
     mockOverview()
     management().get(exchange).query(columns).reply(404, notFound)
     management()
@@ -89,7 +89,7 @@ describe('add_super_stream', () => {
     ['3.10.8', 1024],
     ['4.3.6', 1000],
   ] as const) {
-    it(`sends the stream arguments in the form of ${release}`, async () => {
+    it(`sends the stream arguments in the format of ${release}`, async () => {
       mockOverview(release)
       expectCreation(['0'], {
         'x-max-length-bytes': 20_000_000_000,
@@ -133,7 +133,7 @@ describe('add_super_stream', () => {
     expect(await run('-q', ...words)).toMatchObject({exitCode: 70, stderr: "Error:\nVirtual host '/' does not exist\n"})
   })
 
-  it('removes what it has made if one part fails', async () => {
+  it('rolls back if one step fails', async () => {
     mockOverview()
     answerNoneOf('0', '1', '2')
     declare.exchange().reply(201)

@@ -31,7 +31,7 @@ describe('list_stream_tracking', () => {
     ['writer', {writers: {b: 3}}, 'writer\tb\t3\n'],
     ['all', {offsets: {}, writers: {}}, ''],
   ] as const) {
-    it(`asks for ${type}`, async () => {
+    it(`requests ${type}`, async () => {
       get(type, specialChars.segment, specialChars.segment).reply(200, answer)
       const names = ['-p', specialChars.name, specialChars.name]
       const options = [`--${type}`, '-s', '--formatter', 'table']
@@ -53,7 +53,7 @@ describe('list_stream_tracking', () => {
     [503, 'classic', 'The stream does not exist.'],
     [503, 'stream', 'The stream is not available.'],
   ] as const) {
-    it(`says that ${text} when the broker answers ${status} for a queue of type ${queue}`, async () => {
+    it(`reports that ${text} when the broker returns ${status} for a queue of type ${queue}`, async () => {
       get().reply(status, notFound)
       const asked = management().get('/api/queues/%2F/s').query({columns: 'type'})
       if (queue) asked.reply(200, {type: queue})
@@ -63,7 +63,7 @@ describe('list_stream_tracking', () => {
   }
 
   for (const status of [400, 404]) {
-    it(`says that the release lacks this when it answers ${status}`, async () => {
+    it(`reports that the version lacks this when it returns ${status}`, async () => {
       get().reply(status, notFound)
       mockOverview('3.10.8')
       const {exitCode, stderr} = await run(...words)

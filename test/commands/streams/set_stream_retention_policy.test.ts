@@ -50,7 +50,7 @@ describe('set_stream_retention_policy', () => {
   }
 
   for (const queue of [{}, {arguments: {'x-max-age': '6D'}}]) {
-    it(`names the policy to set if none is in force, for a stream with ${JSON.stringify(queue)}`, async () => {
+    it(`names the policy to set if none is in effect, for a stream with ${JSON.stringify(queue)}`, async () => {
       mockStream(queue)
       expect(await run(...words)).toEqual({
         exitCode: 69,
@@ -72,7 +72,7 @@ describe('set_stream_retention_policy', () => {
     expect(quoted.stderr).toContain(` 'it'\\''s-retention' '^it'\\''s$' `)
   })
 
-  it('names the policy in force instead of replacing it', async () => {
+  it('names the effective policy instead of replacing it', async () => {
     mockStream({policy: {'max-age': '6D'}})
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
@@ -86,7 +86,7 @@ describe('set_stream_retention_policy', () => {
     })
   }
 
-  it('says that a queue is not a stream', async () => {
+  it('reports that a queue is not a stream', async () => {
     get().reply(200, {type: 'classic', arguments: {}})
     const {exitCode, stderr} = await run(...words)
     expect({exitCode, stderr}).toEqual({
@@ -100,7 +100,7 @@ describe('set_stream_retention_policy', () => {
     ['4.3.6', 65, 'Object (queue, stream, exchange, etc) was not found\n'],
   ] as const) {
     for (const status of [200, 404]) {
-      it(`fails for an unknown stream on ${release}, if the virtual host is answered with ${status}`, async () => {
+      it(`fails for an unknown stream on ${release}, if the virtual host request returns ${status}`, async () => {
         get().reply(404, notFound)
         missing(status)
         if (status === 404) mockWhoami(['administrator'])

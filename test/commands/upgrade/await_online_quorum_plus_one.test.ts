@@ -56,7 +56,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
     ['3.10.8', [], banner(1, 'quorum queues'), `Error:\n${words4.replace(' or streams', '')}\n`],
     ['4.3.6', ['--formatter', 'json'], '', `{"message":"${words4}","node":"rabbit@one","result":"error"}\n`],
   ] as const) {
-    it(`fails as ${release} does when the time is over ${options.join(' ')}`, async () => {
+    it(`fails as ${release} does when the timeout expires ${options.join(' ')}`, async () => {
       mockOverview(release)
       members('rabbit@one', 'rabbit@two')
       check().reply(503, critical).persist()
@@ -64,7 +64,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
     })
   }
 
-  it('refuses -n with another node than the one that answers', async () => {
+  it('refuses -n with a node other than the serving node', async () => {
     mockOverview()
     const nodes = ['rabbit@one', 'rabbit@two'].map((name) => ({name, running: true}))
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, nodes)
@@ -75,7 +75,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
     expect(await run(...words, '-q', ...url)).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
-  it('says that the release lacks the check', async () => {
+  it('reports that the version lacks the check', async () => {
     mockOverview('3.8.9')
     members('rabbit@one', 'rabbit@two')
     check().reply(404, notFound)

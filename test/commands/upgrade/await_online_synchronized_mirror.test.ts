@@ -35,14 +35,14 @@ describe('upgrade await_online_synchronized_mirror', () => {
     expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner(120)}${message}\n`, stderr: ''})
   })
 
-  it('fails as the original does when the time is over', async () => {
+  it('fails as rabbitmq-upgrade does when the timeout expires', async () => {
     mockOverview('3.10.8')
     members('rabbit@one', 'rabbit@two')
     check().reply(503, {status: 'failed', reason: 'There are queues without synchronised mirrors'}).persist()
     expect(await run(...words, '-t', '1')).toEqual({exitCode: 69, stdout: banner(1), stderr: `Error:\n${complaint}\n`})
   })
 
-  it('says that the release has no mirrors', async () => {
+  it('reports that the version has no mirrors', async () => {
     mockOverview('4.3.6')
     const {exitCode, stderr} = await run(...words, '-q')
     expect(exitCode).toBe(69)

@@ -5,11 +5,11 @@
 -module(persistent_cli).
 -export([start/1]).
 
-start([Port, Folder]) ->
+start([Port, Directory]) ->
     [Escript] = init:get_plain_arguments(),
     {ok, Sections} = escript:extract(Escript, []),
-    {ok, _} = zip:unzip(proplists:get_value(archive, Sections), [{cwd, Folder}]),
-    ok = code:add_pathsz([Folder | filelib:wildcard(filename:join(Folder, "*/ebin"))]),
+    {ok, _} = zip:unzip(proplists:get_value(archive, Sections), [{cwd, Directory}]),
+    ok = code:add_pathsz([Directory | filelib:wildcard(filename:join(Directory, "*/ebin"))]),
     {ok, _} = application:ensure_all_started(rabbitmqctl),
     {ok, Socket} = gen_tcp:connect({127, 0, 0, 1}, list_to_integer(Port), [binary, {packet, 4}, {active, false}]),
     loop(Socket).

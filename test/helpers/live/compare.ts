@@ -45,7 +45,7 @@ const identity = (text: string) => text
 
 export const formatTitle = ({tool, args, stdin}: ParityCase) =>
   [...(tool ? [tool] : []), ...args, ...(stdin === undefined ? [] : [`< ${JSON.stringify(stdin)}`])].join(' ') ||
-  'no words'
+  'no arguments'
 
 /** Sorts the keys of JSON objects, for versions that print them unordered. Other text is returned unchanged. */
 export function sortJsonKeys(text: string): string {

@@ -16,7 +16,7 @@ describe('the checks of a chaos round', () => {
     expect(tally(history)).toEqual({confirmed: 3, duplicated: 1, unreachable: 0, lost: {q1: ['b']}})
   })
 
-  it('tells messages that are still on the broker from lost ones', () => {
+  it('distinguishes messages that are still on the broker from lost ones', () => {
     const [confirmed, remaining] = [new Map([['q1', ['a', 'b']]]), new Map([['q1', ['a']]])]
     expect(tally({confirmed, delivered: new Map(), remaining})).toMatchObject({unreachable: 1, lost: {q1: ['b']}})
   })
@@ -32,7 +32,7 @@ describe('the checks of a chaos round', () => {
     ['messages of another queue', {q2: ['x', 'y', 'z']}, 1],
     ['far fewer', {q1: ['x']}, 1],
     ['about as many', {q1: ['x', 'y']}, 0],
-  ])('judges a loss when the control queues lost %s', (_, lost, problemCount) => {
+  ])('classifies a loss when the control queues lost %s', (_, lost, problemCount) => {
     expect(findLosses(losing({q1: ['a', 'b', 'c']}), losing(lost))).toHaveLength(problemCount)
   })
 

@@ -23,7 +23,7 @@ describe('the plan of a chaos round', () => {
     expect(pairs.size).toBe(operationNames.length * faultNames.length)
   })
 
-  it('always has messages to lose, and a fault that rmqctl can meet', () => {
+  it('always has messages to lose, and a fault that rmqctl can encounter', () => {
     for (const {operation, queues, fault, endpoints} of planRounds(1, 300)) {
       expect(queues[0].backlog).toBeGreaterThan(0)
       expect(queues[0].hasConsumer).toBe(false)

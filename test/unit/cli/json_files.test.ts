@@ -26,7 +26,7 @@ describe.each(jsonArguments)('<$name> of $id', ({id, name, description, names}) 
   const runWith = (value: string) =>
     run(...id.split(':'), '--dry-run', ...names.map((each) => (each === name ? value : 'x')))
 
-  it('is read from a file, as its help says', async () => {
+  it('is read from a file, as documented in its help', async () => {
     expect(description).toContain('@FILE')
     const stderr = 'Error: The file missing.json does not exist.\n'
     expect(await runWith('@missing.json')).toEqual({exitCode: 65, stdout: '', stderr})

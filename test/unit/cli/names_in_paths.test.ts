@@ -51,7 +51,7 @@ const firstRequests: Record<string, Array<keyof typeof answers>> = {
 /** Values of other arguments that the command accepts. */
 const valid: Record<string, string> = {definition: '{"max-length":1}', node: 'rabbit@one', policy: '7D', value: '1'}
 
-/** Commands that need an option, with each option that sends a request of its own. */
+/** Commands that need an option, with each option that sends a separate request. */
 const options: Record<string, string[][]> = {update_vhost_metadata: [['-d', 'x'], ['--protected-from-deletion']]}
 
 const cases = Object.values(commands)
@@ -63,7 +63,7 @@ const cases = Object.values(commands)
       .flatMap((place) => unaddressable.map((value) => ({id, names, place, value})))
   })
 
-it.each(cases)("$id refuses the $place '$value' before it sends it", async ({id, names, place, value}) => {
+it.each(cases)("$id refuses the $parameter '$value' before it sends it", async ({id, names, place, value}) => {
   const words = names.map((name) => (name === place ? value : (valid[name] ?? 'x')))
   const vhost = place === '--vhost' ? ['-p', value] : []
   for (const more of options[id] ?? [[]]) {

@@ -10,7 +10,7 @@ describe('runStep', () => {
     expect(await runScript(script)).toBeUndefined()
   })
 
-  it('says how a program has failed', async () => {
+  it('reports how a program has failed', async () => {
     expect(await runScript('process.exitCode = 7')).toBe('exited with 7')
     expect(await runScript("process.kill(process.pid, 'SIGKILL')")).toBe('was terminated by SIGKILL')
   })

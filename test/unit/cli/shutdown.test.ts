@@ -20,7 +20,7 @@ function run(args: string[]) {
 
 const timedOut = {exitCode: 75, stderr: expect.stringMatching(/timed out\. Timeout value used: 1\n$/)}
 
-describe('the timeout ends the program at once', () => {
+describe('the timeout terminates the process at once', () => {
   const silent = () => servers.tcp(() => {})
 
   for (const [name, route] of [
@@ -40,6 +40,6 @@ describe('the timeout ends the program at once', () => {
       async () => ['--url', 'https://mq.example', '--proxy', await startForwardProxy(servers, await silent())],
     ],
   ] as Array<[string, () => Promise<string[]>]>) {
-    it(`when ${name} is silent`, async () => expect(await run(await route())).toMatchObject(timedOut))
+    it(`when ${name} is unresponsive`, async () => expect(await run(await route())).toMatchObject(timedOut))
   }
 })

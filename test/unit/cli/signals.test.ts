@@ -18,7 +18,7 @@ function latch() {
   return {promise, resolve}
 }
 
-/** The changes that the server has got. It answers only those before `stuckAt`. */
+/** The writes that the server has received. It responds only to those before `stuckAt`. */
 let changes: string[] = []
 let stuck = latch()
 const stuckAt = 3
@@ -54,7 +54,7 @@ async function outcomeOf(child: ChildProcessByStdio<Writable | null, Readable, R
 
 describe.skipIf(process.platform === 'win32')('an interruption', () => {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    it(`by ${signal} ends the program by that signal, and says what was done`, async () => {
+    it(`by ${signal} terminates the process by that signal, and reports what was done`, async () => {
       const args = ['set_permissions_globally', 'alice', '', '', '', '-q', '--url', await broker()]
       const child = start(args)
       const outcome = outcomeOf(child)
@@ -72,7 +72,7 @@ describe.skipIf(process.platform === 'win32')('an interruption', () => {
     })
   }
 
-  it('of one request says that it may have taken effect', async () => {
+  it('of one request reports that it may have taken effect', async () => {
     changes = ['', '']
     const child = start(['import_definitions', '-q', '--url', await broker()])
     const outcome = outcomeOf(child)
@@ -95,7 +95,7 @@ describe.skipIf(process.platform === 'win32')('an interruption', () => {
     expect(await ended).toMatchObject({signal: 'SIGINT', stderr: ''})
   })
 
-  it('causes the exit codes of a shell', async () => {
+  it("uses the shell's exit codes for signals", async () => {
     const url = await broker()
     for (const [signal, code] of [
       ['INT', 130],
@@ -131,7 +131,7 @@ describe.skipIf(process.platform === 'win32')('an output', () => {
   /** Runs a script once the reader of its output has ended: until then, the writes of `yes` succeed. */
   const afterReader = (script: string) => `{ yes 2>/dev/null; ${script}; }`
 
-  it('that nobody reads any more ends the program silently, as SIGPIPE would', async () => {
+  it('whose reader has exited terminates the process silently, as SIGPIPE would', async () => {
     const {stdout, stderr} = await inShell(`set -o pipefail; ${afterReader('"$@" help')} | true; echo $?`)
     expect({stdout, stderr}).toEqual({stdout: '141\n', stderr: ''})
   })

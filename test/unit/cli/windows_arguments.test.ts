@@ -11,7 +11,7 @@ import {writeTemporaryFile} from '../../helpers/stub_broker.js'
 mockNetwork()
 simulateWindows()
 
-describe('single quotes that cmd has left', () => {
+describe('single quotes that cmd has not removed', () => {
   it.each([
     "set_permissions app '.*' '.*' '.*'",
     "add_user app 'my s3cret'",

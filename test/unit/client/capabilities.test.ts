@@ -53,7 +53,7 @@ describe('the table of capabilities', () => {
     expect(describeMissing(version, name)).toBe(message)
   })
 
-  it('tells a missing feature from one that only the API lacks', () => {
+  it('distinguishes a missing feature from one that only the API lacks', () => {
     expect(findUnsupportedError('3.8.19', ['quorumQueues'])).toBeUndefined()
     expect(findUnsupportedError('3.8.19', ['quorumQueues', 'streams'])).toBeInstanceOf(UnsupportedFeature)
     expect(findUnsupportedError('3.8.19', ['environment'])).toBeInstanceOf(MissingFromApi)
@@ -135,7 +135,7 @@ describe('a failed request', () => {
   it.each([
     ['3.6.15', 'returned 404 for GET /api/unknown: '],
     ['3.8.19', 'configure the reverse proxy to forward all paths under /api'],
-  ])('with a 404 that lacks the headers of %s says: %s', async (version, message) => {
+  ])('with a 404 that lacks the headers of %s reports: %s', async (version, message) => {
     nock(origin).get('/api/unknown').reply(404, notFound)
     management().get('/api/overview').query({columns: 'node'}).reply(200, {node: 'rabbit@one'})
     mockOverview(version)

@@ -53,7 +53,7 @@ describe('credentials and a URL in the same layer', () => {
     it(`are used together: ${layer}`, async () =>
       expect(await showLogins({[layer]: {url: 'http://mq', ...alice}})).toBe('alice:a-secret@mq'))
 
-    it(`are used together, but those in the URL win: ${layer}`, async () => {
+    it(`are used together, but those in the URL take precedence: ${layer}`, async () => {
       expect(await showLogins({[layer]: {url: 'http://alice:a-secret@mq', ...bob}})).toBe('alice:a-secret@mq')
       expect(await showLogins({[layer]: {url: 'http://alice@mq', password: 'b-secret'}})).toBe('alice:b-secret@mq')
       expect(await showLogins({[layer]: {url: 'http://:a-secret@mq', username: 'bob'}})).toBe('bob:a-secret@mq')
@@ -142,7 +142,7 @@ describe('a password', () => {
     expect(await showLogins({flags: {username: 'alice', password: ''}})).toBe('alice:@localhost:15672')
   })
 
-  it('is the first line of a file, which is not read if another password wins', async () => {
+  it('is the first line of a file, which is not read if another password takes precedence', async () => {
     const file = join(folder, 'password')
     writeFileSync(file, 'pässword with spaces \r\nsecond')
     expect(await showLogins({flags: {username: 'bob'}}, {env: {RMQCTL_PASSWORD_FILE: file}})).toBe(
@@ -169,14 +169,14 @@ describe('a token', () => {
     )
   })
 
-  it('wins over users of lower layers, and loses to those of higher ones', async () => {
+  it('overrides users of lower layers, and is overridden by those of higher ones', async () => {
     expect(await showLogins({default: {url, ...alice}}, {env: t})).toBe('token t mq')
     expect(await showLogins({flags: alice, default: {url}}, {env: t})).toBe('alice:a-secret@mq')
     expect(await showLogins({flags: {username: 'alice'}, default: {url, ...alice}}, {env: t})).toBe('alice:a-secret@mq')
     await expect(showLogins({flags: {username: 'alice'}, default: {url}}, {env: t})).rejects.toThrow(/no password/)
   })
 
-  it('loses to the user in a URL of its layer, but not to one beside it', async () => {
+  it('is overridden by the user in a URL of its layer, but not by a separate user name', async () => {
     expect(await showLogins({environment: {url: 'http://alice:a-secret@mq'}}, {env: t})).toBe('alice:a-secret@mq')
     expect(await showLogins({environment: {url, username: 'alice'}}, {env: t})).toBe('token t mq')
     await expect(showLogins({environment: {url, ...alice}}, {env: t})).rejects.toThrow(

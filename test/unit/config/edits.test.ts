@@ -63,7 +63,7 @@ function textOf(draw: (below: number) => number): string {
 
 const seeds = Array.from({length: 1500}, (_, seed) => seed)
 
-describe('edits of a text', () => {
+describe('edits of a TOML document', () => {
   it('are read back by the parser, with any other content', () => {
     let left = 0
     for (const seed of seeds) {
@@ -107,7 +107,7 @@ describe('edits of a text', () => {
   })
 })
 
-it('the statements of a text contain all of its settings', () => {
+it('the statements of a TOML document contain all of its settings', () => {
   for (const seed of seeds) {
     const text = textOf(drawing(seed))
     const statements = scanStatements(text).map(({start, end}) => text.slice(start, end))

@@ -37,7 +37,7 @@ describe('a proxy', () => {
   const said = (value: string): SourcedValue<string> => ({value, source: '--proxy', layer: createFlagLayer({})})
   const found = (text: string, env: NodeJS.ProcessEnv = {}) => findProxy(new URL('http://mq'), said(text), env)
 
-  it('of a setting wins over the environment, for the same hosts', () => {
+  it('of a setting overrides the environment, for the same hosts', () => {
     expect(found('http://other:1', {http_proxy: proxy})).toEqual({url: new URL('http://other:1'), source: '--proxy'})
     expect(found('', {http_proxy: proxy})).toBeUndefined()
     expect(found(proxy, {NO_PROXY: 'mq'})).toBeUndefined()

@@ -75,7 +75,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
     expect(await password('["printf", "%s", "x"]')).toHaveProperty('password', 'x')
   })
 
-  it('gets an empty stdin, and none of our passwords in its environment', async () => {
+  it("gets an empty stdin, and none of rmqctl's passwords in its environment", async () => {
     const looks = script('looks', 'cat; case $(env) in *s3cret*) echo 1;; *) echo 0;; esac')
     const env = {...process.env, RMQCTL_CONFIG: config}
     expect(await login(`password_command = "${looks}"\nkey_passphrase = "s3cret"`, env)).toHaveProperty('password', '0')
@@ -125,7 +125,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
     })
   }
 
-  it('times out if it does not end', async () => {
+  it('times out if it does not exit', async () => {
     const path = script('hangs', 'echo s3cret; sleep 60')
     const error = await login(`timeout = 1\npassword_command = "${path}"`).catch((thrown: unknown) => thrown)
     expect(error).toMatchObject({exit: 'temporary', message: expect.stringMatching(/did not exit within 1 second\.$/)})

@@ -113,7 +113,7 @@ const pairs = layers.flatMap((mine) =>
 )
 
 describe('a secret of one layer and the URL of another', () => {
-  it.each(pairs)('$kind of $mine, URL of $theirs', async ({mine, theirs, kind}) => {
+  it.each(pairs)('$kind of $secretLayer, URL of $urlLayer', async ({mine, theirs, kind}) => {
     const {said, sent} = secrets[kind] ?? {said: {}, sent: ''}
     const isFree = mine === 'flags' || mine === 'environment'
     expect(await list({[mine]: said, [theirs]: {url: hosts.here.url}})).toEqual({
@@ -125,7 +125,7 @@ describe('a secret of one layer and the URL of another', () => {
 })
 
 describe('a secret with the URL of its layer, and the URL of another', () => {
-  it.each(pairs)('$kind of $mine, URL of $theirs', async ({mine, theirs, kind}) => {
+  it.each(pairs)('$kind of $secretLayer, URL of $urlLayer', async ({mine, theirs, kind}) => {
     const {said, sent} = secrets[kind] ?? {said: {}, sent: ''}
     const isAbove = ranks[mine] < ranks[theirs]
     expect(await list({[mine]: {...said, url: hosts.there.url}, [theirs]: {url: hosts.here.url}})).toEqual({
@@ -136,7 +136,7 @@ describe('a secret with the URL of its layer, and the URL of another', () => {
   })
 
   const named = pairs.filter(({kind}) => kind === 'password')
-  it.each(named)('user and password in the URL of $mine, URL of $theirs', async ({mine, theirs}) => {
+  it.each(named)('user and password in the URL of $secretLayer, URL of $urlLayer', async ({mine, theirs}) => {
     const isAbove = ranks[mine] < ranks[theirs]
     const url = hosts.there.url.replace('//', '//alice:s3cret@')
     expect(await list({[mine]: {url}, [theirs]: {url: hosts.here.url}})).toEqual({

@@ -131,14 +131,14 @@ describe('a node', () => {
     })
   }
 
-  it('named by its host alone is rabbit there', async () => {
+  it('given only as a host defaults to the name rabbit', async () => {
     const node = await named({node: '@mq1'})
     expect({node, url: await url({node: '@mq1'})}).toEqual({node: 'rabbit@mq1', url: 'http://mq1:15672/'})
   })
 })
 
-describe('a config file', () => {
-  it('is looked for in the user’s config folder, and may be missing', async () => {
+describe('a configuration file', () => {
+  it('is looked for in the user’s config directory, and may be missing', async () => {
     const home = mkdtempSync(join(folder, 'home-'))
     const {mkdirSync} = await import('node:fs')
     for (const [path, vhost] of [
@@ -161,7 +161,7 @@ describe('a config file', () => {
     expect((await resolve({config: flag}, {}, '[default]\nvhost = "variable"')).vhost).toBe('flag')
   })
 
-  it('names files relative to its folder', async () => {
+  it('names files relative to its directory', async () => {
     write('password', 's3cret\nnot this\n')
     const {targets} = await resolve({}, {}, '[default]\nusername = "alice"\npassword_file = "password"')
     expect(await targets[0]?.login.getCredentials()).toMatchObject({username: 'alice', password: 's3cret'})
@@ -217,7 +217,7 @@ describe('a config file', () => {
   }
 })
 
-describe('a value that cannot be used', () => {
+describe('an invalid value', () => {
   const cases: Array<[ConnectionFlags, NodeJS.ProcessEnv, string, RegExp]> = [
     [{url: ['mq']}, {}, 'usage', /in --url/],
     [{}, {RMQCTL_URL: 'amqp://alice:s3cret@mq'}, 'config', /amqp:\/\/mq in RMQCTL_URL/],

@@ -127,7 +127,7 @@ describe('with production in the default profile', async () => {
     expect(existsSync(marker)).toBe(false)
   })
 
-  it('says why its via is ignored, and omits it from config show', async () => {
+  it('explains why its via is ignored, and omits it from config show', async () => {
     expect((await rmqctl(['--url', staging, 'reset'])).stderr).toMatch(
       /via of profile "default" .* is ignored, because --url/,
     )
@@ -135,7 +135,7 @@ describe('with production in the default profile', async () => {
     expect((await rmqctl(['--url', staging, 'config', 'show'])).stdout).not.toContain(script)
   })
 
-  it.each(['only-via', 'only-node'])('does not lend its URL to the profile %s', async (profile) => {
+  it.each(['only-via', 'only-node'])('does not pass its URL to the profile %s', async (profile) => {
     expect(await rmqctl(['--profile', profile, 'delete_vhost', 'x'])).toMatchObject({
       exitCode: 78,
       stderr: expect.stringContaining(`"${profile}" sets via or node, so it does not inherit url of profile "default"`),

@@ -27,7 +27,7 @@ describe('a template', () => {
     [`ssh {host} 'sudo {command}'`, ['ssh', 'mq1', `sudo ${quoted}`]],
     ['sh -c {command}', ['sh', '-c', quoted]],
   ] as const) {
-    it(`${template} is split into words without a shell`, () => {
+    it(`${template} is split into arguments without a shell`, () => {
       expect(fillTemplate(parse(template), places, command)).toEqual(words)
     })
   }
@@ -39,7 +39,7 @@ describe('a template', () => {
   })
 
   for (const value of ['a "b', "a 'b", 'a | b', 'a; b', 'a $HOME', 'a `b`', 'a *', 'a > b', 'a\\']) {
-    it(`contains only plain words, so that ${value} is refused`, () => {
+    it(`contains only literal arguments, so that ${value} is refused`, () => {
       expect(refusal(value)).toEqual(['usage', expect.stringContaining('is run without a shell')])
     })
   }
@@ -63,7 +63,7 @@ describe('a template', () => {
     'sudo -u mq ssh {host}',
     'timeout 9 autossh {host}',
   ]) {
-    it(`is refused if it runs ssh without a place for the command: ${value}`, () => {
+    it(`is refused if it runs ssh without a placeholder for the command: ${value}`, () => {
       expect(refusal(value)).toEqual(['config', expect.stringContaining('add {command}')])
     })
   }

@@ -33,7 +33,7 @@ const fresh = (name: string, text?: string) => {
 }
 
 describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => {
-  it('is created with its folders, for its owner alone', async () => {
+  it('is created with its directories, with owner-only permissions', async () => {
     const file = join(fresh('deep'), 'er', 'x')
     await rewriteFile(new Shutdown(), file, (text) => `${text}!`)
     expect(readFileSync(file, 'utf8')).toBe('!')
@@ -41,7 +41,7 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
     expect(statSync(join(file, '..')).mode & 0o777).toBe(0o700)
   })
 
-  it('stays behind its links, also if the target does not exist yet', async () => {
+  it('is written through symbolic links, even if the target does not exist yet', async () => {
     for (const text of ['old', undefined]) {
       const file = fresh('real', text)
       const link = join(file, '..', 'link')
@@ -70,7 +70,7 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
     await expect(rewriteFile(new Shutdown(), loop, (text) => text)).rejects.toThrow(/is a symlink loop/)
   })
 
-  it('has the changes of six programs that write at once', async () => {
+  it('has the changes of six concurrent processes', async () => {
     const file = fresh('config.toml', '# mine\n')
     const names = ['one', 'two', 'three', 'four', 'five', 'six']
     const codes = await Promise.all(
@@ -89,7 +89,7 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
 })
 
 describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 60_000}, () => {
-  /** Adds a line to a file in a process of its own, which holds the lock until its stdin ends. */
+  /** Adds a line to a file in a separate process, which holds the lock until its stdin ends. */
   const script = join(folder, 'writer.mts')
   const source = new URL('../../../src/config/file/writing.ts', import.meta.url)
   writeFileSync(
@@ -118,7 +118,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
   }
 
   for (const signal of ['SIGKILL', 'SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    it(`does not block several others if ${signal} ended the writer`, async () => {
+    it(`does not block several others if ${signal} killed the writer`, async () => {
       const file = fresh('x', 'old\n')
       const {child, closed} = await holder(file)
       child.kill(signal)
@@ -131,7 +131,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     })
   }
 
-  it('has another name for each writer, also if they have the same process ID', async () => {
+  it('has another name for each writer, even if they have the same process ID', async () => {
     const file = fresh('x', '')
     const addName = (text: string) => `${text}${readdirSync(`${file}.lock`)}\n`
     await rewriteFile(new Shutdown(), file, addName)
@@ -140,7 +140,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     expect(first).not.toBe(second)
   })
 
-  it('is waited for while the writer is at work', async () => {
+  it('is waited for while the writer is active', async () => {
     const file = fresh('x', 'old\n')
     const {child, closed} = await holder(file)
     await expect(rewriteFile(new Shutdown(), file, () => 'new', 50)).rejects.toMatchObject({
@@ -180,7 +180,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     })
   }
 
-  it('does not block others if the writer got only as far as the folder', async () => {
+  it('does not block others if the writer created only the directory', async () => {
     const file = fresh('x', 'old')
     mkdirSync(`${file}.lock`)
     await rewriteFile(new Shutdown(), file, () => 'new', 40_000)

@@ -39,7 +39,7 @@ beforeEach(({skip}) => {
 
 afterEach(() => rmSync(root, {recursive: true}))
 
-/** Writes a stand-in for a program. It sees the programs of the system, which `locate` does not. */
+/** Writes a stub for a program. It sees the programs of the system, which `locate` does not. */
 function tool(name: string, script = 'exit 0') {
   mkdirSync(dirname(join(root, name)), {recursive: true})
   writeFileSync(join(root, name), `#!/bin/sh\nPATH=$PATH:/usr/bin:/bin\n${script}\n`, {mode: 0o755})
@@ -189,7 +189,7 @@ describe('a version of the matrix', () => {
 })
 
 describe('a cluster', () => {
-  it('has one epmd, and nodes that differ in name, folder and port', () => {
+  it('has one epmd, and nodes that differ in name, directory and port', () => {
     rabbitmq('packaged', '3.12.1')
     const {plan, tools} = locateHere().launch(nodes(2))
     const server = join(root, 'packaged/sbin/rabbitmq-server')
@@ -207,7 +207,7 @@ describe('a cluster', () => {
   })
 })
 
-describe('a Debian tree', () => {
+describe('a Debian chroot', () => {
   const made = 'usr/lib/rabbitmq/lib/rabbitmq_server'
   const debootstrap = (script: string) => tool('bin/debootstrap', `echo "$1 $2 $3" >>${root}/log\n${script}`)
 
@@ -245,7 +245,7 @@ describe('a Debian tree', () => {
     {says: 'debootstrap failed', prepare: () => debootstrap('exit 1')},
     {says: 'has no RabbitMQ', prepare: () => debootstrap('')},
     {says: 'found RabbitMQ 4.0.51', prepare: () => debootstrap(`mkdir -p $4/${made}-4.0.51`)},
-  ])('says why it cannot be used: $says', ({says, prepare}) => {
+  ])('explains why it cannot be used: $message', ({says, prepare}) => {
     prepare()
     expect(install).toThrow(says)
   })

@@ -38,7 +38,7 @@ describe('a secret of the tests', () => {
       expect(findSecret(text)).toBeUndefined()
   })
 
-  it('causes an error that says where it was, but not what', () => {
+  it('causes an error that reports where it was, but not what', () => {
     const found = () => assertNoSecrets({stdout: 'a\n', stderr: 'b\nalice:s3cret\n'})
     expect(found).toThrow(/^line 2 of stderr contains a secret of the tests, as it is$/)
     expect(found).not.toThrow(/alice/)
@@ -67,7 +67,7 @@ describe('the trace', () => {
       .reply(200, [{name: '/'}])
   const trace = /^GET http:\/\/localhost:15672\/api\/vhosts\S+ 200 \d+ ms\n$/
 
-  it('is shown only to a test that asks for it', async () => {
+  it('is shown only to a test that requests it', async () => {
     answer()
     expect((await run('list_vhosts', '--trace-http')).stderr).toMatch(trace)
     answer()

@@ -23,7 +23,7 @@ const texts = [
   'a\uffff',
 ]
 
-it('texts are sorted by their UTF-8 bytes', () => {
+it('strings are sorted by their UTF-8 bytes', () => {
   for (const one of texts) {
     for (const other of texts) {
       const expected = Buffer.compare(Buffer.from(one), Buffer.from(other))
@@ -32,7 +32,7 @@ it('texts are sorted by their UTF-8 bytes', () => {
   }
 })
 
-it('texts are sorted the same with and without characters beyond U+FFFF', () => {
+it('strings are sorted the same with and without characters beyond U+FFFF', () => {
   for (const all of [texts, texts.filter((text) => !/\p{Surrogate}|[^\0-\uffff]/u.test(text))]) {
     const sorted = [...all].reverse().sort(selectByteComparator(all))
     expect(sorted).toEqual([...all].sort((one, other) => Buffer.compare(Buffer.from(one), Buffer.from(other))))

@@ -38,7 +38,7 @@ const hasPrivateGroup =
   process.platform === 'linux' && `${spawnSync('id', ['-gn']).stdout}` === `${spawnSync('id', ['-un']).stdout}`
 const nobody = 65534
 
-/** Makes a file, or a folder if there is no text, with exactly this mode. */
+/** Makes a file, or a directory if there is no text, with exactly this mode. */
 function make(path: string, mode: number, text?: string): string {
   const full = join(folder, path)
   if (text === undefined) mkdirSync(full)
@@ -50,12 +50,12 @@ function make(path: string, mode: number, text?: string): string {
 const why = async (file: string) => (await findTrustProblem(file))?.reason
 
 describe.skipIf(process.platform === 'win32')('a file can be trusted', () => {
-  it('that is our own, or does not exist yet', async () => {
+  it('that the current user owns, or does not exist yet', async () => {
     expect(await why(make('x', 0o644, ''))).toBeUndefined()
     expect(await why(join(folder, 'not', 'yet'))).toBeUndefined()
   })
 
-  it('mounted as by Kubernetes: behind links, in a sticky folder that all may write', async () => {
+  it('mounted as by Kubernetes: behind links, in a world-writable sticky directory', async () => {
     make('secrets', 0o1777)
     make('secrets/..2026_01_01', 0o755)
     make('secrets/..2026_01_01/config.toml', 0o644, '')
@@ -64,7 +64,7 @@ describe.skipIf(process.platform === 'win32')('a file can be trusted', () => {
     expect(await why(join(folder, 'secrets/config.toml'))).toBeUndefined()
   })
 
-  it.runIf(hasPrivateGroup)('in a folder of a group with no other members', async () => {
+  it.runIf(hasPrivateGroup)('in a directory of a group with no other members', async () => {
     make('home', 0o775)
     expect(await why(make('home/x', 0o600, ''))).toBeUndefined()
   })
@@ -76,7 +76,7 @@ describe.skipIf(process.platform === 'win32')('a file can be trusted', () => {
 })
 
 describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => {
-  it('that others may write, or a folder above it', async () => {
+  it('that others may write, or a directory above it', async () => {
     const file = make('x', 0o622, '')
     expect(await why(file)).toBe(`others can write to ${file}`)
     const open = make('open', 0o777)
@@ -85,7 +85,7 @@ describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => 
     expect(await why(join(open, 'inner', 'not-yet'))).toBe(`others can write to ${open}`)
   })
 
-  it('behind a link to such a place', async () => {
+  it('behind a link to such a location', async () => {
     const open = make('open', 0o777)
     make('open/x', 0o600, '')
     symlinkSync('open', join(folder, 'link'))
@@ -93,14 +93,14 @@ describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => 
     expect(await why(join(folder, 'other'))).toBe(`others can write to ${open}`)
   })
 
-  it('behind links that form a circle', async () => {
+  it('behind links that form a cycle', async () => {
     symlinkSync('b', join(folder, 'a'))
     symlinkSync('a', join(folder, 'b'))
     expect(await findTrustProblem(join(folder, 'a'))).toBeUndefined()
   })
 
   describe.runIf(isRoot)('of another user', () => {
-    it('also not a file in a folder or behind a link of another user', async () => {
+    it('also not a file in a directory or behind a link of another user', async () => {
       const file = make('x', 0o600, '')
       chownSync(file, nobody, nobody)
       expect(await why(file)).toBe(`${file} belongs to another user`)
@@ -115,7 +115,7 @@ describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => 
       expect(await why(link)).toBe(`${link} belongs to another user`)
     })
 
-    it('in a folder of a group with other members', async () => {
+    it('in a directory of a group with other members', async () => {
       const home = make('home', 0o775)
       chownSync(home, 0, nobody)
       expect(await why(join(home, 'x'))).toBe(`others can write to ${home}`)
@@ -123,7 +123,7 @@ describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => 
   })
 })
 
-describe.skipIf(process.platform === 'win32')('the file that stores the turn of round-robin', () => {
+describe.skipIf(process.platform === 'win32')('the round-robin state file', () => {
   const order = {value: 'round-robin', source: '', layer: createProfileLayer({}, 'x', '/x')}
   const turn = () => join(folder, '.cache/rmqctl/turn')
   const arranged = () => orderEndpoints(['a', 'b'], order, {HOME: folder})
@@ -152,7 +152,7 @@ describe.skipIf(process.platform === 'win32')('the file that stores the turn of 
     expect(readdirSync(join(folder, '.cache/rmqctl'))).toEqual([])
   })
 
-  it('is not written through a folder that everybody may write', async () => {
+  it('is not written through a world-writable directory', async () => {
     make('.cache', 0o777)
     await arranged()
     expect(existsSync(turn())).toBe(false)
@@ -186,7 +186,7 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
       },
     ],
     [
-      'a folder that all may write',
+      'a world-writable directory',
       true,
       (key, more) => {
         make('open', 0o777)

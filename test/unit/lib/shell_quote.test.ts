@@ -3,7 +3,7 @@ import {describe, expect, it} from 'vitest'
 
 import {posixJoin} from '../../../src/lib/shell_quote.js'
 
-describe('words for a shell', () => {
+describe('shell arguments', () => {
   it('get quotes only if a shell would change them', () => {
     const words = ['rabbit@mq1', '--node=x', '/', 'a b', '*', '~', '{a}', '$x', "'", '=ls', '']
     expect(posixJoin(words)).toBe(`rabbit@mq1 --node=x / 'a b' '*' '~' '{a}' '$x' ''\\''' '=ls' ''`)

@@ -136,7 +136,7 @@ describe('a failed apply', () => {
   it.each([
     ['the broker rejects its only write', 400, policy, unchanged],
     ['the broker crashes during a write', 500, policy, partial],
-    ['a gateway times out', 504, policy, partial],
+    ['a reverse proxy times out', 504, policy, partial],
     ['an earlier write has succeeded', 400, `${policy}\nexchanges: [{name: e, type: direct}]`, partial],
   ])('reports whether it has changed anything if %s', async (_, status, definitions, outcome) => {
     broker.on(/^(PUT \/policies|POST \/definitions)/, (body) =>

@@ -14,7 +14,7 @@ describe('a nested command', () => {
     expect(getWrapWidth(context.io.stdout)).toBe(width)
   })
 
-  it('is not aborted by a signal that the command around it has deferred', () => {
+  it('is not aborted by a signal that its parent command has deferred', () => {
     const parent = createTestContext()
     const {context} = new Capture(parent)
     const listeners = process.listeners('SIGTERM')

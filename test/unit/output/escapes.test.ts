@@ -96,7 +96,7 @@ it('traces, warnings and stack traces are escaped too', async () => {
   expect(stderr).toContain(shown[2])
 })
 
-it('few modules write to the streams of the process: that for all text, and those that move the cursor', () => {
+it('only the text output module and those that move the cursor write to the process streams', () => {
   const writing = readdirSync('src', {recursive: true, encoding: 'utf8'})
     .map((file) => file.replaceAll('\\', '/'))
     .filter((name) => name.endsWith('.ts'))

@@ -64,7 +64,7 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
     expect(modeOf(file)).toBe('640')
   })
 
-  it.runIf(isRoot)('does not stay with another owner in a folder that everybody may write', async () => {
+  it.runIf(isRoot)('does not stay with another owner in a world-writable directory', async () => {
     const file = old(0o666)
     chownSync(file, 1234, 2345)
     chmodSync(folder, 0o1777)
@@ -110,7 +110,7 @@ describe.skipIf(process.platform === 'win32')('writes to', () => {
     expect([readlinkSync('/dev/stdout'), lstatSync('/dev/null').isCharacterDevice()]).toEqual([before, true])
   })
 
-  it('but not to a folder', async () => {
+  it('but not to a directory', async () => {
     await expect(replaceFile(new Shutdown(), folder, 'new')).rejects.toMatchObject({code: 'EISDIR'})
   })
 })

@@ -32,7 +32,7 @@ describe('text input', () => {
     ['UTF-8 with a BOM', withBom],
     ['UTF-16LE', utf16],
     ['UTF-16BE', (text) => utf16(text).swap16()],
-  ])('is decoded from %s, also if it arrives byte by byte', async (_, encode) => {
+  ])('is decoded from %s, even if it arrives byte by byte', async (_, encode) => {
     expect(decodeText(encode(text), 'input')).toBe(text)
     expect(await linesOf([encode(text)])).toEqual(text.split(/\r?\n/))
     expect(await linesOf([...encode(text)].map((byte) => Buffer.of(byte)))).toEqual(text.split(/\r?\n/))

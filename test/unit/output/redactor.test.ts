@@ -12,7 +12,7 @@ beforeEach(() => {
   secrets = new Redactor()
 })
 
-describe('a hidden text', () => {
+describe('a registered secret', () => {
   for (const [notation, shown] of Object.entries({
     'as it is': 'a"b\'c d',
     'in JSON': 'a\\"b\'c d',
@@ -36,7 +36,7 @@ describe('a hidden text', () => {
     expect(secrets.text('abc')).toBe('abc')
   })
 
-  it('is also found if it is broken into lines, or written as codes', () => {
+  it('is also found if it is wrapped, or written as character codes', () => {
     secrets.add('abcdefgh!')
     expect(secrets.isQuotedIn('<<"abcd"\n  "efgh!">>')).toBe(true)
     expect(secrets.isQuotedIn('<<97,98,99,100,\n 101,102,103,104,33>>')).toBe(true)

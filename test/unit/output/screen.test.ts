@@ -17,7 +17,7 @@ import {truncateEnd} from '../../../src/output/width.js'
 const esc = '\u001b'
 
 describe('a line', () => {
-  it('is cut at the edge of the screen, where wide characters count twice', () => {
+  it('is truncated at the edge of the screen, where wide characters count twice', () => {
     expect(renderLine(['ab', {text: 'cd', style: 'red'}], 3, false)).toBe('abc')
     expect(renderLine(['漢字'], 3, false)).toBe('漢')
     expect(truncateEnd('orders', 4, '~')).toBe('ord~')
@@ -28,7 +28,7 @@ describe('a line', () => {
     expect(renderLine([`a${esc}[2Jb`], 80, true)).toBe('a\\u{1b}[2Jb')
   })
 
-  it('has colours only if it may', () => {
+  it('has colours only if they are enabled', () => {
     expect(renderLine([{text: 'x', style: 'red'}], 80, true)).toBe(`${esc}[31mx${esc}[39m`)
     expect(renderLine([{text: 'x', style: 'red'}], 80, false)).toBe('x')
   })
@@ -47,7 +47,7 @@ describe('a frame', () => {
 })
 
 describe('bars', () => {
-  it('show numbers by their greatest, on the right', () => {
+  it('are scaled to the maximum and right-aligned', () => {
     expect(drawSparkline([0, 4, 8], 5, false)).toBe('  ▁▅█')
     expect(drawSparkline([0, 4, 8], 2, true)).toBe('+@')
     expect(drawSparkline([0, 0], 2, false)).toBe('▁▁')
@@ -58,7 +58,7 @@ describe('bars', () => {
   })
 })
 
-it('numbers are short', () => {
+it('numbers are abbreviated', () => {
   expect([
     formatCount(12408),
     formatCount(undefined),
@@ -91,7 +91,7 @@ describe('the keys of top', () => {
     expect(pressAll('/', 'a', 'q', 'return', 'escape')).toMatchObject({filter: ''})
   })
 
-  it('end the program from everywhere', () => {
+  it('quit from every view', () => {
     for (const keys of [[], ['return'], ['n'], ['c'], ['?']])
       expect(applyKey(pressAll(...keys), 'q', snapshot)).toBe(undefined)
   })
@@ -105,14 +105,14 @@ describe('the keys of top', () => {
     expect(pressAll('v', 'q', 'escape')).toMatchObject({view: 'queues', vhost: undefined})
   })
 
-  it('sort: numbers from the greatest on, names from the first on', () => {
+  it('sort numbers in descending and names in ascending order', () => {
     expect(isDescending(pressAll())).toBe(true)
     expect(isDescending(pressAll('r'))).toBe(false)
     expect(pressAll('s', 's').sort).toBe('name')
     expect(isDescending(pressAll('s', 's'))).toBe(false)
   })
 
-  it('change the interval, which is never shorter than the broker can bear', () => {
+  it('change the interval, which is never shorter than the minimum for the broker', () => {
     expect(getRefreshInterval({tookMs: 100}, pressAll())).toBe(5)
     expect(getRefreshInterval({tookMs: 100}, pressAll('+'))).toBe(10)
     expect(getRefreshInterval({tookMs: 1200}, pressAll('-'))).toBe(12)
@@ -134,7 +134,7 @@ describe('the screen of top', () => {
     expect(lines).toContain('no rates: message statistics are unavailable')
   })
 
-  it('says how much space a disk alarm wants, and which queue nobody reads', () => {
+  it('shows the limit of a disk alarm, and queues without consumers', () => {
     const nodes = [{name: 'mq1', running: true, disk_free_alarm: true, disk_free: 12e9, disk_free_limit: 50e9}]
     const queues = [
       {...queue('forgotten', 7), consumers: 0},
@@ -177,7 +177,7 @@ describe('the screen of top', () => {
     expect(screen).not.toMatch(/DOWN.* memory/)
   })
 
-  it('says why there are no queues', () => {
+  it('explains why there are no queues', () => {
     const hint = "User 'watcher' has no permissions in any virtual host."
     const lines = drawScreen(
       {...snapshot, queues: [], hint},
@@ -211,7 +211,7 @@ describe('the screen of top', () => {
     expect(text(pressAll())).toHaveLength(20)
   })
 
-  it('says since when the broker has not answered', () => {
+  it('shows how long the broker has been unresponsive', () => {
     const outage = {reason: 'http://mq refused the connection', since: new Date(2026, 0, 1, 18, 4, 5)}
     expect(text(pressAll(), 120, false, {outage}).join('\n')).toContain('no response since 18:04:05: http://mq refused')
   })

@@ -26,14 +26,14 @@ describe('text for a terminal', () => {
     expect(escapeLineForTerminal(text)).toBe(text)
   })
 
-  it('keeps line feeds and tabs in a text, but not in a cell', () => {
+  it('keeps newlines and tabs in a text, but not in a cell', () => {
     expect(escapeForTerminal('a\n\tb')).toBe('a\n\tb')
     expect(escapeLineForTerminal('a\n\tb')).toBe('a\\u{a}\\u{9}b')
     expect(escapeForTerminal(unsafeText)).not.toContain('\u001b')
   })
 })
 
-it('breaks long lines between words, but no command that people may copy', () => {
+it('wraps long lines at word boundaries, except commands that users may copy', () => {
   expect(foldText('the broker is away, so nothing was done', 20)).toBe('the broker is away,\nso nothing was done')
   expect(foldText('http://a.very.long.host:15672 is away', 20)).toBe('http://a.very.long.host:15672\nis away')
   expect(foldText('+ queue  a  classic, durable', 20, 12)).toBe('+ queue  a  classic,\n          durable')

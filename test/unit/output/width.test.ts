@@ -10,7 +10,7 @@ const texts = fc.oneof(
   fc.string({unit: 'grapheme'}).map((text) => text.replace(/\p{Cc}/gu, '')),
 )
 
-it('shortened text is never wider than its column', () => {
+it('truncated text is never wider than its column', () => {
   fc.assert(
     fc.property(texts, fc.integer({min: 1, max: 20}), (text, width) => {
       expect(measureWidth(truncateEnd(text, width, '…'))).toBeLessThanOrEqual(width)
@@ -19,7 +19,7 @@ it('shortened text is never wider than its column', () => {
   )
 })
 
-it('wrapped text loses nothing but blanks', () => {
+it('wrapped text loses nothing but whitespace', () => {
   const visible = (text: string) => text.replace(/\s/g, '')
   fc.assert(
     fc.property(texts, (text) => {

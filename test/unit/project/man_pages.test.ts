@@ -8,7 +8,7 @@ const read = (file: string) => JSON.parse(readFileSync(`${root}/${file}`, 'utf8'
 const man = readdirSync(`${root}/dist/man`)
 
 describe('the manual pages', () => {
-  it('are one for each command and alias, one for rmqctl and one for its config file', () => {
+  it('are one for each command and alias, one for rmqctl and one for its configuration file', () => {
     const ids = [...Object.keys(read('oclif.manifest.json').commands), 'plan']
     const names = ids.map((id) => `rmqctl-${id.replace(':', '-')}.1`)
     expect(man.toSorted()).toEqual([...names, 'rmqctl.1', 'rmqctl.toml.5'].sort())

@@ -51,7 +51,7 @@ testPages('no page has a broken link', (text, page) => {
   return broken.map(([link]) => link)
 })
 
-it('docs/README.md leads to every page of the folder', () => {
+it('docs/README.md links to every page in the directory', () => {
   const linked = linksOf(pages['docs/README.md'] ?? '').map(([, file]) => `docs/${file}`)
   expect(linked.sort()).toEqual(
     Object.keys(pages)
@@ -107,7 +107,7 @@ it('docs/guides/replace-rabbitmqadmin.md has command lines of rmqctl that are co
   rmSync(dirname(file), {recursive: true})
 })
 
-it('docs/reference/configuration.md shows a config file without mistakes', async () => {
+it('docs/reference/configuration.md shows a valid configuration file', async () => {
   const {directory, cert} = new CertificateAuthority()
   const example = parseCodeBlocks(pages['docs/reference/configuration.md'] ?? '').find(
     ({language}) => language === 'toml',

@@ -33,14 +33,14 @@ describe('the page on parity', () => {
     ])
   })
 
-  it('lists commands of the same name by tool, and marks those that a release lacks', () => {
+  it('lists commands of the same name by tool, and marks those that a version lacks', () => {
     expect(row(page, '`grow`')).toEqual([
       '| `grow` | queues | partial |  |  |  |',
       '| `grow` | streams | no | n/a | 1 of 1 |  |',
     ])
   })
 
-  it('has a sum for each release', () => {
+  it('has a total for each version', () => {
     expect(row(page, 'all')[0]).toBe('| all | | | 1 of 3 (33.3 %) | 1 of 1 (100.0 %) | |')
   })
 

@@ -28,12 +28,12 @@ describe('a timeout', () => {
     })
   }
 
-  it('limits the wait for an answer, and is shared by all requests of a command', async () => {
+  it('limits the wait for a response, and is shared by all requests of a command', async () => {
     useFakeClock()
-    // nock leaves a socket open when a request is given up, so this uses a real server.
+    // nock leaves a socket open when a request is aborted, so this uses a real server.
     nock.restore()
     const server = createServer((request, response) => {
-      // Each request alone would be answered in time.
+      // Each request alone would complete in time.
       vi.advanceTimersByTime(700)
       response
         .writeHead(request.method === 'GET' ? 404 : 201, {'content-type': 'application/json', vary: 'origin'})
@@ -57,7 +57,7 @@ describe('a timeout', () => {
     }
   })
 
-  it('can come from the environment, below the flag', async () => {
+  it('can come from the environment, with lower precedence than the flag', async () => {
     useFakeClock()
     const env = {RMQCTL_TIMEOUT: '0'}
     expect(await runAs('rmqctl', env, 'list_users')).toMatchObject({exitCode: 75})
@@ -65,7 +65,7 @@ describe('a timeout', () => {
   })
 })
 
-describe('an answer without an error text in the command', () => {
+describe('an error response that the command does not map', () => {
   for (const [status, exitCode, stderr] of [
     [400, 65, 'Error: http://localhost:15672 returned 400 for GET /api/users?columns=name%2Ctags: No.\n'],
     [

@@ -29,7 +29,7 @@ it.each([
   expect(await run('-q', 'delete_user', 'app', '--if-exists')).toMatchObject({exitCode, stdout: ''})
 })
 
-it('does not take the 404 of a reverse proxy for absence', async () => {
+it('does not mistake the 404 of a reverse proxy for a missing object', async () => {
   nock(origin).delete('/api/users/app').reply(404, 'Not Found').get('/api/overview').query(true).reply(404, 'Not Found')
   expect(await run('delete_user', 'app', '--if-exists')).toMatchObject({exitCode: 69})
 })

@@ -11,7 +11,7 @@ import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()
 
-/** What rmqctl says only on a terminal, and only under its own name. */
+/** What rmqctl prints only on a terminal, and only under its own name. */
 
 const usual = {out: process.stdout.isTTY, err: process.stderr.isTTY}
 const onTerminal = (out: boolean, err: boolean) => {
@@ -31,7 +31,7 @@ describe('a change', () => {
     expect(stdout).toBe('Deleting vhost "orders" on http://localhost:15672 ...\n')
   })
 
-  it('breaks its banner between words', async () => {
+  it('wraps its banner at word boundaries', async () => {
     const usualWidth = process.stdout.columns
     process.stdout.columns = 40
     deletion()
@@ -40,7 +40,7 @@ describe('a change', () => {
     expect(stdout).toBe('Deleting vhost "orders" on\nhttp://localhost:15672 ...\n')
   })
 
-  it('breaks its usage between words, if the command line is wrong', async () => {
+  it('wraps its usage at word boundaries if the command line is invalid', async () => {
     const usualWidth = process.stderr.columns
     process.stderr.columns = 50
     const {stderr} = await run('list_queues', '--where', 'x')
@@ -56,7 +56,7 @@ describe('a change', () => {
     expect(stdout).toBe('Deleting vhost "orders" on prod (http://localhost:15672) ...\n')
   })
 
-  it('has the banner of the original in a pipe, and under its name', async () => {
+  it('has the banner of rabbitmqctl in a pipe, and in compatibility mode', async () => {
     deletion()
     expect((await runAs('rabbitmqctl', {}, 'delete_vhost', 'orders')).stdout).toBe('Deleting vhost "orders" ...\n')
     onTerminal(false, true)
@@ -74,7 +74,7 @@ it('add_user names the tool that was called', async () => {
   }
 })
 
-it('names a virtual host that may be meant, but not under the name of the original', async () => {
+it('suggests a similar virtual host, but not in compatibility mode', async () => {
   const deletedAs = async (tool: string) => {
     management().delete('/api/vhosts/dmeo').reply(404, notFound)
     management().get('/api/whoami').reply(200, {name: 'guest', tags: 'administrator'})
@@ -88,7 +88,7 @@ it('names a virtual host that may be meant, but not under the name of the origin
   expect(await deletedAs('rmqctl')).toBe("Virtual host 'dmeo' does not exist\nDid you mean 'demo'?\n")
 })
 
-it('diff says how to see what no file lists, if --prune would delete it', async () => {
+it('diff explains how to list unmanaged objects that --prune would delete', async () => {
   const file = writeDefinitionsFile('queues: [{name: a}]')
   const noteWith = async (other: object) => {
     mockBroker([createClassicQueue('a'), other])
@@ -112,7 +112,7 @@ it('names the command that checks a connection, with its options', async () => {
   expect(await refusedAs('rabbitmqctl')).not.toContain('doctor')
 })
 
-describe('RMQCTL_URL beside RMQCTL_PROFILE', () => {
+describe('RMQCTL_URL together with RMQCTL_PROFILE', () => {
   const warning =
     'Warning: RMQCTL_URL takes precedence over the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.\n'
   const list = async (program: string, ...words: string[]) => {
@@ -129,7 +129,7 @@ describe('RMQCTL_URL beside RMQCTL_PROFILE', () => {
     expect(await list('rmqctl')).toBe(warning)
   })
 
-  it('causes none if an option decides, in a pipe, and under the name of the original', async () => {
+  it('causes none if an option decides, in a pipe, and in compatibility mode', async () => {
     expect(await list('rmqctl', '--profile', 'prod')).toBe('')
     expect(await list('rmqctl', '--url', 'http://localhost:15672')).toBe('')
     expect(await list('rabbitmqctl')).toBe('')
@@ -139,7 +139,7 @@ describe('RMQCTL_URL beside RMQCTL_PROFILE', () => {
 })
 
 describe('get_messages', () => {
-  it('says that a queue has no messages', async () => {
+  it('reports that a queue has no messages', async () => {
     const api = management()
     api.get('/api/queues/orders/invoices').query(true).reply(200, {type: 'classic', arguments: {}})
     api.post('/api/queues/orders/invoices/get').reply(200, [])

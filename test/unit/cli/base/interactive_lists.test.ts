@@ -30,13 +30,13 @@ describe('a list on a terminal', () => {
   const plain = {NO_COLOR: '1'}
   const words = ['-q', 'list_queues', '-p', 'orders', 'name', 'messages']
 
-  it('is easy to read when called rmqctl', async () => {
+  it('is human-readable under the name rmqctl', async () => {
     queues({name: 'invoices', messages: 12408})
     const {stdout} = await runAs('rmqctl', plain, ...words)
     expect(stdout).toBe('name      messages\ninvoices    12,408\n')
   })
 
-  it('has the bytes of the original under its name, and with --formatter table', async () => {
+  it('is identical to that of rabbitmqctl in compatibility mode, and with --formatter table', async () => {
     const table = 'name\tmessages\ninvoices\t12408\n'
     for (const [name, more] of [
       ['rabbitmqctl', []],
@@ -47,7 +47,7 @@ describe('a list on a terminal', () => {
     }
   })
 
-  it('says that it is empty, but not with -q, --limit 0 or under the name of the original', async () => {
+  it('reports that it is empty, but not with -q, --limit 0 or in compatibility mode', async () => {
     const list = async (name: string, ...more: string[]) => {
       queues()
       whoami()
@@ -62,7 +62,7 @@ describe('a list on a terminal', () => {
     expect(await list('rabbitmqctl')).toBe(`Timeout: 60.0 seconds ...\n${banner}`)
   })
 
-  it('says that the virtual host does not exist, and which one may be meant', async () => {
+  it('reports that the virtual host does not exist, and suggests a similar one', async () => {
     queues()
     whoami()
     management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
@@ -75,7 +75,7 @@ describe('a list on a terminal', () => {
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: message})
   })
 
-  it('has no box, unless --formatter pretty_table asks for it', async () => {
+  it('has no borders, except with --formatter pretty_table', async () => {
     const features = management().get('/api/deprecated-features').times(2)
     features.reply(200, [{name: 'global_qos', deprecation_phase: 'removed', state: 'denied'}])
     const words = ['-q', 'list_deprecated_features', 'name', 'deprecation_phase']
@@ -109,7 +109,7 @@ describe('a list on a terminal', () => {
     expect(stdout).toBe('Listing connections ...\nNo connections in vhost orders.\n')
   })
 
-  it('keeps an empty column that was asked for, also if there is little room', async () => {
+  it('keeps a requested empty column, even on a narrow terminal', async () => {
     const all = [{name: 'invoices.of.the.last.year.and.the.year.before', policy: 'short-lived-messages', ...known}]
     const usualWidth = process.stdout.columns
     process.stdout.columns = 45
@@ -136,7 +136,7 @@ describe('a list on a terminal', () => {
     expect(await list('default')).toBe('Listing vhosts ...\nname\n/\n')
   })
 
-  it('says that other virtual hosts have some', async () => {
+  it('reports that other virtual hosts have rows', async () => {
     const api = management()
     api.get('/api/queues/%2F').query(true).reply(200, [])
     api
@@ -149,7 +149,7 @@ describe('a list on a terminal', () => {
     expect(stdout).toContain('No queues in vhost /. To include other virtual hosts, add --all-vhosts.\n')
   })
 
-  it('says that the user has no permissions', async () => {
+  it('reports that the user has no permissions', async () => {
     const api = management()
     api.get('/api/connections').query(true).reply(200, [])
     api.get('/api/whoami').reply(200, {name: 'watcher', tags: ['monitoring']})
@@ -160,7 +160,7 @@ describe('a list on a terminal', () => {
     )
   })
 
-  it('shows whose channels and consumers there are, in place of process ids', async () => {
+  it('shows the clients of channels and consumers instead of pids', async () => {
     const connection = '10.0.0.5:50123 -> 10.0.0.1:5672'
     const api = management()
     api
@@ -191,14 +191,14 @@ describe('a list on a terminal', () => {
   })
 })
 
-describe('options that people know from other tools', () => {
+describe('option aliases from other tools', () => {
   const vhosts = () =>
     management()
       .get('/api/vhosts')
       .query(true)
       .reply(200, [{name: 'orders'}])
 
-  it('work under the name rmqctl, and are unknown under the name of an original', async () => {
+  it('work under the name rmqctl, and are unknown in compatibility mode', async () => {
     const {stdout: help} = await runAs('rmqctl', {}, 'list_vhosts', '--help')
     expect((await runAs('rmqctl', {}, 'list_vhosts', '-h')).stdout).toBe(help)
     for (const format of [['-o', 'json'], ['-o=json'], ['--json']]) {

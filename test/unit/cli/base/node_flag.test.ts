@@ -175,7 +175,7 @@ describe('a node of the cluster', () => {
     expect(outcome).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
-  it('may be another one than the one that answers', async () => {
+  it('may differ from the serving node', async () => {
     mockOverview()
     mockNodes({'rabbit@one': true, 'rabbit@two': true})
     management().delete('/api/users/alice').reply(204)
@@ -183,7 +183,7 @@ describe('a node of the cluster', () => {
     expect(outcome).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
-  it('is found by the virtual hosts for a user with few permissions, or not at all', async () => {
+  it('is found by the virtual hosts for a user with limited permissions, or not at all', async () => {
     const hidden = (vhosts: object[]) => {
       mockOverview()
       management().get('/api/nodes').query(true).reply(401, {error: 'not_authorised', reason: 'Not monitor user'})

@@ -21,7 +21,7 @@ describe('-n with several URLs', () => {
     expect(await run(...urls, '-n', 'rabbit@two', ...args)).toMatchObject({exitCode: 0})
   })
 
-  it('passes over a URL that does not respond', async () => {
+  it('skips a URL that does not respond', async () => {
     mockOverview('mq').replyWithError(refused)
     mockServingNode('two', 'rabbit@two')
     api('two').put('/cluster-name').reply(204)

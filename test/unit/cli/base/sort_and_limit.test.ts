@@ -52,7 +52,7 @@ describe('a list', () => {
       ['d', 'c', 'b', 'a'],
     ],
   ] as const) {
-    it(`is arranged by ${words.join(' ')}`, async () => {
+    it(`is sorted and limited by ${words.join(' ')}`, async () => {
       queues('/', items)
       expect(await list(...words, 'name')).toEqual(names)
     })

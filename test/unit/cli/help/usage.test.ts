@@ -61,8 +61,8 @@ describe('without a command', () => {
   })
 })
 
-describe('rmqctl alone', () => {
-  it('prints one screen with the first commands, and where they go', async () => {
+describe('rmqctl without arguments', () => {
+  it('prints one screen with the basic commands and the target broker', async () => {
     const {exitCode, stdout, stderr} = await run()
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
     const lines = stderr.trimEnd().split('\n')
@@ -80,7 +80,7 @@ describe('rmqctl alone', () => {
     )
   })
 
-  it('says why no command can connect', async () => {
+  it('explains why no command can connect', async () => {
     const {exitCode, stderr} = await run('--profile', 'nope')
     expect(exitCode).toBe(64)
     expect(stderr).toContain('\nInvalid connection settings: The profile "nope" of --profile is not in ')
@@ -88,7 +88,7 @@ describe('rmqctl alone', () => {
 })
 
 describe('the help of a command', () => {
-  it('has only what is particular to it', async () => {
+  it('contains only command-specific information', async () => {
     expect(await run('help', 'add_vhost')).toEqual({
       exitCode: 0,
       stderr: '',
@@ -115,14 +115,14 @@ Global options: rmqctl help options
     })
   })
 
-  it('has all sections under the name of an original', async () => {
+  it('has all sections in compatibility mode', async () => {
     const {stdout} = await runAs('rabbitmqctl', {}, 'help', 'add_vhost')
     const headings = ['Usage', 'Arguments and Options', 'Examples', 'Relevant Doc Guides', 'General Options']
     for (const heading of [...headings, 'Connection Options']) expect(stdout).toContain(`\n${heading}\n\n`)
     for (const hidden of ['--printer', '--erlang-cookie', 'table-headers']) expect(stdout).not.toContain(hidden)
   })
 
-  it('says what an option does in this command, its default, and what exit codes mean', async () => {
+  it('describes what an option does in this command, its default, and what exit codes mean', async () => {
     const {stdout} = await run('help', 'apply')
     expect(stdout).toMatch(/\n {2}--dry-run +Print the plan and change nothing\n/)
     expect(stdout).toMatch(/\nExit codes\n {2}2 {2}Nothing was changed.*\n {2}3 {2}Only some changes were applied/)
@@ -198,7 +198,7 @@ describe('an unknown command', () => {
 describe('the name of the program', () => {
   for (const tool of tools) {
     for (const program of [tool, `/usr/local/bin/${tool}`, `/opt/${tool}.js`]) {
-      it(`makes it ${tool} as ${program}`, async () => {
+      it(`selects ${tool} if it is ${program}`, async () => {
         const {exitCode, stderr} = await runAs(program, {})
         expect(exitCode).toBe(64)
         expect(stderr).toContain(usageOf(tool))
@@ -215,7 +215,7 @@ describe('the name of the program', () => {
   }
 
   for (const program of ['rmqctl', '/usr/bin/rmqctl', '/srv/bin/run.cjs', 'constructor', '']) {
-    it(`leaves it rmqctl as '${program}'`, async () => {
+    it(`selects rmqctl if it is '${program}'`, async () => {
       expect((await runAs(program, {})).stderr).toContain('\n  rmqctl help  ')
     })
   }
@@ -268,7 +268,7 @@ describe('a topic', () => {
     expect(direct.stdout).toBe('Listing users ...\nuser\ttags\nguest\t[]\n')
   })
 
-  it('accepts options before, between and after its words', async () => {
+  it('accepts options before, between and after the topic and the command', async () => {
     management()
       .get('/api/users?columns=name%2Ctags')
       .reply(200, [{name: 'guest', tags: []}])
@@ -352,7 +352,7 @@ describe('a usage error', () => {
     })
   }
 
-  it('has the layout of the original under its name', async () => {
+  it('has the layout of rabbitmqctl in compatibility mode', async () => {
     const outcome = await runAs('rabbitmqctl', {}, 'delete_vhost', 'a', 'b')
     expect(outcome.stderr).toBe(
       'Error (argument validation): too many arguments.\nArguments given:\n\tdelete_vhost a b\n\nUsage\n\nrabbitmqctl [--node <node>] [--longnames] [--quiet] delete_vhost <vhost>\n',
@@ -408,7 +408,7 @@ describe('a usage error', () => {
     })
   }
 
-  it('prints no letter of a password that was read as several short options', async () => {
+  it('prints no character of a password that was read as several short options', async () => {
     const {stderr} = await run('add_user', 'alice', '-hunter')
     expect(stderr).toMatch(/^Error: an unknown option is not shown[^;]* with a dash\nUsage: /)
   })
@@ -448,7 +448,7 @@ describe('an internal error', () => {
     })
   afterEach(() => void vi.restoreAllMocks())
 
-  it('is reported as such, with the option that shows where', async () => {
+  it('is reported as such, with the option that prints the stack trace', async () => {
     fault()
     const {exitCode, stdout, stderr} = await run('list_users')
     expect({exitCode, stdout}).toEqual({exitCode: 70, stdout: ''})

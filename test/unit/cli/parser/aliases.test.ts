@@ -41,7 +41,7 @@ const aliased = (...argv: string[]) => runAs('rabbitmqctl', {RABBITMQ_CLI_ALIASE
 const listing = (vhost: string, seconds = '60.0') =>
   `Timeout: ${seconds} seconds ...\nListing queues for vhost ${vhost} ...\n`
 
-describe('the words of an alias', () => {
+describe('the tokens of an alias', () => {
   for (const [text, words] of [
     ['', []],
     ['  a   b ', ['a', 'b']],
@@ -61,7 +61,7 @@ describe('the words of an alias', () => {
   }
 
   for (const text of ['"a', "a 'b", String.raw`"a\"`]) {
-    it(`cannot be read if a quote is open: ${text}`, () => expect(splitAlias(text)).toBeUndefined())
+    it(`cannot be parsed with an unterminated quote: ${text}`, () => expect(splitAlias(text)).toBeUndefined())
   }
 })
 
@@ -108,7 +108,7 @@ describe('an alias', () => {
     expect(outcome).toEqual({exitCode: 0, stdout: listing('/', '7.0'), stderr: ''})
   })
 
-  it('stands for a command of the topic that was typed', async () => {
+  it('expands to a command of the topic that was typed', async () => {
     mockOverview()
     const stdout = 'Asking node rabbit@one to report any local resource alarms ...\n'
     expect(await run('--aliases-file', file, 'diagnostics', 'trouble')).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -123,7 +123,7 @@ describe('an alias', () => {
     })
   }
 
-  it('is refused if a quote is open', async () => {
+  it('is refused if it has an unterminated quote', async () => {
     const stderr = `Error: The alias unclosed in ${file} has an unterminated quote.\n`
     expect(await aliased('unclosed')).toEqual({exitCode: 78, stdout: '', stderr})
   })
@@ -142,7 +142,7 @@ describe('an alias', () => {
 
   for (const [what, path, code] of [
     ['is missing', join(folder, 'missing'), 'enoent'],
-    ['is a folder', folder, 'eisdir'],
+    ['is a directory', folder, 'eisdir'],
   ] as const) {
     it(`is unknown if its file ${what}, and the error says so`, async () => {
       const {exitCode, stderr} = await run('--aliases-file', path, 'lq')

@@ -71,7 +71,7 @@ const known = fc.oneof(
   fc.constantFrom('{}', '[]', '{"a":1}', 'null', '[', '.*', 'nosuch.pem', 'json', 'me', 'even'),
 )
 const word = fc.oneof({weight: 2, arbitrary: known}, {weight: 1, arbitrary: hostile})
-/** Commands that read folders would read the whole disk. */
+/** Commands that read directories would read the whole disk. */
 const file = word.filter((name) => !/^\/+$/.test(name))
 
 /** Valid values for some options, so that the command gets past its first check. */
@@ -135,7 +135,7 @@ afterEach(() => {
   nock.cleanAll()
 })
 
-/** @param given the status and the body of every answer */
+/** @param given the status and the body of every response */
 function answerAll([status, body]: (typeof answers)[number]) {
   for (const method of ['GET', 'PUT', 'POST', 'DELETE'])
     nock(/.*/)

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import {toConnectionArgs} from '../../../../src/cli/parser/connection_args.js'
 
-describe('the options that lead another command to the same broker', () => {
+describe('the connection options for a suggested command', () => {
   it.each([
     [{}, ''],
     [{vhost: ['orders'], formatter: ['json'], profile: ['prod']}, '--profile prod'],

@@ -24,7 +24,7 @@ const values = [
   ['{"pasword":"s3cret"}', '{"pasword":"****"}'],
   ['{"kty":"oct","k":"s3cret"}', '{"kty":"oct","k":"****"}'],
   [String.raw`{"more":"{\"password\":\"s3cret\"}"}`, String.raw`{"more":"{\"password\":\"****\"}"}`],
-  // Broken JSON, because errors quote wrong command lines too.
+  // Broken JSON, because errors quote invalid command lines too.
   ['{"password":"s3cret', '{"password":"****"'],
   ['{password:s3cret}', '{password:****}'],
   ["{'password':'s3cret'}", "{'password':'****'}"],
@@ -65,7 +65,7 @@ describe('a secret in JSON, in any notation', () => {
   ])
     it(`is not found in ${value}`, () => expect(redactSecrets(value)).toBe(value))
 
-  it('is masked if a batch prints the line', async () => {
+  it('is redacted if a batch prints the line', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'rmqctl-secrets-'))
     const file = join(folder, 'batch')
     writeFileSync(file, `set_parameter federation-upstream up '${values[0][0]}'\n--pasword s3cret list_users\n`)
@@ -92,7 +92,7 @@ describe('the value of a misspelt secret option', () => {
     ['list_users --user-pass=s3cret', 'list_users --user-pass=****'],
     ['list_users uri=amqp://u:s3cret@h', 'list_users uri=amqp://****@h'],
   ] as const) {
-    it(`is masked: ${shown}`, async () => {
+    it(`is redacted: ${shown}`, async () => {
       const {exitCode, stderr} = await runAs('rabbitmqctl', {}, ...typed.split(' '))
       expect(exitCode).toBe(64)
       expect(stderr).toContain(`\nArguments given:\n\t${shown}\n`)
@@ -107,7 +107,7 @@ describe('the value of a misspelt secret option', () => {
     })
   })
 
-  it('is masked alone: other options keep their values', async () => {
+  it('is redacted, while other options keep their values', async () => {
     const {stderr} = await runAs('rabbitmqctl', {}, 'list_users', '--note=x', '--reset', 'y', '--bogus=z')
     expect(stderr).toContain(
       '--note : \n--reset : \n--bogus : \nArguments given:\n\tlist_users --note=x --reset y --bogus=z\n',
@@ -124,7 +124,7 @@ describe('a secret in the command line of --via', () => {
     ['docker -H tcp://u:s3cret@h exec -i {host}', 'docker -H tcp://****@h exec -i {host}'],
     [`sh -c 'sshpass -p "s3cret x" "$@"' --`, `sh -c 'sshpass -p **** "$@"' --`],
   ] as const) {
-    it(`is masked: ${shown}`, async () => {
+    it(`is redacted: ${shown}`, async () => {
       const env = {RMQCTL_VIA: via, RABBITMQ_NODENAME: 'rabbit@mq1'}
       const {stdout} = await runAs('rmqctl', {...env, RMQCTL_TRACE_HTTP: ''}, 'config', 'show', '--formatter', 'json')
       expect(JSON.parse(stdout)).toContainEqual({setting: 'via', value: shown, origin: 'RMQCTL_VIA'})

@@ -38,12 +38,12 @@ describe('an unknown command', () => {
     ['policies delete_definition_keys', 'update_policy'],
     ['health_check local_alarms', 'diagnostics check_local_alarms'],
     ['streams declare', 'declare_queue --type stream'],
-  ])('%s leads to %s', async (guess, suggestion) => {
+  ])('%s suggests %s', async (guess, suggestion) => {
     expect(await stderrOf(guess)).toContain(`Did you mean 'rmqctl ${suggestion}'?`)
   })
 
   it.each(['restart', 'rest', 'stomp', 'shutdown_status', 'messages', 'list', 'delete'])(
-    '%s leads nowhere',
+    '%s has no suggestion',
     async (guess) => {
       expect(await stderrOf(guess)).not.toContain('Did you mean')
     },
@@ -61,14 +61,14 @@ describe('an unknown command', () => {
       (object) => suggestCommand({manifest, tool, topic: '', name: `${verb}_${object}`, args: []}) ?? [],
     )
 
-  it.each(['list', 'describe', 'detail', 'check', 'see', 'read'])('%s_… never leads to a change', (verb) => {
+  it.each(['list', 'describe', 'detail', 'check', 'see', 'read'])('%s_… never suggests a write', (verb) => {
     // The lists and checks of the node's CLI tool count as changes too.
     for (const line of suggestFor(verb).filter((each) => !each.includes(`${verb}_`)))
       expect(lookUpCommand(manifest, tool, line.split(' ')).command?.entry.effect, line).toBe('read')
   })
 
   it.each(['declare', 'create', 'define', 'get', 'set', 'start', 'restart'])(
-    '%s_… never leads to a removal',
+    '%s_… never suggests a removal',
     (verb) => {
       expect(
         suggestFor(verb).filter((line) => /\b(delete|clear|close|purge|remove|reset|stop|forget)/.test(line)),

@@ -80,7 +80,7 @@ const table: Array<[typed: string[], options: Options, args?: string[], invalid?
   [['--no-quiet=true'], {}, [], [['--no-quiet', 'true']]],
   [['-?'], {help: true}],
 
-  // Several short options in one word
+  // Several short options in one token
   [['-qs'], {quiet: true, silent: true}],
   [['-qt5'], {quiet: true, timeout: ['5']}],
   [['-qp', 'v'], {quiet: true, vhost: ['v']}],
@@ -100,7 +100,7 @@ const table: Array<[typed: string[], options: Options, args?: string[], invalid?
     ],
   ],
 
-  // Unknown options: a short one takes the next word, a long one does not
+  // Unknown options: a short one takes the next token, a long one does not
   [['--bogus'], {}, [], [['--bogus', '']]],
   [['--bogus=1'], {}, [], [['--bogus', '']]],
   [['--bogus', 'a'], {}, ['a'], [['--bogus', '']]],
@@ -197,7 +197,7 @@ describe('a command line', () => {
     })
   }
 
-  it("takes the value of a command's option for the command if it comes first", async () => {
+  it("treats the value of a command's option as the command if it comes first", async () => {
     const {exitCode, stderr} = await run('--description', 'text', 'add_vhost', 'v')
     expect(exitCode).toBe(64)
     expect(stderr).toMatch(/^Write --description after the command\./)
@@ -209,7 +209,7 @@ describe('a command line', () => {
     expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  it('that does not fit causes an error with all unknown words, in the order typed', async () => {
+  it('that is invalid causes an error that lists all unknown tokens in order', async () => {
     const {exitCode, stdout, stderr} = await run('list_queues', '-t', 'abc', '--bogus=1', '-qx', 'v', '--vhost')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
     expect(stderr).toMatch(

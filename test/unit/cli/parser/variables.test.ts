@@ -44,7 +44,7 @@ describe('RMQCTL_DRY_RUN', () => {
     expect(await run(line, dry, 'purge_queue q')).toMatchObject({exitCode, writes: []})
   })
 
-  it('says why nothing happens, but not to scripts for rabbitmqctl', async () => {
+  it('explains why nothing happens, except in compatibility mode', async () => {
     expect((await run('delete_queue q', dry)).stderr).toBe(
       'Note: this is a dry run, because RMQCTL_DRY_RUN is set.\nDry run: nothing was changed.\n',
     )
@@ -132,7 +132,7 @@ describe('the variable of each global option', () => {
     )
   })
 
-  it('RMQCTL_VHOST counts with several profiles', async () => {
+  it('RMQCTL_VHOST applies with several profiles', async () => {
     const {requests} = await run('--profile eu --profile us --yes purge_queue q', {RMQCTL_VHOST: 'staging'})
     const routes = requests.map(({route}) => route).join()
     expect(routes).toContain('/queues/staging/q')

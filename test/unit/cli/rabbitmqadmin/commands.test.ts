@@ -36,13 +36,13 @@ describe('rabbitmqadmin', () => {
     expect([...broker.queues.keys()]).toEqual(['orders'])
   })
 
-  it('publishes a message, and says if it is unroutable', async () => {
+  it('publishes a message, and reports if it is unroutable', async () => {
     expect((await admin('publish routing_key=orders payload=m3')).stdout).toBe('Message published\n')
     expect((await admin('publish routing_key=other payload=m4')).stdout).toBe('Message published but NOT routed\n')
     expect(broker.getPayloads('orders')).toEqual(['m1', 'm2', 'm3'])
   })
 
-  it('gets a message, and removes it only if asked to', async () => {
+  it('gets a message, and removes it only on request', async () => {
     expect((await admin('-f kvp get queue=orders')).stdout).toContain('payload="m1"')
     expect(broker.getPayloads('orders')).toEqual(['m1', 'm2'])
     expect((await admin('-f kvp get queue=orders ackmode=ack_requeue_false')).stdout).toContain('payload="m1"')

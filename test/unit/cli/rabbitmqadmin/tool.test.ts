@@ -24,7 +24,7 @@ afterAll(() => {
   for (const each of [folder, ca.directory]) rmSync(each, {recursive: true})
 })
 
-/** Runs rmqctl as rabbitmqadmin, in a process of its own, with nothing in its environment but what is given. */
+/** Runs rmqctl as rabbitmqadmin, in a separate process, with nothing in its environment but what is given. */
 async function admin(args: string[], env: Record<string, string> = {}, stdin: string | Buffer = '') {
   const child = spawn(process.execPath, [program, '--script-name', 'rabbitmqadmin', ...args], {
     cwd: folder,
@@ -35,7 +35,7 @@ async function admin(args: string[], env: Record<string, string> = {}, stdin: st
   return scanOutcome({stdout, stderr, exitCode: exitCode as number}, args, env)
 }
 
-/** A management API that notes its requests as `METHOD path user:password body`. */
+/** A management API that records its requests as `METHOD path user:password body`. */
 function api(answer: (request: IncomingMessage, response: ServerResponse) => void) {
   const requests: string[] = []
   const listener: RequestListener = async (request, response) => {
@@ -54,7 +54,7 @@ const queueWith = (messages: object[]) =>
 const done = () => api((_, response) => response.writeHead(204).end())
 
 describe('rabbitmqadmin connects', () => {
-  it('with the settings of rmqctl, if neither options nor its file say where', async () => {
+  it('with the settings of rmqctl, if neither options nor its file specify a broker', async () => {
     const {requests, listener} = empty()
     const url = `http://127.0.0.1:${await servers.http(listener)}/prefix`
     const env = {RMQCTL_URL: url, RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret', RMQCTL_VHOST: 'o/1'}
@@ -66,7 +66,7 @@ describe('rabbitmqadmin connects', () => {
     ])
   })
 
-  it('without them, if an option or its file says where', async () => {
+  it('without them, if an option or its file specifies a broker', async () => {
     const {requests, listener} = empty()
     const port = String(await servers.http(listener))
     const unused = `http://127.0.0.1:${await findUnusedPort()}`
@@ -82,7 +82,7 @@ describe('rabbitmqadmin connects', () => {
     ])
   })
 
-  it('to the next endpoint if one does not answer', async () => {
+  it('to the next endpoint if one does not respond', async () => {
     const {requests, listener} = done()
     const urls = [await findUnusedPort(), await servers.http(listener)].map((port) => `http://127.0.0.1:${port}`)
     const {stdout} = await admin(['declare', 'exchange', 'name=e', 'type=topic'], {RMQCTL_URL: urls.join()})
@@ -90,7 +90,7 @@ describe('rabbitmqadmin connects', () => {
     expect(requests).toHaveLength(1)
   })
 
-  it('by TLS, with the options of its own', async () => {
+  it('over TLS, with its own options', async () => {
     const server = (name: string) =>
       servers.https(readPair(ca.sign(name, `DNS:${name}`)), (_, response) =>
         response.writeHead(200, brokerHeaders).end('[]'),
@@ -107,7 +107,7 @@ describe('rabbitmqadmin connects', () => {
     expect(stderr).toContain('with --ssl-ca-cert-file, or skip verification with --ssl-insecure')
   })
 
-  it('or says in one sentence why it cannot', async () => {
+  it('or reports in one sentence why it cannot', async () => {
     const {stderr, exitCode} = await admin(['-P', String(await findUnusedPort()), 'list', 'users'])
     expect(exitCode).toBe(1)
     expect(stderr).toMatch(/^\*\*\* Could not connect: .+ refused the connection: .+\n\n$/)
@@ -115,7 +115,7 @@ describe('rabbitmqadmin connects', () => {
 })
 
 describe('rabbitmqadmin changes only what was named', () => {
-  it('refuses names that a path cannot carry', async () => {
+  it('refuses names that cannot be sent in a path', async () => {
     const {requests, listener} = done()
     const port = String(await servers.http(listener))
     for (const args of [
@@ -132,7 +132,7 @@ describe('rabbitmqadmin changes only what was named', () => {
     expect(requests).toEqual([])
   })
 
-  it('refuses to send a name through a gateway that would change it', async () => {
+  it('refuses to send a name through a reverse proxy that would change it', async () => {
     const {requests, listener} = empty()
     const port = String(await servers.decodingProxy(listener))
     const {stderr, exitCode} = await admin(['-P', port, 'delete', 'queue', 'name=a/b'])
@@ -140,7 +140,7 @@ describe('rabbitmqadmin changes only what was named', () => {
     expect(requests.filter((request) => !request.startsWith('GET'))).toEqual([])
   })
 
-  it('never repeats a message whose answer is lost', async () => {
+  it('never retries a publish whose response is lost', async () => {
     const {requests, listener} = api((request) => request.socket.destroy())
     const port = String(await servers.http(listener))
     const args = ['-P', port, '-V', 'v', 'publish', 'routing_key=a', 'payload=b']
@@ -150,7 +150,7 @@ describe('rabbitmqadmin changes only what was named', () => {
     expect(requests).toHaveLength(1)
   })
 
-  it('does not take a message that it could not write', async () => {
+  it('does not remove a message that it could not write', async () => {
     const {requests, listener} = queueWith([])
     const port = String(await servers.http(listener))
     const get = (file: string) => admin(['-P', port, '-V', 'v', 'get', 'queue=q', `payload_file=${file}`])
@@ -183,7 +183,7 @@ describe('rabbitmqadmin keeps bytes', () => {
     expect(stdout).toBe('routing_key="" exchange="e" message_count="" payload_bytes="6" redelivered=""\n')
   })
 
-  it.skipIf(process.platform === 'win32')('of exported definitions, for their owner alone', async () => {
+  it.skipIf(process.platform === 'win32')('of exported definitions, in a private file', async () => {
     const definitions = '{"users":[],"a":1.0,"b":12345678901234567890}'
     const {listener} = api((_, response) => response.writeHead(200, brokerHeaders).end(definitions))
     await admin(['-P', String(await servers.http(listener)), 'export', 'definitions.json'])
@@ -192,7 +192,7 @@ describe('rabbitmqadmin keeps bytes', () => {
   })
 })
 
-it('rabbitmqadmin prints no password of a command line that is wrong', async () => {
+it('rabbitmqadmin does not print the password in an invalid command line', async () => {
   // The harness searches the output.
   for (const args of [
     ['declare', 'user', 'name=a', 'password=', 'hunter2'],
@@ -204,7 +204,7 @@ it('rabbitmqadmin prints no password of a command line that is wrong', async () 
     expect((await admin(args)).exitCode, args.join(' ')).toBeGreaterThan(0)
 })
 
-describe('values of Python', () => {
+describe('Python values', () => {
   const cases: Array<[Json, string]> = [
     [true, 'True'],
     [null, 'None'],

@@ -122,7 +122,7 @@ describe('the schedule of a batch', () => {
     expect(log.indexOf('-a')).toBeLessThan(log.indexOf('+c'))
   })
 
-  it('starts no more jobs after a failure, waits for the others, and passes on an error', async () => {
+  it('starts no more jobs after a failure, waits for the others, and propagates an error', async () => {
     const log: string[] = []
     const jobs = ['a', 'b', 'c', 'd'].map((name) => job(name))
     await runAll(jobs, {parallel: 2, mayStart: () => log.length < 2}, async ({name}) => {

@@ -14,7 +14,7 @@ const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent'}
 
 describe.skipIf(process.platform === 'win32')('a batch that is interrupted', {timeout: 60_000}, () => {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`by ${signal} waits for the running commands, and says what was done`, async () => {
+    it(`by ${signal} waits for the running commands, and reports what was done`, async () => {
       const held: ServerResponse[] = []
       const url = `http://127.0.0.1:${await servers.http((_, response) => void held.push(response))}`
       const args = ['batch', '-', '-q', '--parallel', '1', '--url', url]

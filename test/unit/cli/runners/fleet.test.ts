@@ -24,7 +24,7 @@ writeFileSync(
 
 const run = (...words: string[]) => runAs('rmqctl', {RMQCTL_CONFIG: config}, ...words)
 
-/** Answers a request for virtual hosts, if it comes with the login of this user. */
+/** Mocks a request for virtual hosts with the credentials of this user. */
 const serve = (host: string, user: string, names: string[], status = 200) =>
   nock(`http://${host}:15672`)
     .get('/api/vhosts')
@@ -33,7 +33,7 @@ const serve = (host: string, user: string, names: string[], status = 200) =>
     .reply(status, status === 200 ? names.map((name) => ({name})) : {error: 'x', reason: 'busy'}, {vary: 'origin'})
 
 describe('--profile with a pattern', () => {
-  it('makes one list of the lists of all clusters', async () => {
+  it('merges the lists of all clusters', async () => {
     serve('mq', 'eu', ['b', 'a'])
     serve('two', 'us', ['c'])
     expect(await run('--profile', 'prod-*', 'list_vhosts', '--sort', 'name', '--reverse', '--limit', '2')).toEqual({
@@ -43,7 +43,7 @@ describe('--profile with a pattern', () => {
     })
   })
 
-  it('never sends the login of one cluster to another, nor that of a variable', async () => {
+  it('never sends the credentials of one cluster to another, nor those from the environment', async () => {
     serve('mq', 'eu', ['a'])
     serve('two', 'us', ['a'])
     const foreign = {RMQCTL_URL: 'http://localhost:15672', RMQCTL_USERNAME: 'x', RMQCTL_PASSWORD: 's3cret-x'}
@@ -51,7 +51,7 @@ describe('--profile with a pattern', () => {
     expect((await runAs('rmqctl', env, 'list_vhosts')).exitCode).toBe(0)
   })
 
-  it('goes on if a cluster fails, names it, and exits with 3', async () => {
+  it('continues if a cluster fails, names it, and exits with 3', async () => {
     serve('mq', 'eu', [], 500)
     serve('two', 'us', ['c'])
     expect(await run('--profile', 'prod-*', 'list_vhosts', '--formatter', 'json')).toEqual({
@@ -130,7 +130,7 @@ describe('--profile with a pattern', () => {
     expect(await run(...words)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
   })
 
-  it('is no pattern if it is one plain name', async () => {
+  it('is not a pattern if it is one plain name', async () => {
     serve('mq', 'eu', ['a'])
     expect(await run('--profile', 'prod-eu', '-q', 'list_vhosts')).toMatchObject({exitCode: 0, stdout: 'name\na\n'})
   })

@@ -64,12 +64,12 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
     })
   }
 
-  it('an argument stays one word, with any content', async () => {
+  it('each argument as one token, whatever it contains', async () => {
     const word = ` it's\n"$(all)" \\ *`
     expect((await given(['eval', word])).words.at(-1)).toBe(word)
   })
 
-  it('stdin, and the environment without our own variables', async () => {
+  it("stdin, and the environment without rmqctl's variables", async () => {
     const {stdin, env} = await given(['eval'], {RMQCTL_PASSWORD: 's3cret', RMQCTL_URL: 'http://mq', KEPT: '1'}, 'a.\nb')
     expect({stdin, env}).toEqual({stdin: 'a.\nb', env: ['KEPT']})
   })
@@ -117,7 +117,7 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
     expect(words.join(' ')).toBe('env ERL_ZFLAGS=-noshell rabbitmqctl add_user --quiet alice')
   })
 
-  it.each(['s3cret ', 's3cret\nmore'])('refuses the password %j, which the tool would cut', async (password) => {
+  it.each(['s3cret ', 's3cret\nmore'])('refuses the password %j, which the tool would truncate', async (password) => {
     const outcome = await runVia(['add_user', 'alice', password], {RMQCTL_VIA: tell, ...always})
     expect(outcome).toMatchObject({exitCode: 64, stdout: '', stderr: expect.stringContaining('--via-secrets-in-argv')})
   })
@@ -150,12 +150,12 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
   })
 })
 
-describe.skipIf(process.platform === 'win32')('if the management API does not answer', () => {
+describe.skipIf(process.platform === 'win32')('if the management API does not respond', () => {
   const nowhere = {RMQCTL_URL: 'http://127.0.0.1:9', RMQCTL_RETRIES: '0'}
   const env = {RMQCTL_VIA: tell, ...nowhere}
   const note = "Note: http://127.0.0.1:9 refused the connection, so the node's CLI tool is used.\n"
 
-  it('runs the tool with what was typed, without values from the settings', async () => {
+  it('runs the tool with the given arguments, without values from the settings', async () => {
     const {stdout, stderr, exitCode} = await runVia(['list_queues', '-p', 'x', 'name'], env)
     expect({stderr, exitCode}).toEqual({stderr: note, exitCode: 0})
     expect(JSON.parse(stdout).words).toEqual(['rabbitmqctl', 'list_queues', '--vhost', 'x', 'name'])
@@ -190,7 +190,7 @@ describe.skipIf(process.platform === 'win32')('if the management API does not an
     })
   }
 
-  it('does not repeat a change that was sent', async () => {
+  it('does not retry a change that was sent', async () => {
     const server = createServer((request, response) => {
       if (request.method === 'GET')
         response.setHeader('content-type', 'application/json').end('{"rabbitmq_version":"4.3.6"}')
@@ -209,7 +209,7 @@ describe.skipIf(process.platform === 'win32')('if the management API does not an
 })
 
 describe.skipIf(process.platform === 'win32')('the exit code of a command that --via cannot run', () => {
-  const cases: Array<[words: string[], env: NodeJS.ProcessEnv, exitCode: number, stderr: RegExp]> = [
+  const cases: Array<[argv: string[], env: NodeJS.ProcessEnv, exitCode: number, stderr: RegExp]> = [
     [['--via', 'a "b', 'reset'], {}, 64, /--via is run without a shell/],
     [['reset'], {RMQCTL_VIA: 'a | b'}, 78, /^Error: RMQCTL_VIA is run without a shell/],
     [
@@ -269,7 +269,7 @@ describe.skipIf(process.platform === 'win32')('--via', () => {
   })
 
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const) {
-    it(`passes ${signal} to the program, which decides`, async () => {
+    it(`passes ${signal} to the program, which handles it`, async () => {
       const program = join(folder, `waits-for-${signal}.cjs`)
       writeFileSync(
         program,

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import {decodeConnectionName, encodeConnectionName} from '../../../../src/cli/views/connection_names.js'
 
-describe('the name of a connection as one word', () => {
+describe('a connection name without spaces', () => {
   for (const [name, word] of [
     ['10.0.0.5:50123 -> 10.0.0.1:5672', '10.0.0.5:50123->10.0.0.1:5672'],
     ['[fe80::1%eth0]:50123 -> [::1]:5672', '[fe80::1%25eth0]:50123->[::1]:5672'],
@@ -10,14 +10,14 @@ describe('the name of a connection as one word', () => {
     ['Federation link (a: "ä")', 'Federation%20link%20(a:%20%22ä%22)'],
     ['a->b -> c', 'a-%3Eb->c'],
   ] as const) {
-    it(`is ${word} for ${name}, and can be turned back`, () => {
+    it(`is ${word} for ${name}, and can be decoded`, () => {
       expect(encodeConnectionName(name)).toBe(word)
       expect(decodeConnectionName(word)).toBe(name)
       expect(decodeConnectionName(name)).toBe(name)
     })
   }
 
-  it('is different for every name, and always one word', () => {
+  it('is unique, and always a single shell token', () => {
     const pieces = [
       ' ',
       '->',

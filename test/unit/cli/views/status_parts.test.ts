@@ -6,7 +6,7 @@ import {isAtLeast} from '../../../../src/client/capabilities.js'
 import {Float} from '../../../../src/lib/float.js'
 import {drawBoxTable} from '../../../../src/output/box.js'
 
-describe('a release', () => {
+describe('a version', () => {
   for (const [release, wanted, since] of [
     ['3.10.8', '3.10.8', true],
     ['3.10.8', '3.10.18', false],
@@ -16,7 +16,7 @@ describe('a release', () => {
     ['10.0.0', '4', true],
     ['3.13.7', '4', false],
   ] as const) {
-    it(`${release} is ${since ? '' : 'not '}since ${wanted}`, () => expect(isAtLeast(release, wanted)).toBe(since))
+    it(`${release} is ${since ? '' : 'not '}at least ${wanted}`, () => expect(isAtLeast(release, wanted)).toBe(since))
   }
 })
 
@@ -42,7 +42,7 @@ describe('a unit', () => {
   it('cannot be bogus', () => expect(isUnit('bogus')).toBe(false))
 })
 
-describe('applications of the core', () => {
+describe('core applications', () => {
   it('are the applications of every node', () => {
     const names = ['rabbit', 'rabbitmq_prelaunch', 'rabbitmq_shovel', 'cowboy', 'ddskerl', 'mnesia', 'my_plugin']
     const others = ['rabbitmq_shovel', 'cowboy', 'ddskerl', 'my_plugin']
@@ -55,8 +55,8 @@ describe('applications of the core', () => {
   })
 })
 
-describe('a box around a tall text', () => {
-  it('has a line for each line of text, and gives cli-table3 no tall cell, for which it would need long', () => {
+describe('a table with a multi-line cell', () => {
+  it('renders every line without passing a tall cell to cli-table3, which would be slow', () => {
     const lines = Array.from({length: 400}, (_, index) => `line ${index} ${'x'.repeat(80)}`)
     const draw = vi.spyOn(Table.prototype, 'toString')
     const drawn = drawBoxTable([['Output'], [lines.join('\n')], ['end']]).split('\n')

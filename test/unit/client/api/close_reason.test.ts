@@ -5,7 +5,7 @@ import {brokerHeaders, useConnections as clients} from '../../../helpers/connect
 
 const {servers, open} = clients()
 
-/** Returns the bytes of the header X-Reason that a broker of this release gets, as characters up to U+00FF. */
+/** Returns the bytes of the header X-Reason that a broker of this version gets, as characters up to U+00FF. */
 async function headerOn(release: string, explanation: string) {
   const headers: unknown[] = []
   const port = await servers.http((request, response) => {

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/client/api/effective_policy.js'
 import type {NamedPolicy} from '../../../../src/client/api/policies.js'
 
-/** A policy that every queue and exchange matches, unless `more` says otherwise. */
+/** A policy that every queue and exchange matches, unless it is overridden. */
 const policy = (name: string, definition: NamedPolicy['definition'], more: Partial<NamedPolicy> = {}): NamedPolicy => ({
   vhost: '/',
   name,
@@ -36,7 +36,7 @@ describe('the effective policy', () => {
     expect(nameFor(orders, [])).toBeUndefined()
   })
 
-  it('depends on what the policy is for', () => {
+  it('depends on apply-to', () => {
     const fitting = (target: PolicyTarget) =>
       ['all', 'queues', 'exchanges', 'classic_queues', 'quorum_queues', 'streams'].filter((to) =>
         nameFor(target, [policy('p', {'max-length-bytes': 1}, {'apply-to': to})]),
@@ -72,7 +72,7 @@ describe('the effective policy', () => {
     })
   })
 
-  it('has a delivery limit if one of the two sets one: a negative one is none', () => {
+  it('has a delivery limit if one of the two sets one: a negative limit means unlimited', () => {
     const limit = (own: number, operator: number) => {
       const rules = {
         policies: [policy('p', {'delivery-limit': own})],
@@ -91,7 +91,7 @@ describe('the effective policy', () => {
     expect(possible.map(({definition}) => definition)).toEqual([{expires: 1}, {expires: 2}])
   })
 
-  it('may be one whose pattern cannot be read, or the next one', () => {
+  it('may be one whose pattern cannot be parsed, or the next one', () => {
     const all = [policy('odd', {expires: 1}, {pattern: '(?R)', priority: 1}), policy('next', {expires: 2})]
     const possible = (policies: NamedPolicy[]) =>
       resolvePossiblePolicies(orders, {policies, operatorPolicies: [], version: '4.0.5'}).map(

@@ -29,7 +29,7 @@ async function place(count: number, queue: object = {}, previousNode?: string) {
 }
 
 describe('Placement', () => {
-  it('takes turns', async () => {
+  it('assigns nodes round-robin', async () => {
     expect(await place(4)).toEqual(['a', 'b', 'c', 'a'])
   })
 

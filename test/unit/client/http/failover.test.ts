@@ -64,9 +64,9 @@ describe('several endpoints', () => {
     ['of an unknown name', unknown, ['GET b'], ['PUT b']],
     ['that resets', behaves('reset'), ['GET a', 'GET b'], ['PUT a']],
     ['that is no TLS', behaves('reset', 'https'), ['TLS a', 'GET b'], ['TLS a', 'PUT b']],
-    ['whose gateway answers 502', gateway(502), ['GET a', 'GET b'], ['PUT a']],
-    ['whose gateway answers 503', gateway(503), ['GET a', 'GET b'], ['PUT a']],
-    ['whose gateway answers 504', gateway(504), ['GET a', 'GET b'], ['PUT a']],
+    ['whose reverse proxy returns 502', gateway(502), ['GET a', 'GET b'], ['PUT a']],
+    ['whose reverse proxy returns 503', gateway(503), ['GET a', 'GET b'], ['PUT a']],
+    ['whose reverse proxy returns 504', gateway(504), ['GET a', 'GET b'], ['PUT a']],
     ['whose check fails', replies(503, '{"status":"failed","reason":"x"}'), ['GET a'], ['PUT a']],
     ['whose check fails without a word', replies(503, '{"status":"failed"}'), ['GET a'], ['PUT a']],
     ['that fails', replies(500, '{"error":"x"}'), ['GET a'], ['PUT a']],
@@ -88,7 +88,7 @@ describe('several endpoints', () => {
     })
   }
 
-  it('are not changed after one has answered', async () => {
+  it('are not switched after one has responded', async () => {
     const client = open(await urls(refuses, good, good))
     await client.get('/overview')
     await client.put('/x', {})
@@ -143,10 +143,10 @@ describe('several endpoints', () => {
   })
 })
 
-describe('the time of several endpoints', () => {
+describe('the timeout of several endpoints', () => {
   beforeEach(() => void useFakeClock())
 
-  it('is divided, so that a silent endpoint leaves time for the next', async () => {
+  it('is divided, so that an unresponsive endpoint leaves time for the next', async () => {
     await open(await urls(behaves('silent'), good), {timeout: 1}).get('/overview')
     expect(arrived).toEqual(['GET a', 'GET b'])
     arrived = []
@@ -167,7 +167,7 @@ describe('the time of several endpoints', () => {
     expect(arrived).toEqual(['PUT a'])
   })
 
-  it('is not divided after an endpoint has begun to answer', async () => {
+  it('is not divided after an endpoint has begun to respond', async () => {
     const hasBegun = waitForDiagnostic('undici:request:headers')
     const slow = await servers.http(async ({url}, response) => {
       if (url?.endsWith('/drips')) {
@@ -185,7 +185,7 @@ describe('the time of several endpoints', () => {
     expect(arrived).toEqual([])
   })
 
-  it('keeps a change from an endpoint that accepts it too late', async () => {
+  it('prevents a write to an endpoint that accepts the connection too late', async () => {
     const pair = readPair(ca.sign('late', 'IP:127.0.0.1'))
     const tls = await servers.https(pair, ({method}, response) => {
       arrived.push(`${method} late`)
@@ -214,7 +214,7 @@ describe('the time of several endpoints', () => {
     expect(arrived).toEqual(['PUT a'])
   })
 
-  it('runs out with exit code 75, also if only one endpoint was late', async () => {
+  it('expires with exit code 75, even if only one endpoint was late', async () => {
     const [a, b] = await urls(refuses, behaves('silent'))
     const error = await expectToolError(open([b ?? '', a ?? ''], {timeout: 1}).get('/overview'))
     expect(error.exit).toBe('temporary')
@@ -247,7 +247,7 @@ describe('the order', () => {
     expect(firsts.size).toBe(3)
   })
 
-  it('round-robin starts with the next endpoint in each run, counted in the cache folder', async () => {
+  it('round-robin starts with the next endpoint in each run, counted in the cache directory', async () => {
     const env = {XDG_CACHE_HOME: join(folder, 'cache')}
     const [first = ''] = await orderEndpoints(all, said('round-robin'), env)
     const at = all.indexOf(first)

@@ -22,7 +22,7 @@ async function compressed(bytes: Uint8Array, limits: {maxResponseBytes?: number}
   return {http: open(`http://${host}:${port}`, {}, limits), asked}
 }
 
-describe('a compressed answer', () => {
+describe('a compressed response', () => {
   it('is requested and decompressed', async () => {
     const {http: client, asked} = await compressed(packed)
     expect(await client.get('/queues')).toEqual(value)
@@ -30,7 +30,7 @@ describe('a compressed answer', () => {
     expect(asked).toEqual(['gzip', undefined])
   })
 
-  it('is not requested from this machine, where it would be slower', async () => {
+  it('is not requested over loopback, where it would be slower', async () => {
     for (const host of ['127.0.0.1', 'localhost']) {
       const {http: client, asked} = await compressed(packed, {}, host)
       expect(await client.get('/queues')).toEqual(value)
@@ -38,7 +38,7 @@ describe('a compressed answer', () => {
     }
   })
 
-  it('may contain an error of the broker', async () => {
+  it('may contain a broker error', async () => {
     const body = gzipSync(JSON.stringify({error: 'bad_request', reason: 'No way'}))
     const port = await servers.http((_request, response) => {
       response.writeHead(400, {...brokerHeaders, 'content-encoding': 'gzip'}).end(body)

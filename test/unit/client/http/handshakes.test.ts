@@ -65,7 +65,7 @@ describe('TLS', () => {
   }
 
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
-    it(`sends a client certificate if the server asks for one, ${maxVersion}`, async () => {
+    it(`sends a client certificate if the server requests one, ${maxVersion}`, async () => {
       const options = {
         ...readPair(good),
         ca: readPair(ca).cert,
@@ -84,7 +84,7 @@ describe('TLS', () => {
     })
   }
 
-  it('opens an encrypted key with its passphrase', async () => {
+  it('decrypts an encrypted key with its passphrase', async () => {
     const key = join(ca.directory, 'locked.key')
     encryptKey(client.key, 'opens', key)
     const port = await serve({...readPair(good), ca: readPair(ca).cert, requestCert: true, rejectUnauthorized: true})

@@ -92,7 +92,7 @@ describe('a password', () => {
     await get()
   })
 
-  it('has one login for all URLs that use it', async () => {
+  it('shares its authentication state between all URLs that use it', async () => {
     const url = ['http://one', 'http://two', 'http://bob:hunter2@three']
     const {targets} = await resolveSettings({url, password: 's3cret'}, createTestContext({HOME: '/nonexistent'}))
     const [one, two, three] = targets.map(({login}) => login)
@@ -141,7 +141,7 @@ describe('a renewable token', () => {
     expect(fetchToken).toHaveBeenCalledTimes(2)
   })
 
-  it('is given up if it is refused and cannot be renewed for a minute without a break', async () => {
+  it('is discarded if it is refused and cannot be renewed for a minute without a break', async () => {
     const {broker, fetchToken, get} = await connectWithTokens()
     await get()
     const failure = new ConfigError('The command failed.')

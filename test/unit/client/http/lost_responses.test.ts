@@ -11,7 +11,7 @@ import {findUnusedPort} from '../../../helpers/servers.js'
 
 const {servers, open} = useConnections()
 
-/** The requests in order, and the ways in which their answers are lost. */
+/** The requests in order, and the ways in which their responses are lost. */
 let arrived: string[] = []
 let losses: RequestListener[] = []
 let sleeps: number[]
@@ -26,7 +26,7 @@ const gateway =
   (_request, response) =>
     void response.writeHead(status, {'content-type': 'text/html'}).end('<html>')
 
-/** Opens a client of a server that first loses answers, and then answers every change with `status`. */
+/** Opens a client of a server that first drops responses, and then returns `status` for every write. */
 async function openLosing(losses_: RequestListener[], status = 204, more = {}): Promise<HttpClient> {
   losses = [...losses_]
   const urls = await Promise.all(
@@ -46,7 +46,7 @@ async function openLosing(losses_: RequestListener[], status = 204, more = {}): 
 }
 
 describe('a node that is about to stop', () => {
-  it('answers 404 to every path, so the next endpoint is asked, and is not taken for a gateway', async () => {
+  it('returns 404 for every path, which causes a failover and is not mistaken for a reverse proxy', async () => {
     const unknown = {...brokerHeaders, vary: 'accept-encoding'}
     const stopping = await servers.http((_request, response) => response.writeHead(404, unknown).end('{"error":"x"}'))
     const port = await servers.http(({url}, response) =>
@@ -58,11 +58,11 @@ describe('a node that is about to stop', () => {
   })
 })
 
-describe('a change whose answer is lost', () => {
+describe('a change whose response is lost', () => {
   for (const [name, lose] of [
     ['the connection was reset', drop],
-    ['a gateway returned 502', gateway(502)],
-    ['a gateway returned 503', gateway(503)],
+    ['a reverse proxy returned 502', gateway(502)],
+    ['a reverse proxy returned 503', gateway(503)],
   ] as const) {
     it(`is sent to the next endpoint, because ${name}`, async () => {
       expect(await (await openLosing([lose])).put('/x', {})).toBe(204)
@@ -104,7 +104,7 @@ describe('a change whose answer is lost', () => {
     expect(arrived).toEqual(['PUT a', 'PUT b'])
   })
 
-  it('is checked first if repeating it could do harm', async () => {
+  it('is checked first if it is not idempotent', async () => {
     const client = await openLosing([drop])
     const looked = (fate: 'done' | 'undone' | 'unknown') => async () => {
       await client.get('/x')
@@ -122,12 +122,12 @@ describe('a change whose answer is lost', () => {
 
   const doubtful: Array<[string, RequestListener[], (client: HttpClient) => Promise<unknown>, more?: object]> = [
     ['it is a POST', [drop], (client) => client.post('/x', {})],
-    ['a gateway gave up waiting, so that it may yet come', [gateway(504)], (client) => client.put('/x', {})],
+    ['a reverse proxy timed out, so that it may still arrive', [gateway(504)], (client) => client.put('/x', {})],
     ['nothing may be repeated', [drop], (client) => client.put('/x', {}), {retries: 0}],
     ['the time is over', [() => void vi.advanceTimersByTime(1000)], (client) => client.put('/x', {}), {timeout: 1}],
   ]
   for (const [name, lost, change, more] of doubtful) {
-    it(`stays in doubt if ${name}`, async () => {
+    it(`has an unknown outcome if ${name}`, async () => {
       const error = await expectToolError(change(await openLosing(lost, 204, more)))
       expect(error).toBeInstanceOf(UnknownOutcome)
       expect(error.message).toMatch(/ (PUT|POST) \/api\/x was sent but got no response, so it may have taken effect\.$/)
@@ -135,7 +135,7 @@ describe('a change whose answer is lost', () => {
     })
   }
 
-  it('stays in doubt if the time is over before it can be repeated', async () => {
+  it('has an unknown outcome if the timeout expires before a retry', async () => {
     const lost = new UnknownOutcome(new ToolError('x', 'unavailable'), 'PUT /x was sent.', true)
     const late = async () => {
       throw new TimedOut('deadline', 'x')
@@ -143,7 +143,7 @@ describe('a change whose answer is lost', () => {
     expect(await expectToolError(recoverChange(lost, {method: 'PUT', backOff: late, resend: late}))).toBe(lost)
   })
 
-  it('is given up if no answer ever comes, within its time limit', async () => {
+  it('fails within its timeout if no response arrives', async () => {
     expect(
       await expectToolError((await openLosing(Array(99).fill(drop), 204, {timeout: 1})).put('/x', {})),
     ).toBeInstanceOf(UnknownOutcome)

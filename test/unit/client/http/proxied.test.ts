@@ -23,7 +23,7 @@ beforeEach(() => {
 
 const authorization = `Basic ${Buffer.from('proxyuser:s3cret').toString('base64')}`
 
-/** Makes the settings for requests through a new proxy, which records the hosts that it is asked for. */
+/** Makes the settings for requests through a new proxy, which records the requested hosts. */
 async function proxied(port: number, manner: {status?: number; pair?: ServerOptions} = {}) {
   const note = ({method, url, headers}: IncomingMessage) => {
     seen.push(`${method} ${url}${headers['proxy-authorization'] === authorization ? ' as proxyuser' : ''}`)
@@ -42,7 +42,7 @@ const broker = () =>
   })
 
 describe('a request through a proxy', () => {
-  it('for http has the whole URL', async () => {
+  it('for http uses the absolute URL', async () => {
     const client = open('http://mq.example:15672/prefix', {proxy: await proxied(await broker())})
     expect(await client.get('/overview', {columns: 'node'})).toEqual({node: 'x'})
     expect(await client.put('/x', {a: 1})).toBe(200)
@@ -115,7 +115,7 @@ describe('a request through a proxy', () => {
   })
 
   for (const scheme of ['http', 'https']) {
-    it(`for ${scheme} reports a proxy that wants a password, or refuses`, async () => {
+    it(`for ${scheme} reports a proxy that requires a password, or refuses`, async () => {
       const ask = async (status: number) =>
         expectToolError(open(`${scheme}://mq.example:1`, {proxy: await proxied(1, {status})}).get('/overview'))
       expect(await ask(407)).toMatchObject({
@@ -146,7 +146,7 @@ describe('a request through a proxy', () => {
       }
     })
 
-    it(`for ${scheme} moves on to the next endpoint if the proxy is down`, async () => {
+    it(`for ${scheme} fails over to the next endpoint if the proxy is down`, async () => {
       const proxy = {url: new URL(`http://127.0.0.1:${await findUnusedPort()}`), source: '--proxy'}
       const error = await expectToolError(
         open([`${scheme}://a.example`, `${scheme}://b.example`], {proxy}).put('/x', {}),
@@ -165,7 +165,7 @@ describe('a request through a proxy', () => {
     })
   })
 
-  it('is not repeated forever if the proxy closes the connection', async () => {
+  it('is not retried forever if the proxy closes the connection', async () => {
     let asked = 0
     const port = await servers.tcp((socket) => {
       asked++
@@ -180,7 +180,7 @@ describe('a request through a proxy', () => {
     expect(asked).toBe(1)
   })
 
-  it('has the same limits for the answer', async () => {
+  it('has the same limits for the response', async () => {
     const port = await servers.http((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
     const client = open('http://mq.example', {proxy: await proxied(port)}, {maxResponseBytes: 1000})
     expect((await expectToolError(client.get('/queues'))).message).toMatch(/sent more than 0\.001 MB/)

@@ -5,7 +5,7 @@ import {expectToolError, type StubResponse, useConnections} from '../../../helpe
 
 const {seen, client} = useConnections()
 
-describe('an error of the broker', () => {
+describe('a broker error', () => {
   const cases: Array<[number, unknown, string, string, RegExp]> = [
     [
       400,
@@ -90,7 +90,7 @@ describe('an error of the broker', () => {
     )
   })
 
-  it('keeps the other members of its body', async () => {
+  it('keeps the other fields of its body', async () => {
     const body = JSON.stringify({status: 'failed', reason: [[65]], ports: [5672, 15672]})
     const error = await expectToolError((await client({status: 503, body})).get('/x'))
     expect((error as HttpError).body).toEqual({status: 'failed', reason: ['A'], ports: [5672, 15672]})

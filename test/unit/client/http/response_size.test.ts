@@ -25,7 +25,7 @@ async function answering(body: Buffer, status = 200) {
 
 const newNames = Array.from({length: 60_000}, (_, number) => `{"member ${number}":0},`).join('')
 
-describe('an answer that would take a minute and gigabytes to read', () => {
+describe('a response that would take a minute and gigabytes to read', () => {
   for (const [name, body] of [
     ['empty objects', () => between('[', long('{},'), '{}]')],
     ['empty lists', () => between('[', long('[],'), '[]]')],
@@ -52,7 +52,7 @@ describe('an answer that would take a minute and gigabytes to read', () => {
   })
 })
 
-describe('an answer', () => {
+describe('a response', () => {
   it('may contain 20,000 queues with all their data', async () => {
     const rates = Object.fromEntries(Array.from({length: 20}, (_, n) => [`messages_${n}_details`, {rate: 0.5}]))
     const numbers = Object.fromEntries(Array.from({length: 40}, (_, n) => [`message_bytes_${n}`, n]))
@@ -61,7 +61,7 @@ describe('an answer', () => {
     expect(await client.list('/queues')).toHaveLength(queues.length)
   })
 
-  it('may have a reason that is nested too deeply, which is left out', async () => {
+  it('may have a reason that is nested too deeply, which is omitted', async () => {
     const reason = '['.repeat(100_000) + ']'.repeat(100_000)
     const error = await expectToolError(
       (await answering(gzipSync(`{"error":"x","reason":${reason}}`), 400)).put('/x', {}),

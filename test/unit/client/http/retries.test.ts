@@ -38,18 +38,18 @@ describe('retries', () => {
     ['429', replies(429)],
     ['429 in JSON', replies(429, brokerHeaders, '{"error":"busy"}')],
     ['502', replies(502)],
-    ['503 of a gateway', replies(503, {'content-type': 'text/html'}, '<html>')],
+    ['503 of a reverse proxy', replies(503, {'content-type': 'text/html'}, '<html>')],
     ['504', replies(504)],
     ['what a node that stops has for every path', replies(404, {'content-type': 'application/json'}, '{"error":"x"}')],
   ]
   for (const [name, fail] of repeated) {
-    it(`repeat a request after ${name}`, async () => {
+    it(`retry a request after ${name}`, async () => {
       expect(await open(await flaky(2, fail), {retries: 2}).get('/overview')).toEqual({})
       expect(times).toHaveLength(3)
     })
   }
 
-  it('repeat a request also if its answer may take any time', async () => {
+  it('retry a request that has no response timeout', async () => {
     expect(await open(await flaky(2, replies(429)), {retries: 2}, {idleMs: 0}).get('/overview')).toEqual({})
   })
 
@@ -61,7 +61,7 @@ describe('retries', () => {
     ['a redirect', replies(302, {location: '/'})],
   ]
   for (const [name, fail] of final) {
-    it(`do not repeat a request after ${name}`, async () => {
+    it(`do not retry a request after ${name}`, async () => {
       await expectToolError(open(await flaky(2, fail), {retries: 2}).get('/x'))
       expect(times).toHaveLength(1)
     })
@@ -76,7 +76,7 @@ describe('retries', () => {
     }
   })
 
-  it('repeat a change if nobody listened, on all endpoints in turn', async () => {
+  it('retry a write on each endpoint in turn if the connection is refused', async () => {
     const [first, second] = [await findUnusedPort(), await findUnusedPort()]
     const client = open([`http://127.0.0.1:${first}`, `http://127.0.0.1:${second}`], {retries: 5})
     setTimeout(() => void servers.http((_request, response) => void response.writeHead(201).end(), second), 100)
@@ -100,7 +100,7 @@ describe('retries', () => {
     expect(times).toEqual([0, 0, 0])
   })
 
-  it('do not repeat a request that timed out', async () => {
+  it('do not retry a request that timed out', async () => {
     const silent: RequestListener = () => void times.push(0)
     const port = await servers.http(silent)
     const error = await expectToolError(open(`http://127.0.0.1:${port}`, {retries: 2}, {idleMs: 200}).get('/x'))
@@ -110,7 +110,7 @@ describe('retries', () => {
 })
 
 describe('Retry-After', () => {
-  it('is obeyed, in seconds and as a date', async () => {
+  it('is honoured, in seconds and as a date', async () => {
     vi.setSystemTime('2026-01-01T00:00:00Z')
     const soon = () => new Date(Date.now() + 2000).toUTCString()
     for (const [header, waitMs] of [

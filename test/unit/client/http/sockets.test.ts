@@ -10,7 +10,7 @@ const {servers, open} = useConnections()
 const head = 'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n'
 
 describe('a connection', () => {
-  it('that is refused asks about the plugin and the port', async () => {
+  it('that is refused suggests checking the plugin and the port', async () => {
     const port = await servers.tcp(() => {})
     await servers.close()
     for (const host of ['127.0.0.1', 'localhost']) {
@@ -24,7 +24,7 @@ describe('a connection', () => {
     )
   })
 
-  it('to a server that has answered before asks about neither the port nor https', async () => {
+  it('to a server that has responded before mentions neither the port nor https', async () => {
     const answers = `${head}content-length: 2\r\nconnection: close\r\n\r\n{}`
     let count = 0
     const port = await servers.tcp((socket) => socket.once('data', () => socket.end(count++ === 0 ? answers : '')))
@@ -43,7 +43,7 @@ describe('a connection', () => {
     expect(error.message).toMatch(/The host nope\.invalid of http:\/\/nope\.invalid:15672 cannot be resolved/)
   })
 
-  it('accepts an interim answer, and headers in any case', async () => {
+  it('accepts an interim response, and headers in any case', async () => {
     const port = await servers.tcp((socket) =>
       socket.once('data', () => {
         socket.write('HTTP/1.1 103 Early Hints\r\nlink: </style.css>\r\n\r\n')
@@ -69,12 +69,12 @@ describe('a connection', () => {
       /is the AMQP port of the broker/,
     ],
     [
-      'that answers garbage',
+      'that responds with garbage',
       (socket) => socket.once('data', () => socket.end('SSH-2.0-x\r\n')),
       /did not respond with HTTP/,
     ],
     [
-      'that answers a TLS alert',
+      'that responds with a TLS alert',
       (socket) => socket.once('data', () => socket.end('\x15\x03\x01\x00\x02\x02\x16')),
       /requires TLS: try https/,
     ],
@@ -105,7 +105,7 @@ describe('a connection', () => {
     ],
   ]
   for (const [name, behave, message] of broken) {
-    it(`${name} is an error, and a change is not repeated`, async () => {
+    it(`${name} is an error, and a change is not retried`, async () => {
       let requests = 0
       const port = await servers.tcp((socket) => {
         socket.once('data', () => requests++)
@@ -128,14 +128,14 @@ describe('a connection', () => {
     })
   }
 
-  it('with an answer beyond the limit is an error', async () => {
+  it('with a response beyond the limit is an error', async () => {
     const port = await servers.http((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
     const error = await expectToolError(open(`http://127.0.0.1:${port}`, {}, {maxResponseBytes: 1000}).get('/queues'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/sent more than 0\.001 MB/)})
   })
 })
 
-describe('the time', () => {
+describe('the time limit', () => {
   it('of --timeout limits all requests together', async () => {
     useFakeClock()
     const port = await servers.http((_request, response) => {
@@ -151,7 +151,7 @@ describe('the time', () => {
     expect(await expectToolError(client.get('/overview'))).toBeInstanceOf(TimedOut)
   })
 
-  it('of --timeout also ends an answer that arrives slowly', async () => {
+  it('of --timeout also aborts a response that arrives slowly', async () => {
     useFakeClock()
     const port = await servers.tcp((socket) => {
       socket.once('data', () => socket.write(`${head}content-length: 1000\r\n\r\n[`))
@@ -163,7 +163,7 @@ describe('the time', () => {
     expect(await failing).toMatchObject({exit: 'temporary', limit: 'deadline'})
   })
 
-  it('of 0 seconds ends before the first request', async () => {
+  it('of 0 seconds expires before the first request', async () => {
     let accepted = 0
     const port = await servers.tcp(() => accepted++)
     const error = await expectToolError(open(`http://127.0.0.1:${port}`, {timeout: 0}).put('/x', {}))
@@ -171,12 +171,12 @@ describe('the time', () => {
     expect(accepted).toBe(0)
   })
 
-  it('is unlimited if a timer cannot hold it', async () => {
+  it('is disabled if it exceeds the range of a timer', async () => {
     const port = await servers.http((_request, response) => response.end('{}'))
     expect(await open(`http://127.0.0.1:${port}`, {timeout: 1e10}).get('/overview')).toEqual({})
   })
 
-  it('without data is limited, before and within an answer', async () => {
+  it('for inactivity applies before and during a response', async () => {
     for (const text of ['', `${head}content-length: 9\r\n\r\n[`]) {
       const port = await servers.tcp((socket) => socket.once('data', () => socket.write(text)))
       const error = await expectToolError(open(`http://127.0.0.1:${port}`, {}, {idleMs: 300}).get('/overview'))
@@ -185,8 +185,8 @@ describe('the time', () => {
     }
   })
 
-  it('to connect is limited', async () => {
-    // This server accepts connections, but never answers the TLS handshake.
+  it('applies to connecting', async () => {
+    // This server accepts connections, but never completes the TLS handshake.
     const port = await servers.tcp(() => {})
     const error = await expectToolError(open(`https://127.0.0.1:${port}`, {}, {connectMs: 300}).get('/overview'))
     expect(error).toMatchObject({exit: 'temporary', limit: 'connect'})

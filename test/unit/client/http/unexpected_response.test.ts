@@ -6,13 +6,13 @@ import {run} from '../../../helpers/run.js'
 
 mockNetwork()
 
-describe('an answer with a malformed inner part', () => {
+describe('a response with a malformed nested field', () => {
   const answers = () =>
     management()
       .get('/api/users?columns=name%2Ctags')
       .reply(200, [{name: 'a', tags: 7}])
 
-  it('is reported as an error of the answer, with the requests', async () => {
+  it('is reported as an unexpected response, with the requests', async () => {
     answers()
     expect(await run('-q', 'list_users')).toEqual({
       exitCode: 69,

@@ -21,7 +21,7 @@ const shape = {
   arguments: 'object?',
 } as const
 
-describe('an answer that is not in the form of RabbitMQ', () => {
+describe('a response with an unexpected shape', () => {
   const lists: Array<[body: string, message: RegExp]> = [
     ['{"error":"x"}', /the body is an object, not a list\.$/],
     ['"x"', /the body is a string, not a list\.$/],
@@ -62,12 +62,12 @@ describe('an answer that is not in the form of RabbitMQ', () => {
     expect(await (await client({body: whole})).list<Queue>('/x', {columns: 'name,members.x'}, shape)).toHaveLength(1)
   })
 
-  it('is accepted if an object without members comes as an empty list', async () => {
+  it('is accepted if an empty object is encoded as an empty list', async () => {
     expect(await (await client({body: '[]'})).get('/x')).toEqual([])
     expect(await (await client({body: '[{"name":"a","arguments":[]}]'})).list<Queue>('/x', {}, shape)).toHaveLength(1)
   })
 
-  it('is broken JSON if it is nested too deeply', async () => {
+  it('is invalid JSON if it is nested too deeply', async () => {
     const body = `${'['.repeat(1_000_000)}1.0`
     expect((await expectToolError((await client({body})).get('/x'))).message).toMatch(/ with invalid JSON\.$/)
   })

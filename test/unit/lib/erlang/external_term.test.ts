@@ -25,7 +25,7 @@ const written: Array<[text: string, hex: string]> = [
   ['#{k => <<"v">>}', '8374000000017701' + '6b6d0000000176'],
 ]
 
-describe('a term of Erlang in its external format', () => {
+describe('an Erlang term in the external term format', () => {
   for (const [text, hex] of written) {
     it(`is written and read: ${text}`, () => {
       expect(encodeTerm(parseLiteralTerm(text)).toString('hex')).toBe(hex)
@@ -33,7 +33,7 @@ describe('a term of Erlang in its external format', () => {
     })
   }
 
-  it('is read in the form of older releases', () => {
+  it('is read in the format of older versions', () => {
     expect(prettyPrint(decodeTerm(Buffer.from('83640003666f6f', 'hex')))).toBe('foo')
     expect(prettyPrint(decodeTerm(Buffer.from('837303666f6f', 'hex')))).toBe('foo')
     const float = Buffer.concat([Buffer.from([131, 99]), Buffer.from('1.50000000000000000000e+00'.padEnd(31, '\0'))])

@@ -4,7 +4,7 @@ import {charlistsToBinaries, getProplistValue, parseTerm, termToString} from '..
 import {prettyPrint} from '../../../../src/lib/erlang/print.js'
 import {Atom, Float, Tuple} from '../../../../src/lib/erlang/term.js'
 
-describe('a term of Erlang, read and printed again', () => {
+describe('an Erlang term, parsed and printed again', () => {
   for (const text of [
     '[]',
     '{}',

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import {compilePcre} from '../../../../src/lib/erlang/pcre.js'
 
-describe('a pattern of Erlang', () => {
+describe('an Erlang regular expression', () => {
   for (const [pattern, matching, other] of [
     ['^(?i)ord', 'ORDERS', 'my orders'],
     ['(?i)^ord', 'ORDERS', 'my orders'],

@@ -50,7 +50,7 @@ describe('compareSettings', () => {
     expect(toImpacts(compareSettings(before, reported))).toEqual({'max-length': 'notice'})
   })
 
-  it('reports that mirroring ends with 4.0', () => {
+  it('reports that mirroring exits with 4.0', () => {
     const before = createState(createQueue('classic'), '3.13.7', [createPolicy('ha', {'ha-mode': 'all'})])
     expect(toImpacts(compareSettings(before, createState(before.queue, '4.2.5')))).toEqual({replication: 'notice'})
   })

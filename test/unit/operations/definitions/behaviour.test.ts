@@ -30,7 +30,7 @@ describe('apply --replace', () => {
     })
   })
 
-  it('needs no flag for a limit that the file asks for, if the queue is empty', async () => {
+  it('needs no flag for a limit that the file requests, if the queue is empty', async () => {
     new FakeBroker('3.13.7').addQueue('orders')
     const file = writeDefinitionsFile('queues: [{name: orders, type: quorum, arguments: {x-max-length: 5}}]')
     const {stdout} = await run('diff', file)
@@ -38,14 +38,14 @@ describe('apply --replace', () => {
     expect(stdout).toContain('To apply this, add --replace.')
   })
 
-  it('lists the default delivery limit of the type that the file asks for', async () => {
+  it('lists the default delivery limit of the type that the file requests', async () => {
     new FakeBroker('4.2.5').addQueue('orders')
     const {stdout} = await run('diff', toQuorum())
     expect(stdout).toMatch(/\* queue +orders +delivery-limit changes from none to 20; .* is dropped/)
     expect(stdout).toContain('To apply this, add --replace.')
   })
 
-  it('says that a queue has vanished before its turn', async () => {
+  it('reports a queue that was deleted before its replacement', async () => {
     useFakeClock()
     const broker = new FakeBroker('3.13.7')
     broker.addQueue('orders')

@@ -15,7 +15,7 @@ function lossFrom(before: JsonObject, after: JsonObject, more: Partial<Queue> = 
 }
 
 describe('a queue', () => {
-  it('that is a stream loses old messages if they may be less old', () => {
+  it('that is a stream loses old messages if its maximum age is reduced', () => {
     expect(lossFrom({'max-age': '1M'}, {'max-age': '7D'})).toMatchObject({
       fields: [{path: 'max-age', from: '1M', to: '7D'}],
     })
@@ -30,7 +30,7 @@ describe('a queue', () => {
     expect(lossFrom({'delivery-limit': -1}, {}, quorum)).toBeDefined()
   })
 
-  it('may overflow as its policy says, or, if it is classic, as its argument says', () => {
+  it('takes its overflow behaviour from its policy or, if it is classic, from its argument', () => {
     const more = {arguments: {'x-overflow': 'reject-publish'}, messages: 9}
     const definition = {'max-length': 5, overflow: 'drop-head'}
     expect(lossFrom({}, definition, {type: 'quorum', ...more})).toMatchObject({messages: 4})

@@ -101,7 +101,7 @@ async function evaluate(definitions: JsonObject) {
 }
 
 describe('the fields of the definitions schema', () => {
-  it('each take effect or draw a warning, never both', async () => {
+  it('each take effect or cause a warning, never both', async () => {
     const variations = listVariations(schema as Schema)
     const violations: string[] = []
     for (const {path, values} of variations) {

@@ -13,7 +13,7 @@ import {emptySnapshot} from '../../../helpers/unstaged_findings.js'
 
 const find = (facts: Partial<Snapshot>) => runRules(healthRules, new ClusterView({...emptySnapshot, ...facts}))
 
-/** What is found, in sentences. */
+/** Formats the findings as sentences. */
 const say = (facts: Partial<Snapshot>) => find(facts).map(formatFindingSentence)
 
 const queue = (name: string, more: Partial<QueueSnapshot> = {}): QueueSnapshot => ({
@@ -45,7 +45,7 @@ const samples = (...counts: number[]) => ({
 const connection: Connection = {name: 'c', node: 'a', user: 'billing', vhost: '/', user_provided_name: 'worker'}
 
 describe('the rules of doctor', () => {
-  it('find nodes that are down, cut off or short of file descriptors', () => {
+  it('find nodes that are down, partitioned or short of file descriptors', () => {
     const nodes = [
       {name: 'a@one', running: true, partitions: ['a@two'], fd_used: 10, fd_total: 100},
       {name: 'a@two', running: true, partitions: [], fd_used: 95, fd_total: 100},
@@ -79,7 +79,7 @@ describe('the rules of doctor', () => {
     expect(say(facts)).toEqual([expect.stringMatching(sentence)])
   })
 
-  it('find queues that do not run', () => {
+  it('find queues that are not running', () => {
     const queues = [
       queue('a', {state: 'minority'}),
       queue('b', {state: 'down', node: 'n2'}),
@@ -107,7 +107,7 @@ describe('the rules of doctor', () => {
     ['has a job that does not end', held(1, 1, minutes(9, 7), minutes(9, 8)), '1 message for at least 9 minutes'],
     ['works slowly', held(5, 5, [9, 9, 9, 9, 9, 8, 8], [14, 14, 14, 14, 14, 13, 13]), undefined],
     ['collects messages', held(30, 100, minutes(9, 0), minutes(9, 30)), undefined],
-  ])('judge a consumer that %s', (_what, channel, found) => {
+  ])('classify a consumer that %s', (_what, channel, found) => {
     const expected = found === undefined ? [] : [expect.stringContaining(`has held ${found} and acknowledged none`)]
     expect(say({channels: [channel], connections: [connection]})).toEqual(expected)
     expect(say({channels: [channel], connections: [{...connection, state: 'blocked'}]})).toEqual([])
@@ -181,7 +181,7 @@ describe('the rules of doctor', () => {
     ['no TTL and a consumed target', undefined, {}, 1, 'warning'],
     ['a long TTL and an abandoned target', day, {}, 0, 'error'],
     ['a short TTL and a former consumer', 60_000, {message_stats: {deliver: 3}}, 1, 'error'],
-  ])('judge a backlog with %s', (_, ttl, more, consumers, severity) => {
+  ])('classify a backlog with %s', (_, ttl, more, consumers, severity) => {
     const args = {...deadLetterTo('next'), ...(ttl && {'x-message-ttl': ttl})}
     const queues = [queue('a', {messages: 500, arguments: args, ...more}), queue('next', {consumers})]
     expect(find({queues})).toMatchObject(severity ? [{rule: 'no-consumer', severity}] : [])
@@ -203,7 +203,7 @@ describe('the rules of doctor', () => {
     ['a consumer that has reconnected', [90, 90, 90, 0], [90, 90, 90, 0], [0, 0, 0, 0], false],
     ['a consumer that works off redelivered messages', [90, 60, 30, 0], [90, 60, 30, 0], [90, 60, 30, 0], false],
     ['a few retries among many messages', [9, 6, 3, 0], [99, 66, 33, 0], [90, 60, 30, 0], false],
-  ])('tell whether %s is a redelivery loop', (_, redelivered, delivered, acknowledged, isLoop) => {
+  ])('detect whether %s is a redelivery loop', (_, redelivered, delivered, acknowledged, isLoop) => {
     const message_stats = {
       ...{deliver: 1, redeliver_details: samples(...redelivered)},
       ...{deliver_get_details: samples(...delivered), ack_details: samples(...acknowledged)},
@@ -217,13 +217,13 @@ describe('the rules of doctor', () => {
     ['has room for one', {arguments: {'x-max-length-bytes': 1100}}, undefined],
     ['is a stream', {type: 'stream', arguments: {'x-max-length-bytes': 1000}}, undefined],
     ['keeps the last value', {messages_ready: 1, arguments: {'x-max-length': 1}}, 'warning'],
-  ])('judge the limit of a queue that %s', (_, more, severity) => {
+  ])('classify the limit of a queue that %s', (_, more, severity) => {
     const content = {messages: 10, messages_ready: 10, message_bytes_ready: 1000, averageMessageBytes: 100}
     const findings = find({queues: [queue('a', {...content, consumers: 1, ...more})]})
     expect(findings).toMatchObject(severity ? [{rule: 'queue-full', severity}] : [])
   })
 
-  it('tell queues that wait for a consumer from those that need none', () => {
+  it('distinguish queues that wait for a consumer from those that need none', () => {
     const waiting = {messages: 5, messages_ready: 5}
     const queues = [
       queue('orders', waiting),
@@ -241,7 +241,7 @@ describe('the rules of doctor', () => {
     expect(found?.command).toEqual(['describe_queue', '-p', '/', '--', '-q'])
   })
 
-  it('find out from policies that a queue is full', () => {
+  it('infer from policies that a queue is full', () => {
     const full = {messages: 9, messages_ready: 9}
     expect(say({queues: [queue('a', full)], policies: [policy('short', '', 0)]})).toEqual([
       'queue "a" has reached its limit of 9 messages without a consumer, and drops its oldest message for each new one',
@@ -253,7 +253,7 @@ describe('the rules of doctor', () => {
     ])
   })
 
-  it('find dead letters that no binding takes', () => {
+  it('find unroutable dead letters', () => {
     const dead = (key?: string) => ({'x-dead-letter-exchange': 'dlx', ...(key && {'x-dead-letter-routing-key': key})})
     const queues = [
       queue('a', {arguments: dead('a.dead')}),
@@ -278,17 +278,20 @@ describe('the rules of doctor', () => {
     ['direct', 'order', 'direct', 'order'],
     ['topic', 'order.*', 'topic', 'order.#'],
     ['direct', 'order', 'x-delayed-message', 'other'],
-  ])('judge a queue bound to %s "%s" whose dead letters go to %s "%s"', (type, key, deadType, deadKey, ...expected) => {
-    const [severity, problem] = expected as string[]
-    const findings = find({
-      queues: [queue('jobs', {arguments: {'x-dead-letter-exchange': 'dlx'}}), queue('dead')],
-      exchanges: [exchange('in', type), exchange('dlx', deadType)],
-      bindings: [bind('in', 'jobs', key), bind('dlx', 'dead', deadKey)],
-    })
-    expect(findings).toMatchObject(problem ? [{severity, message: expect.stringContaining(problem)}] : [])
-  })
+  ])(
+    'classify a queue bound to %s "%s" whose dead letters go to %s "%s"',
+    (type, key, deadType, deadKey, ...expected) => {
+      const [severity, problem] = expected as string[]
+      const findings = find({
+        queues: [queue('jobs', {arguments: {'x-dead-letter-exchange': 'dlx'}}), queue('dead')],
+        exchanges: [exchange('in', type), exchange('dlx', deadType)],
+        bindings: [bind('in', 'jobs', key), bind('dlx', 'dead', deadKey)],
+      })
+      expect(findings).toMatchObject(problem ? [{severity, message: expect.stringContaining(problem)}] : [])
+    },
+  )
 
-  it('tell a policy that another one hides from one for all other queues', () => {
+  it('distinguish a shadowed policy from a catch-all policy', () => {
     const queues = [queue('a.1'), queue('a.2'), queue('b')]
     const hidden = (message: string) => [`policy ${message} takes precedence`]
     expect(say({queues, policies: [policy('all', '', 5), policy('a', '^a', 1)]})).toEqual(

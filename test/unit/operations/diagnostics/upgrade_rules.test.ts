@@ -668,8 +668,8 @@ const found: Record<string, Case[]> = {
 
 const cases = Object.entries(found).flatMap(([name, all]) => all.map((each) => [name, each] as const))
 
-describe('what an upgrade does', () => {
-  it('has a case for each rule', () => {
+describe('the upgrade rules', () => {
+  it('have a test case each', () => {
     expect(Object.keys(found).sort()).toEqual(upgradeRules.map(({name}) => name).sort())
   })
 
@@ -681,7 +681,7 @@ describe('what an upgrade does', () => {
     expect(finding?.command?.join(' ')).toBe(command)
   })
 
-  it('finds nothing that concerns releases before or after the way', () => {
+  it('ignore versions outside the upgrade path', () => {
     const now = {
       ...{nodes: threeNodes, policies: mirroring, exchanges: [], connections: [client('one', {frame_max: 4096})]},
       queues: [queue('t', {durable: false}), queue('q'), queue('quorum', {type: 'quorum'})],
@@ -693,7 +693,7 @@ describe('what an upgrade does', () => {
     expect(examine('4.3.6', '4.3', now, {featureFlags: [flag('new', 'disabled')]})).toEqual([])
   })
 
-  it('knows that feature flags stop no node of 3.13, nor from 4.0 on', () => {
+  it('do not block for feature flags on 3.13, nor from 4.0 on', () => {
     const rules = (from: string, to: string) =>
       examine(from, to, {}, {featureFlags: [flag('new', 'disabled')]}).map(({rule}) => rule)
     expect(rules('3.13.7', '4.2')).toContain('feature-flags')
@@ -702,7 +702,7 @@ describe('what an upgrade does', () => {
     expect(rules('3.13.1', '3.13.7')).not.toContain('feature-flags')
   })
 
-  it('is content with another policy that takes the place of one that ends', () => {
+  it('accept a policy that replaces one that no longer applies', () => {
     const first = policy({'ha-mode': 'all', 'message-ttl': 5})
     const next = {...policy({'message-ttl': 5}), name: 'p-quorum', priority: -1}
     const now = {nodes: threeNodes, queues: [queue('q')]}
@@ -711,7 +711,7 @@ describe('what an upgrade does', () => {
     expect(rules([first, next])).not.toContain('inapplicable-policies')
   })
 
-  it('believes the settings of the node', () => {
+  it('use the settings of the node', () => {
     const now = {queues: [queue('t', {durable: false, arguments: {'x-queue-master-locator': 'random'}})]}
     const permittedFeatures = new Set(['transient_nonexcl_queues', 'queue_master_locator'])
     const more = {
@@ -726,7 +726,7 @@ describe('what an upgrade does', () => {
       ])
   })
 
-  it('does not block for a setting that has its default value, or one that remains valid', () => {
+  it('do not block for a setting that has its default value, or one that remains valid', () => {
     const defaults = settings(`[
       {rabbit,[{classic_queue_default_version,2},{cluster_partition_handling,ignore},{ssl_options,[]}]},
       {rabbitmq_amqp1_0,[{default_user,"guest"},{default_vhost,<<"/">>},{protocol_strict_mode,false}]},
@@ -744,7 +744,7 @@ describe('what an upgrade does', () => {
     ['4.1.3', '4.2.2', false],
     ['4.2.2', '4.2.5', true],
     ['4.2.5', '4.3', false],
-  ])('knows whether the queue type "undefined" breaks from %s to %s', (from, to, isBroken) => {
+  ])('determine whether the queue type "undefined" breaks from %s to %s', (from, to, isBroken) => {
     expect(listRules(from, to, {queues: [queue('q', undefinedType)]}).includes('undefined-queue-type')).toBe(isBroken)
   })
 
@@ -756,12 +756,12 @@ describe('what an upgrade does', () => {
     ['4.2.7', '4.3', {}, false],
     ['4.2.7', '4.3.0', {write: '.*'}, true],
     ['4.2.5', '4.3', {read: '^(?R)'}, true],
-  ])('knows whether passive declares may fail from %s to %s with %j', (from, to, patterns, mayFail) => {
+  ])('determine whether passive declares may fail from %s to %s with %j', (from, to, patterns, mayFail) => {
     const rules = listRules(from, to, {queues: [queue('q')]}, {grants: [grant('web', patterns)]})
     expect(rules.includes('possible-passive-declares')).toBe(mayFail)
   })
 
-  it('does not block for a restricted client that has no channel or may declare its own queues', () => {
+  it('do not block for a restricted client that has no channel or may declare its own queues', () => {
     const now = {queues: [queue('q')], connections: [client('one')]}
     expect(listRules('4.2.5', '4.3', now, {grants: [grant('web')]})).not.toContain('passive-declares')
     const grants = [grant('web', {configure: '^amq\\.gen'})]
@@ -770,14 +770,14 @@ describe('what an upgrade does', () => {
     )
   })
 
-  it('ignores the queues of MQTT clients up to 3.11, which are exclusive later', () => {
+  it('ignore the queues of MQTT clients up to 3.11, which are exclusive later', () => {
     const queues = [queue('mqtt-subscription-aqos0', {durable: false, auto_delete: true})]
     const rules = (from: string) => examine(from, '4.3', {queues}).map(({rule}) => rule)
     expect(rules('3.11.28')).not.toContain('transient-queues')
     expect(rules('3.12.14')).toContain('transient-queues')
   })
 
-  it('makes one finding of a thousand queues', () => {
+  it('group a thousand queues into one finding', () => {
     const queues = Array.from({length: 1000}, (_, i) => queue(`t${i}`, {durable: false}))
     const other = queue('x', {durable: false, vhost: 'web'})
     const findings = examine('4.2.1', '4.3', {queues: [...queues, other]}).filter(
@@ -790,7 +790,7 @@ describe('what an upgrade does', () => {
   })
 })
 
-describe('the tests that really upgrade', () => {
+describe('the upgrade tests on real brokers', () => {
   const directory = new URL('../../../cluster/upgrade/', import.meta.url)
   const source = readdirSync(directory)
     .map((file) => readFileSync(new URL(file, directory), 'utf8'))

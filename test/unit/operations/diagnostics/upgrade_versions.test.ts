@@ -9,7 +9,7 @@ import {
 } from '../../../../src/operations/diagnostics/upgrade/versions.js'
 import {pages} from '../../../helpers/pages.js'
 
-describe('the way from one release to another', () => {
+describe('the upgrade path', () => {
   const ways: Array<[string, string, string[] | undefined]> = [
     ['3.10.8', '4.3', ['3.11', '3.12', '3.13', '4.2', '4.3']],
     ['3.10.8', '3.11', ['3.11']],
@@ -28,19 +28,19 @@ describe('the way from one release to another', () => {
   ]
   it.each(ways)('leads from %s to %s', (from, to, way) => expect(findUpgradePath(from, to)).toEqual(way))
 
-  it('continues with the first release on the way to the newest one', () => {
+  it('continues with the first version on the path to the newest one', () => {
     const next = ['3.10.8', '3.11.5', '3.13.7', '4.0.5', '4.2.0', '4.3.6', '3.8.9'].map(findNextVersion)
     expect(next).toEqual(['3.11', '3.11.18', '4.2', '4.2', '4.3', undefined, '4.3'])
   })
 
-  it('knows series and their patch releases', () => {
+  it('knows series and their patch versions', () => {
     expect(
       ['4.3', '4.3.6', '3.11', '4', '4.9', '3.10', 'v4.3', '4.3.6.1', 'constructor'].filter(isKnownVersion),
     ).toEqual(['4.3', '4.3.6', '3.11'])
     expect(knownSeries[0]).toBe('3.11')
   })
 
-  it('is that of the documentation', () => {
+  it('matches the documentation', () => {
     const rows = [...String(pages['docs/guides/upgrade.md']).matchAll(/^\| (\d\.\d+) \| ([\d., ]+) \| ([\d.]+) \|$/gm)]
     expect(rows.map(([, release]) => release)).toEqual(knownSeries)
     for (const [, release = '', from = '', erlang] of rows) {

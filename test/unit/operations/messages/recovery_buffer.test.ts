@@ -18,7 +18,7 @@ function keep() {
 describe('messages that a reader may have missed', () => {
   afterEach(() => vi.unstubAllEnvs())
 
-  it('go to the home folder if none can be written to the temporary one', async () => {
+  it('are saved in the home directory if the temporary directory is not writable', async () => {
     const home = mkdtempSync(join(tmpdir(), 'home-'))
     vi.stubEnv('TMPDIR', missing)
     vi.stubEnv('HOME', home)
@@ -27,7 +27,7 @@ describe('messages that a reader may have missed', () => {
     rmSync(home, {recursive: true})
   })
 
-  it('are returned if no folder takes them', async () => {
+  it('are returned if no directory is writable', async () => {
     vi.stubEnv('TMPDIR', missing)
     vi.stubEnv('HOME', missing)
     expect(await keep().writeToFile()).toEqual({count: 1, lines: JSON.stringify(message)})

@@ -65,7 +65,7 @@ describe('the loop that polls a shovel', () => {
   it.each([
     [1, false],
     [2, true],
-  ])('takes %i responses with 500 for an outage: %s', async (count, wasDisrupted) => {
+  ])('treats %i responses with status 500 as an outage: %s', async (count, wasDisrupted) => {
     let requestCount = 0
     broker.shovels.clear()
     broker.on(/^GET \/parameters\/shovel/, () => (requestCount++ < count ? [500] : undefined))

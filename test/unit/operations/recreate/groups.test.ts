@@ -196,7 +196,7 @@ describe('a group of queues', {timeout: 120_000}, () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  it('does not delete a stream that replaces a queue while the group is under way', async () => {
+  it('does not delete a stream that replaces a queue while the group is in progress', async () => {
     const item = addQueue('orders', 0, {args: quorum})
     once(/^DELETE \/bindings/, () => broker.addQueue('orders', [], {'x-queue-type': 'stream'}))
     expect(await replace([item])).toEqual({orders: expect.stringContaining('another client has declared')})
@@ -228,7 +228,7 @@ describe('a group of queues', {timeout: 120_000}, () => {
     expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
   })
 
-  it('gives a temporary queue that outlives the run a policy of its own', async () => {
+  it('gives a temporary queue that outlives the run a dedicated policy', async () => {
     const to = toDefinition({...quorum, 'x-max-length': 1, 'x-overflow': 'reject-publish'})
     await replace([{...addQueue('short', 2), to}])
     expect([...broker.policies.values()]).toMatchObject([

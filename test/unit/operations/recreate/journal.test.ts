@@ -7,7 +7,7 @@ import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/c
 
 const {servers, open} = useConnections()
 
-it('notes of a run are written again after a failure', async () => {
+it('the journal is written again after a failure', async () => {
   let mayWrite = true
   let name = ''
   const port = await servers.http(({method, url = ''}, response) => {
@@ -35,7 +35,7 @@ it('the checksum of a journal covers the stored field names', () => {
   expect(checksumOf({name: 'x', journal})).toBe(computeChecksum({...record, name: 'x'}))
 })
 
-it('a journal that an active run has rewritten since it was read is not taken for a forged one', async () => {
+it('a journal that an active run has rewritten since it was read is not mistaken for a forged one', async () => {
   const name = 'rmqctl-replacing-x'
   const listed = {name, journal: {vhost: '/', items: [], blockedUsers: [{user: 'app'}]}}
   const latest = {name, journal: {...listed.journal, blockedUsers: [{user: 'app', limit: 7}]}}

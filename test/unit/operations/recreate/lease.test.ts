@@ -48,7 +48,7 @@ describe('a lease', () => {
     expect(broker.queues.get('lease')?.arguments).toMatchObject({'x-expires': 5000, 'x-max-length': lease.owner})
   })
 
-  it('is renewed before it expires, and deleted once at its end', async () => {
+  it('is renewed before it expires, and deleted once when it is released', async () => {
     const lease = await takeLease()
     vi.advanceTimersByTime(1250)
     await lease.release()

@@ -98,7 +98,7 @@ describe('replacing a queue', () => {
     expectQueue(classic, [...all, 'late'])
   })
 
-  it('is undone if a consumer stays', async () => {
+  it('is rolled back if a consumer stays', async () => {
     broker.addQueue('orders', createMessages(3), quorum)
     broker.consumedQueues.add('orders')
     expect((await replace(queueItem(quorum, classic)))?.message).toContain('clients still use it: worker (1)')
@@ -106,12 +106,12 @@ describe('replacing a queue', () => {
     expectQueue(quorum)
   })
 
-  it('is undone if the new queue would drop messages', async () => {
+  it('is rolled back if the new queue would drop messages', async () => {
     expect(await replace(queueItem(classic, {...classic, 'x-max-length': 2}))).toMatchObject({exit: 'differs'})
     expectQueue(classic)
   })
 
-  it('is undone if the broker refuses the new queue', async () => {
+  it('is rolled back if the broker refuses the new queue', async () => {
     broker.on(/^PUT \/queues\/orders/, ({arguments: args}) =>
       'x-bad' in (args as object) ? [400, {error: 'bad_request', reason: "invalid arg 'x-bad'"}] : undefined,
     )

@@ -258,7 +258,7 @@ describe('with an interrupted run', () => {
     expect(broker.globalParameters.has(journalName)).toBe(!isAborted)
   })
 
-  it('declares the queue as the file says, not as the journal does', async () => {
+  it('declares the queue from the file, not from the journal', async () => {
     interrupt()
     expect(await applyQueue('type: classic', '--replace', '--disconnect')).toMatchObject({exitCode: 0})
     expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual(['classic', payloads])
@@ -310,7 +310,7 @@ describe('with an interrupted run', () => {
       expect(broker.bindings).toMatchObject([{source: 'events', destination: 'orders'}])
     })
 
-    it('does not delete a stream that has taken the place of the queue', async () => {
+    it('does not delete a stream that has replaced the queue', async () => {
       broker.addQueue('orders', createMessages(3), {'x-queue-type': 'stream'})
       expect((await rerun()).stderr).toMatch(/nothing was changed: it needs --allow-data-loss/)
       expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual(['stream', payloads])
@@ -319,12 +319,12 @@ describe('with an interrupted run', () => {
     it.each([
       ['declared a different queue', () => interrupt({...classic, 'x-max-length': 100}), '3 messages'],
       ['deleted the messages', () => {}, '0 messages'],
-    ])('--abort does not claim that all is as before if another client has %s', async (_, arrange, count) => {
+    ])('--abort does not claim a complete rollback if another client has %s', async (_, arrange, count) => {
       arrange()
       expect((await run('apply', '--abort')).stdout).toContain(`another client, so it could not be restored: ${count}`)
     })
 
-    it.each([[[]], [['--dry-run']]])('names an alarm before it goes on with %j', async (args) => {
+    it.each([[[]], [['--dry-run']]])('names an alarm before it continues with %j', async (args) => {
       interrupt()
       raiseAlarm()
       expect((await rerun(...args)).stderr).toContain('node rabbit@one has a memory alarm')

@@ -41,12 +41,12 @@ describe('aligned', () => {
     expect(formatRows(all, wide(80))).toBe('memory     in   port\n 62 MB   12.4  15672\n   0 B  1,204      -\n')
   })
 
-  it('prints a time as a date, where the user is', () => {
+  it('prints a timestamp in the local time zone', () => {
     const since = new Date(2026, 11, 24, 18, 4, 5).getTime()
     expect(formatRows([row({since})], wide(80))).toBe(`${'since'.padStart(19)}\n2026-12-24 18:04:05\n`)
   })
 
-  it('leaves out the column names if asked', () => {
+  it('omits the column names on request', () => {
     expect(formatRows([row({name: 'q', messages: 1})], {...terminalOptions, headers: false})).toBe('q  1\n')
   })
 
@@ -80,7 +80,7 @@ describe('a terminal that is too narrow', () => {
     row({name: 'billing.invoices.europe.2', messages: 0, arguments: '漢'.repeat(15)}),
   ]
 
-  it('shortens the widest column first, and names last and in the middle', () => {
+  it('truncates the widest column first, and names last, at their centre', () => {
     expect(formatRows(queues, wide(60))).toBe(
       [
         'name                       messages  arguments',
@@ -104,7 +104,7 @@ describe('a terminal that is too narrow', () => {
     expect(formatRows(regions, wide(34))).toContain('name:     billing.invoices.eu')
   })
 
-  it('leaves out empty columns before it prints blocks', () => {
+  it('omits empty columns before it prints blocks', () => {
     expect(formatRows([row({name: 'q', policy: null, messages: 1})], wide(14))).toBe('name  messages\nq            1\n')
   })
 
@@ -144,7 +144,7 @@ describe('an empty list', () => {
     'No bindings in vhost a\u001b[2J.': 'No bindings in vhost a\\u{1b}[2J.',
   }
   for (const [emptyText, sentence] of Object.entries(cases)) {
-    it(`says: ${sentence}`, () => {
+    it(`prints: ${sentence}`, () => {
       expect(formatRows([], wide(80, emptyText))).toBe(`${sentence}\n`)
       expect(formatValue([], wide(80, emptyText))).toBe(`${sentence}\n`)
     })

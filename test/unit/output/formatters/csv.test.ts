@@ -45,7 +45,7 @@ describe('csv', () => {
     })
   }
 
-  it('prints a sentence, where the original fails', () => {
+  it('prints a sentence, where rabbitmqctl fails', () => {
     expect(formatValue('Ping succeeded', pipeOptions)).toBe('Ping succeeded\n')
   })
 

@@ -80,7 +80,7 @@ describe('json', () => {
     })
   }
 
-  it('prints a value, where the original fails', () => {
+  it('prints a value, where rabbitmqctl fails', () => {
     expect(formatValue(5, pipeOptions)).toBe('5\n')
     expect(formatValue(atom('ok'), pipeOptions)).toBe('"ok"\n')
     expect(formatValue(tuple(atom('x'), 1), pipeOptions)).toBe('["x",1]\n')

@@ -2,7 +2,7 @@ import {expect, it} from 'vitest'
 
 import {formatCodeBlock, formatRows, formatValue} from '../../../../src/output/formatters/markdown.js'
 
-it('markdown prints rows as a table, in which no text has a meaning', () => {
+it('markdown prints rows as a table, and escapes markup', () => {
   const all = [
     [['name', 'a|b'] as const, ['messages', 5] as const],
     [['name', '<b>*x*</b>\n@'] as const, ['messages', 0] as const],
@@ -13,7 +13,7 @@ it('markdown prints rows as a table, in which no text has a meaning', () => {
   expect(formatRows([])).toBe('')
 })
 
-it('markdown prints text of several lines in a block that it cannot end', () => {
+it('markdown prints multi-line text in a fence that the text cannot close', () => {
   expect(formatValue('one *line*')).toBe('one \\*line\\*\n')
   expect(formatValue('a\n```\nb\n')).toBe('````text\na\n```\nb\n````\n')
   expect(formatCodeBlock('diff', ['+ a'])).toBe('```diff\n+ a\n```\n')

@@ -5,7 +5,7 @@ import {pipeOptions, row} from '../terms.js'
 
 const list = ['first', 'second', 'third'].map((name, messages) => row({name, messages}))
 
-describe('rows that are made one by one', () => {
+describe('lazily generated rows', () => {
   for (const name of [...formatterNames, 'aligned'] as const) {
     it(`are printed like the rows of a list, by ${name}`, async () => {
       const {formatRows} = await loadFormatter(name)

@@ -35,7 +35,7 @@ describe('table', () => {
     expect(formatRows(list, pipeOptions)).toBe('name\targuments\tpolicy\nq 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
   })
 
-  it('leaves out the column names if asked', () => {
+  it('omits the column names on request', () => {
     expect(formatRows(list, {...pipeOptions, headers: false})).toBe('q 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
     expect(formatValue(map({a: 1}), {...pipeOptions, headers: false})).toBe('1\n')
   })
