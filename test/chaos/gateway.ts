@@ -3,7 +3,7 @@ import type {Broker} from '../helpers/broker/index.js'
 import {type RequestListener, TcpProxy} from '../helpers/tcp_proxy.js'
 
 /** A proxy in front of each node, through which the suite sees the requests of rmqctl. */
-export class Gateway {
+export class NodeProxies {
   readonly #proxies = new Map<Broker, TcpProxy>()
   readonly #timer = setInterval(() => this.#reopen(), 250)
   #onRequest: RequestListener | undefined

@@ -19,8 +19,8 @@ export function formatResult({plan, hasHit, wasSplit, exitCodes, tallies, proble
     ? `${tallies.tested.confirmed} confirmed, ${countLost(tallies.tested)} lost, ${tallies.tested.unreachable} unreachable, ${tallies.tested.duplicated} duplicated; control: ${countLost(tallies.control)} lost`
     : 'not counted'
   const exits = exitCodes.map((code) => code ?? 'killed').join(', ')
-  const verdict = problems.length === 0 ? 'ok' : 'FAILED'
-  const line = `round ${plan.round} ${verdict}: ${plan.operation}, ${name} (${notes.join(', ')}); exit ${exits}; ${counts}; ${seconds} s`
+  const status = problems.length === 0 ? 'ok' : 'FAILED'
+  const line = `round ${plan.round} ${status}: ${plan.operation}, ${name} (${notes.join(', ')}); exit ${exits}; ${counts}; ${seconds} s`
   return [line, ...problems.map((problem) => `  ${problem}`)].join('\n')
 }
 

@@ -9,7 +9,7 @@ import {restartShovelPlugins} from '../safety/nodes.js'
 import {Application} from './application.js'
 import {diffDefinitions, type Outcome, readClaim} from './check.js'
 import {awaitDuration, faults, outlastsNetTick, type Target} from './faults.js'
-import {Gateway} from './gateway.js'
+import {NodeProxies} from './gateway.js'
 import type {RoundPlan} from './plan.js'
 import type {Testbed} from './testbed.js'
 import {type Definitions, defineTopology, fetchDefinitions, findLeftovers} from './topology.js'
@@ -60,7 +60,7 @@ export class Round {
   readonly report: FaultReport = {hasHit: false, wasSplit: false, exitCodes: []}
   /** The other cluster of a migration. */
   peer: Broker | undefined
-  readonly gateway = new Gateway((line) => this.log(line))
+  readonly proxies = new NodeProxies((line) => this.log(line))
   readonly #children = new Set<ChildProcess>()
   readonly #startedAt = Date.now()
 
@@ -84,7 +84,7 @@ export class Round {
 
   /** Returns the URLs at which rmqctl reaches the three nodes. */
   listUrls = (): Promise<string[]> =>
-    Promise.all(this.plan.endpoints.map((index) => this.gateway.urlOf(this.testbed.node(index))))
+    Promise.all(this.plan.endpoints.map((index) => this.proxies.urlOf(this.testbed.node(index))))
 
   /** Appends the URLs of the three nodes to a command line. */
   withUrls = async (...args: string[]): Promise<string[]> => [
@@ -149,7 +149,7 @@ export class Round {
 
   async close(): Promise<void> {
     for (const child of this.#children) child.kill('SIGKILL')
-    this.gateway.close()
+    this.proxies.close()
     await Promise.all([this.tested.stop(), this.control.stop()])
   }
 
@@ -167,7 +167,7 @@ export class Round {
     if (fault.timing === 'before') await inject()
     const {child, exited} = this.#spawn(step.args)
     if (fault.timing === 'during')
-      this.report.request = await this.gateway.intercept(step.isTrigger, exited, (dropResponse) =>
+      this.report.request = await this.proxies.intercept(step.isTrigger, exited, (dropResponse) =>
         inject({child, dropResponse}),
       )
     this.report.hasHit = undo !== undefined

@@ -72,8 +72,8 @@ export class Testbed {
     (await listNodes(await this.findServingNode())).filter((node) => node.being_drained).map(({name}) => name)
 
   copyLogs(directory: string): void {
-    for (const {folder, node} of [...this.nodes, ...(this.#peer ? [this.#peer] : [])])
-      cpSync(join(folder, node.replace(/@.*/, ''), 'log'), directory, {recursive: true})
+    for (const {folder: tempDirectory, node} of [...this.nodes, ...(this.#peer ? [this.#peer] : [])])
+      cpSync(join(tempDirectory, node.replace(/@.*/, ''), 'log'), directory, {recursive: true})
   }
 
   async stop(): Promise<void> {

@@ -41,8 +41,8 @@ describe('restart_vhost -n with a node other than the serving node', () => {
   })
 
   it('does nothing if the virtual host runs there', async () => {
-    const [own, other] = await Promise.all([runRmqctl(one, restart()), runRabbitmqctl(one, restart())])
-    expect(own).toEqual(other)
+    const [actual, other] = await Promise.all([runRmqctl(one, restart()), runRabbitmqctl(one, restart())])
+    expect(actual).toEqual(other)
   })
 })
 

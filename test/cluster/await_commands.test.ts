@@ -55,7 +55,7 @@ describe('a cluster of three', () => {
     const {body} = await callApi(one, 'GET', '/nodes')
     return (body as {running: boolean}[]).filter((node) => node.running).length
   }
-  const own = (broker: Broker, args: string[], tool = 'rabbitmqctl') =>
+  const run = (broker: Broker, args: string[], tool = 'rabbitmqctl') =>
     runRmqctl(broker, args, {link: createToolLink(tool)})
 
   beforeAll(async () => {
@@ -76,14 +76,14 @@ describe('a cluster of three', () => {
       [upgrade, ['await_online_quorum_plus_one', ...json]],
       ...(isOld ? [[upgrade, ['await_online_synchronized_mirror', '-q']] as const] : []),
     ] as const) {
-      const [mine, its] = await Promise.all([own(one, [...args], tool), runRabbitmqctl(one, [...args], {tool})])
-      expect(ordered(mine)).toEqual(ordered(its))
-      expect(mine.exitCode).toBe(0)
+      const [actual, expected] = await Promise.all([run(one, [...args], tool), runRabbitmqctl(one, [...args], {tool})])
+      expect(ordered(actual)).toEqual(ordered(expected))
+      expect(actual.exitCode).toBe(0)
     }
   })
 
   it('refuses to check the quorum for a node other than the serving node', async () => {
-    const {exitCode, stderr} = await own(one, ['await_online_quorum_plus_one', '-n', two.node], upgrade)
+    const {exitCode, stderr} = await run(one, ['await_online_quorum_plus_one', '-n', two.node], upgrade)
     expect(exitCode).toBe(69)
     expect(stderr).toContain(`(${one.node}): use the URL of ${two.node}`)
   })
@@ -96,16 +96,16 @@ describe('a cluster of three', () => {
       [upgrade, ['await_online_quorum_plus_one', '-t', '1']],
       [upgrade, ['await_online_quorum_plus_one', '-t', '1', ...json]],
     ] as const) {
-      const [mine, its] = await Promise.all([own(one, [...args], tool), runRabbitmqctl(one, [...args], {tool})])
-      expect(ordered(mine)).toEqual(ordered(its))
-      expect(mine.exitCode).toBeGreaterThan(0)
+      const [actual, expected] = await Promise.all([run(one, [...args], tool), runRabbitmqctl(one, [...args], {tool})])
+      expect(ordered(actual)).toEqual(ordered(expected))
+      expect(actual.exitCode).toBeGreaterThan(0)
     }
 
     const waits = [
-      own(one, ['await_online_nodes', '3', '-t', '60']),
-      own(one, ['await_online_quorum_plus_one', '-t', '60', '-q'], upgrade),
-      own(one, ['await_startup', '-n', two.node, '-t', '60']),
-      own(two, ['await_startup', '-t', '60', '-q']),
+      run(one, ['await_online_nodes', '3', '-t', '60']),
+      run(one, ['await_online_quorum_plus_one', '-t', '60', '-q'], upgrade),
+      run(one, ['await_startup', '-n', two.node, '-t', '60']),
+      run(two, ['await_startup', '-t', '60', '-q']),
     ]
     await two.rabbitmqctl('start_app')
     for (const wait of waits) expect(await wait).toMatchObject({exitCode: 0, stderr: ''})

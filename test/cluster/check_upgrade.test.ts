@@ -9,11 +9,11 @@ import {waitForBroker} from '../helpers/live/clients.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const release = inject('release')
+const version = inject('release')
 const isOld = !isVersionAtLeast('4.0')
 /** From 4.1 on, a broker refuses frames below 8192 bytes. */
 const hasSmallFrames = !isVersionAtLeast('4.1')
-const isNewest = release === '4.3'
+const isNewest = version === '4.3'
 
 /** The rules that the next upgrade from each version would violate. */
 const inTheNextStep: Record<string, string[]> = {
@@ -36,7 +36,7 @@ const connections: ChannelModel[] = []
 
 beforeAll(async () => {
   const config = isNewest ? ['queue_master_locator', 'transient_nonexcl_queues'].map(permit) : []
-  cluster = await startCluster({version: release, size: isOld ? 2 : 1, config})
+  cluster = await startCluster({version, size: isOld ? 2 : 1, config})
   broker = cluster.nodes[0]
 })
 afterAll(async () => {
@@ -106,7 +106,7 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
     })
 
     it('finds what would stop a node or break an application, and names the application', async () => {
-      const ofMirrors = [
+      const mirrorFindings = [
         ['mirroring-policies', ['ha'], []],
         ['mirrored-queues', ['emails', 'invoices'], ['mailer']],
         ['global-prefetch-on-mirrored-queues', ['emails'], ['mailer']],
@@ -116,7 +116,7 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
         exitCode: 69,
         serious: [
           ['transient-queues', ['tmp'], ['thumbnailer']],
-          ...(isOld ? ofMirrors : []),
+          ...(isOld ? mirrorFindings : []),
           ...(hasSmallFrames ? [['frame-max', [], ['old-client']]] : []),
           ['rejected-arguments', ['old'], ['old-client']],
         ],
@@ -124,7 +124,7 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
       expect(found.rules).toContain('global-prefetch')
       if (isOld) expect(found.rules).toContain('inapplicable-policies')
       const next = await check()
-      expect(next.serious.map(([rule]) => rule)).toEqual(inTheNextStep[release])
+      expect(next.serious.map(([rule]) => rule)).toEqual(inTheNextStep[version])
     })
 
     it('finds the same in an export, without the applications', async () => {

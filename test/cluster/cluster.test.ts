@@ -6,17 +6,17 @@ import {findListeners, findProcesses, isLoopback} from '../helpers/broker/proces
 import {matchesVersion} from '../helpers/broker/versions.js'
 import {waitForCleanup} from '../helpers/live/cleanup.js'
 
-const release = inject('release')
+const version = inject('release')
 
 describe('a cluster', () => {
   it('starts nodes of one version on loopback, joins them, and leaves nothing behind', async () => {
-    const {nodes, stop} = await startCluster({version: release, size: 2})
+    const {nodes, stop} = await startCluster({version, size: 2})
     try {
       const names = nodes.map(({node}) => node)
       for (const broker of nodes) {
         const {stdout} = await broker.rabbitmqctl('eval', '{node(), lists:sort([node() | nodes()])}.')
         expect(stdout.replace(/\s/g, '')).toBe(`{'${broker.node}',['${names.join("','")}']}`)
-        expect(matchesVersion(release, broker.release)).toBe(true)
+        expect(matchesVersion(version, broker.release)).toBe(true)
       }
       const [one, two] = nodes
       await callApi(one, 'PUT', '/vhosts/shared', {})

@@ -10,14 +10,14 @@ import {createSimulatedHosts, type SimulatedHosts} from '../helpers/broker/simul
 import {readGuideLines} from './guide.js'
 import {ClusterModel, type ClusterView} from './model.js'
 
-const release = inject('release')
+const version = inject('release')
 const limitMs = 120_000
 
 let all: SimulatedHosts
 let model: ClusterModel
 let env: NodeJS.ProcessEnv
 beforeAll(async () => {
-  all = await createSimulatedHosts(release, 3)
+  all = await createSimulatedHosts(version, 3)
   model = new ClusterModel(all.nodes.map(({node}) => node))
   env = {PATH: `${all.bin}:${process.env.PATH}`, XDG_CONFIG_HOME: '/nonexistent'}
 })
@@ -58,7 +58,7 @@ async function eventually(check: () => Promise<void>): Promise<void> {
 const broker = (name: string) => all.nodes.find(({node}) => node === name) as Broker
 
 /** Reads the cluster from rabbitmqctl's `cluster_status`. */
-async function seenBy(node: string): Promise<ClusterView> {
+async function fetchClusterView(node: string): Promise<ClusterView> {
   const {stdout, stderr} = await broker(node).rabbitmqctl('cluster_status', '--formatter', 'json')
   if (!stdout.startsWith('{')) throw new Error(stderr)
   const {disk_nodes, ram_nodes, running_nodes} = JSON.parse(stdout)
@@ -79,7 +79,7 @@ const quorum = {arguments: {'x-queue-type': 'quorum', 'x-quorum-initial-group-si
 /** Applications do this after a line of the guide, the first time that it comes. */
 const meanwhile: Record<string, () => Promise<void>> = {
   'rmqctl set_policy ha-all ".*" \'{"ha-mode":"all","ha-sync-mode":"manual"}\'': () => publish('invoices', {}),
-  ...(release.startsWith('4') && {'rmqctl set_cluster_name orders': () => publish('invoices', quorum)}),
+  ...(version.startsWith('4') && {'rmqctl set_cluster_name orders': () => publish('invoices', quorum)}),
 }
 
 const names = (...numbers: number[]) => numbers.map((i) => `rabbit${i}@mq${i}`).join(', ')
@@ -97,8 +97,8 @@ const prints: Record<string, RegExp[]> = {
   'rmqctl -n rabbit@mq1 cluster_status': [/rabbit2@mq2, status: (?!not )\w+/],
 }
 
-describe(`the guide for ${release}`, () => {
-  const lines = readGuideLines(release)
+describe(`the guide for ${version}`, () => {
+  const lines = readGuideLines(version)
   const met = new Map<string, number>()
 
   it('has command lines', () => expect(lines.length).toBeGreaterThan(30))
@@ -113,19 +113,19 @@ describe(`the guide for ${release}`, () => {
       const line = translated(text)
       const times = met.get(text) ?? 0
       met.set(text, times + 1)
-      const wanted = prints[text]?.[times]
+      const expected = prints[text]?.[times]
       const run = async () => {
         const outcome = await shell(line)
         expect(outcome, outcome.stderr).toMatchObject({
           exitCode,
-          ...(wanted && {stdout: expect.stringMatching(wanted)}),
+          ...(expected && {stdout: expect.stringMatching(expected)}),
         })
       }
       // Commands that only read can be repeated, because statistics are some seconds old.
       await (/list_queues|cluster_status|quorum_status/.test(line) ? eventually(run) : run())
       model.apply(line)
       const view = model.getExpectedView()
-      if (view) await eventually(async () => expect(await seenBy(view[0])).toEqual(view[1]))
+      if (view) await eventually(async () => expect(await fetchClusterView(view[0])).toEqual(view[1]))
       if (times === 0) await meanwhile[text]?.()
     })
   }

@@ -26,7 +26,7 @@ import {
   unknownOutcomePattern,
 } from './failover_workload.js'
 
-const turns = 500
+const iterationCount = 500
 const isRead = (request: string) => !isWriteRequest(request)
 
 /** Exports the definitions of a node as text that does not depend on their order. */
@@ -41,23 +41,23 @@ async function definitionsOf(node: Broker): Promise<string> {
 // Each test uses the cluster as the one before has left it. On a slow disk, every change takes three nodes a long time.
 describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, () => {
   let cluster: Cluster
-  let gates: TcpProxy[]
+  let proxies: TcpProxy[]
   let pids: number[]
   const killed = new Set<number>()
 
   beforeAll(async () => {
     cluster = await startCluster({version: inject('release'), size: 3})
-    gates = cluster.nodes.map(({managementPort}) => new TcpProxy(managementPort))
-    await Promise.all(gates.map((gate) => gate.open()))
+    proxies = cluster.nodes.map(({managementPort}) => new TcpProxy(managementPort))
+    await Promise.all(proxies.map((gate) => gate.open()))
     pids = await Promise.all(cluster.nodes.map(pidOf))
-    const people = listWorkloadUsers(turns).map((name) => ({name, password_hash: '', tags: ''}))
-    await callApi(cluster.nodes[0], 'POST', '/definitions', {users: people})
+    const users = listWorkloadUsers(iterationCount).map((name) => ({name, password_hash: '', tags: ''}))
+    await callApi(cluster.nodes[0], 'POST', '/definitions', {users})
   })
   afterEach(() => {
-    for (const gate of gates) gate.reset()
+    for (const gate of proxies) gate.reset()
   })
   afterAll(async () => {
-    for (const gate of gates ?? []) gate.close()
+    for (const gate of proxies ?? []) gate.close()
     await cluster?.stop()
   })
 
@@ -66,17 +66,17 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
     return Number(stdout)
   }
 
-  const urls = () => gates.map(({url}) => url)
+  const urls = () => proxies.map(({url}) => url)
   const line = (args: string[]) => [...urls().flatMap((url) => ['--url', url]), ...args]
   const through = (args: string[]) => runRmqctl(cluster.nodes[0], line(args))
   const signal = (index: number, name: NodeJS.Signals) => process.kill(pids[index] as number, name)
 
   /** Runs `act` on the node, or drops the response, at the next request that matches. */
-  function uponNext(fits: (request: string) => boolean, act: (index: number, cut: () => void) => void) {
-    gates.forEach((gate, index) => {
+  function onNextRequest(fits: (request: string) => boolean, act: (index: number, cut: () => void) => void) {
+    proxies.forEach((gate, index) => {
       gate.onRequest = (request, cut) => {
         if (!fits(request)) return
-        for (const each of gates) each.onRequest = () => {}
+        for (const each of proxies) each.onRequest = () => {}
         act(index, cut)
       }
     })
@@ -84,7 +84,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
 
   function kill(index: number) {
     killed.add(index)
-    gates[index]?.stopListening()
+    proxies[index]?.stopListening()
     signal(index, 'SIGKILL')
   }
 
@@ -96,10 +96,10 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
 
   /** The fault that hits the serving node, by iteration. */
   const faults: Record<number, () => void> = {
-    150: () => uponNext(isWriteRequest, kill),
-    300: () => uponNext(isWriteRequest, (_, cut) => cut()),
-    350: () => uponNext(isRead, (_, cut) => cut()),
-    400: () => uponNext(isRead, stop),
+    150: () => onNextRequest(isWriteRequest, kill),
+    300: () => onNextRequest(isWriteRequest, (_, cut) => cut()),
+    350: () => onNextRequest(isRead, (_, cut) => cut()),
+    400: () => onNextRequest(isRead, stop),
   }
 
   async function injectFault(number: number) {
@@ -112,21 +112,21 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
   }
 
   /** Compares the data of a running node with what rmqctl reported. */
-  async function account(what: string, all: IterationResult[]) {
-    const living = cluster.nodes.find((_, index) => !killed.has(index)) as Broker
-    const {body} = await callApi(living, 'GET', '/definitions')
-    const changes = gates.flatMap(({succeeded}) => succeeded.filter(isWriteRequest))
+  async function account(description: string, all: IterationResult[]) {
+    const running = cluster.nodes.find((_, index) => !killed.has(index)) as Broker
+    const {body} = await callApi(running, 'GET', '/definitions')
+    const changes = proxies.flatMap(({succeeded}) => succeeded.filter(isWriteRequest))
     // The request of `add_vhost`, in every 20th iteration, has no name in its path, so duplicates show only in its count.
     const isImport = (request: string) => request === 'POST /api/definitions'
-    expect(changes.filter(isImport).length).toBeLessThanOrEqual(Math.ceil(turns / 20))
+    expect(changes.filter(isImport).length).toBeLessThanOrEqual(Math.ceil(iterationCount / 20))
     const wrong = findViolations(
       all,
       changes.filter((request) => !isImport(request)),
       body,
     )
     const counts = Object.entries(wrong).map(([name, {length}]) => `${name} ${length}`)
-    const requests = gates.map((gate) => gate.requests.length)
-    console.log(`${what}: ${counts.join(', ')}; ${requests.join(' + ')} requests`)
+    const requests = proxies.map((gate) => gate.requests.length)
+    console.log(`${description}: ${counts.join(', ')}; ${requests.join(' + ')} requests`)
     expect(wrong).toEqual({lostReads: [], doubled: [], lost: [], failed: []})
     expect(killed.size).toBe(2)
     expect(Math.min(...requests)).toBeGreaterThan(50)
@@ -143,20 +143,22 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
     } finally {
       rmSync(cache, {recursive: true})
     }
-    expect(gates.map(({requests}) => requests)).toEqual(gates.map(() => Array(3).fill(expect.stringMatching(/^GET /))))
+    expect(proxies.map(({requests}) => requests)).toEqual(
+      proxies.map(() => Array(3).fill(expect.stringMatching(/^GET /))),
+    )
   })
 
   it('a node that hangs leaves time for the next, and a change that it may have received is not retried', async () => {
     signal(0, 'SIGSTOP')
     try {
       expect(await through(['-t', '15', '-q', 'list_users'])).toMatchObject({exitCode: 0, stderr: ''})
-      expect(gates.map(({requests}) => requests.length)).toEqual([1, 1, 0])
+      expect(proxies.map(({requests}) => requests.length)).toEqual([1, 1, 0])
       const {exitCode, stderr} = await through(['-t', '6', '-q', 'set_global_parameter', 'hung', '1'])
       expect({exitCode, stderr: stderr.trimEnd()}).toEqual({
         exitCode: 75,
         stderr: expect.stringMatching(unknownOutcomePattern),
       })
-      const sent = gates.map(({requests}) => requests.filter(isWriteRequest))
+      const sent = proxies.map(({requests}) => requests.filter(isWriteRequest))
       expect(sent).toEqual([['PUT /api/global-parameters/hung'], [], []])
     } finally {
       signal(0, 'SIGCONT')
@@ -164,14 +166,14 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
   })
 
   it('separate calls lose no read and no change while nodes stop and responses are cut off', async () => {
-    const troubleOf = ({exitCode, stderr}: CommandOutcome) => (exitCode === 0 ? undefined : stderr.trimEnd())
+    const errorOf = ({exitCode, stderr}: CommandOutcome) => (exitCode === 0 ? undefined : stderr.trimEnd())
     const all: IterationResult[] = []
-    for (let number = 0; number < turns; number++) {
+    for (let number = 0; number < iterationCount; number++) {
       await injectFault(number)
       const read = await through(createReadArgs(number))
-      const readTrouble = troubleOf(read) ?? (read.stdout === '' ? 'It printed nothing.' : undefined)
+      const readError = errorOf(read) ?? (read.stdout === '' ? 'It printed nothing.' : undefined)
       const {args, isApplied} = createWrite(number)
-      all.push({readError: readTrouble, writeError: troubleOf(await through(args)), isApplied})
+      all.push({readError, writeError: errorOf(await through(args)), isApplied})
     }
     await account('command lines', all)
   })
@@ -179,16 +181,16 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
   it('uses a node again after it has restarted', async () => {
     const dead = [...killed]
     await cluster.restart(...dead.map((index) => cluster.nodes[index] as Broker))
-    await Promise.all(dead.map((index) => gates[index]?.open()))
+    await Promise.all(dead.map((index) => proxies[index]?.open()))
     pids = await Promise.all(cluster.nodes.map(pidOf))
     killed.clear()
     expect(await through(['-q', 'list_users'])).toMatchObject({exitCode: 0, stderr: ''})
-    expect(gates.map(({requests}) => requests.length)).toEqual([1, 0, 0])
+    expect(proxies.map(({requests}) => requests.length)).toEqual([1, 0, 0])
   })
 
   it('one session loses no read and no change while the nodes that serve it stop', async () => {
     const client = HttpClient.connect(createSettings(urls(), {password: 'guest', retries: 2}))
-    const troubleOf = async (operation: Promise<unknown>) => {
+    const errorOf = async (operation: Promise<unknown>) => {
       const error = await operation.then(
         () => undefined,
         (thrown: unknown) => thrown,
@@ -197,19 +199,19 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
       return error?.message
     }
     const all: IterationResult[] = []
-    for (let number = 0; number < turns; number++) {
+    for (let number = 0; number < iterationCount; number++) {
       await injectFault(number)
       const name = `failover ${number}`
       const resource = `session ${number}`
       const isEven = number % 2 === 0
-      const readTrouble = await troubleOf((isEven ? users : vhosts).list(client, ['name']))
+      const readError = await errorOf((isEven ? users : vhosts).list(client, ['name']))
       const change = isEven
         ? users.setTags(client, name, ['session'])
         : client.put(path`/global-parameters/${resource}`, {name: resource, value: 1})
-      const trouble = await troubleOf(change)
+      const error = await errorOf(change)
       all.push({
-        readError: readTrouble,
-        writeError: trouble,
+        readError,
+        writeError: error,
         isApplied: isEven ? hasTag(name, 'session') : hasParameter(resource),
       })
     }

@@ -8,12 +8,12 @@ import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const releases = ['3.10.8', '4.0.5', '4.3']
-const folder = mkdtempSync(join(tmpdir(), 'fleet-'))
-const config = join(folder, 'config.toml')
-const names = releases.map((release) => `prod-${release.replaceAll('.', '_')}`)
+const versions = ['3.10.8', '4.0.5', '4.3']
+const directory = mkdtempSync(join(tmpdir(), 'fleet-'))
+const config = join(directory, 'config.toml')
+const names = versions.map((version) => `prod-${version.replaceAll('.', '_')}`)
 const brokers: StartedBroker[] = []
-const fronts: InterceptingProxy[] = []
+const proxies: InterceptingProxy[] = []
 /** Such as `prod-4_3 got user:password`. */
 const logins = new Set<string>()
 
@@ -25,31 +25,31 @@ async function prepare(broker: Broker, name: string) {
   await sendRequest(broker, 'PUT', `/users/${name}`, {password: `s3cret-${name}`, tags: 'administrator'})
   await createVhost(broker, '/', ['guest', name])
   await sendRequest(broker, 'PUT', `/queues/%2F/of-${name}`, {durable: true})
-  const front = new InterceptingProxy(broker.url)
-  fronts.push(front)
-  const url = await front.http((request, response) => {
+  const proxy = new InterceptingProxy(broker.url)
+  proxies.push(proxy)
+  const url = await proxy.http((request, response) => {
     const {authorization} = request.headers
     if (authorization) logins.add(`${name} got ${atob(authorization.replace('Basic ', ''))}`)
-    return passThrough(request, response, front)
+    return passThrough(request, response, proxy)
   })
   return profile(name, url)
 }
 
 beforeAll(async () => {
-  for (const release of releases) brokers.push(await startBroker({version: release}))
-  const living = await Promise.all(brokers.map((broker, at) => prepare(broker, `${names[at]}`)))
-  const [front] = fronts as [InterceptingProxy]
-  const failing = [profile('prod-dead', await front.refuseConnections()), profile('prod-silent', await front.tcp())]
-  writeFileSync(config, [...living, ...failing].join(''), {mode: 0o600})
+  for (const version of versions) brokers.push(await startBroker({version}))
+  const running = await Promise.all(brokers.map((broker, at) => prepare(broker, `${names[at]}`)))
+  const [proxy] = proxies as [InterceptingProxy]
+  const failing = [profile('prod-dead', await proxy.refuseConnections()), profile('prod-silent', await proxy.tcp())]
+  writeFileSync(config, [...running, ...failing].join(''), {mode: 0o600})
 })
 afterAll(async () => {
-  await Promise.all([...fronts.map((front) => front.close()), ...brokers.map((broker) => broker.stop())])
-  rmSync(folder, {recursive: true})
+  await Promise.all([...proxies.map((proxy) => proxy.close()), ...brokers.map((broker) => broker.stop())])
+  rmSync(directory, {recursive: true})
 })
 
 /** Runs a command on all five, and expects that just two of them fail. */
-async function runOnAll(...words: string[]) {
-  const args = ['--config', config, '--profile', 'prod-*', '--timeout', '10', '--formatter', 'json', ...words]
+async function runOnAll(...argv: string[]) {
+  const args = ['--config', config, '--profile', 'prod-*', '--timeout', '10', '--formatter', 'json', ...argv]
   const {exitCode, stdout, stderr} = await runRmqctl(brokers[0] as Broker, args, asRmqctl)
   expect(stderr).toMatch(/^prod-dead: .*\nprod-silent: .*\nError: 2 of 5 clusters failed: prod-dead.* prod-silent\.\n$/)
   expect(exitCode).toBe(3)
@@ -69,6 +69,6 @@ describe('three versions, a stopped cluster and an unresponsive one, each with s
 
   it('are checked by one run of check_upgrade', async () => {
     const results = await runOnAll('check_upgrade', '4.3')
-    expect(results.slice(0, 3)).toMatchObject(brokers.map(({release}) => ({exit: 0, result: {from: release}})))
+    expect(results.slice(0, 3)).toMatchObject(brokers.map(({release: version}) => ({exit: 0, result: {from: version}})))
   })
 })

@@ -25,9 +25,9 @@ describe('a cluster of three nodes', () => {
     return JSON.parse(stdout)[0]
   }
 
-  const inAll = async (words: string[], more: Partial<ParityCase> = {}) => {
+  const inAll = async (argv: string[], extra: Partial<ParityCase> = {}) => {
     for (const options of variations)
-      await compareOn(one, {tool, args: [...words, ...options], normalize: sortJsonKeys, ...more})
+      await compareOn(one, {tool, args: [...argv, ...options], normalize: sortJsonKeys, ...extra})
   }
 
   beforeAll(async () => {
@@ -77,8 +77,8 @@ describe('a cluster of three nodes', () => {
       ['alarms'],
       ['log_location'],
     ]
-    for (const words of commands)
-      await compareOn(one, {tool, args: ['-n', three.node, ...words], normalize: sortJsonKeys})
+    for (const argv of commands)
+      await compareOn(one, {tool, args: ['-n', three.node, ...argv], normalize: sortJsonKeys})
     const numbers = (text: string) => text.replace(/\d+/g, 'N')
     await compareOn(one, {
       args: ['-n', three.node, 'list_node_auth_attempt_stats'],
@@ -93,10 +93,10 @@ describe('a cluster of three nodes', () => {
       ...(isOld ? [['check_if_node_is_mirror_sync_critical']] : []),
       ['erlang_version'],
     ]
-    for (const words of commands) {
-      const {exitCode, stderr} = await run('-n', three.node, '-q', ...words)
-      expect({words, exitCode, stderr}).toEqual({
-        words,
+    for (const argv of commands) {
+      const {exitCode, stderr} = await run('-n', three.node, '-q', ...argv)
+      expect({argv, exitCode, stderr}).toEqual({
+        argv,
         exitCode: 69,
         stderr: expect.stringMatching(/^Error: the management API reports .* only for the serving node .*\n$/),
       })
@@ -125,10 +125,10 @@ describe('a cluster of three nodes', () => {
     })
     await inAll(['check_if_node_is_quorum_critical'])
     await inAll(['check_if_node_is_mirror_sync_critical'])
-    for (const words of [['check_running'], ['is_running'], ['is_booting']])
-      await compareOn(one, {tool, args: ['-n', three.node, ...words]})
-    for (const words of [['listeners'], ['check_port_listener', '5672'], ['check_virtual_hosts'], ['log_location']]) {
-      expect(await run('-n', three.node, ...words)).toMatchObject({exitCode: 69, stdout: ''})
+    for (const argv of [['check_running'], ['is_running'], ['is_booting']])
+      await compareOn(one, {tool, args: ['-n', three.node, ...argv]})
+    for (const argv of [['listeners'], ['check_port_listener', '5672'], ['check_virtual_hosts'], ['log_location']]) {
+      expect(await run('-n', three.node, ...argv)).toMatchObject({exitCode: 69, stdout: ''})
     }
   })
 

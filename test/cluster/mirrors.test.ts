@@ -16,7 +16,7 @@ import {
 } from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const release = inject('release')
+const version = inject('release')
 const vhost = '/'
 const [small, large] = ['small ä/b "c"', 'large']
 
@@ -26,10 +26,10 @@ describe('a cluster of two nodes', () => {
   let two: Broker
 
   beforeAll(async () => {
-    cluster = await startCluster({version: release, size: 2})
+    cluster = await startCluster({version, size: 2})
     ;[one, two] = cluster.nodes as [Broker, Broker]
     await fill({[small]: 10, [large]: 20_000})
-    await mirrorAnew()
+    await recreateMirrors()
   })
   afterAll(() => cluster?.stop())
 
@@ -48,16 +48,16 @@ describe('a cluster of two nodes', () => {
   }
 
   /** New mirrors of a queue with messages are not synchronised. */
-  async function mirrorAnew() {
-    const have = (count: number) => async () => {
+  async function recreateMirrors() {
+    const hasMirrors = (count: number) => async () => {
       const {body} = await callApi(one, 'GET', '/queues/%2F')
       return body.every(({slave_nodes = []}: {slave_nodes?: string[]}) => slave_nodes.length === count)
     }
     await callApi(one, 'DELETE', '/policies/%2F/ha')
-    await waitForBroker('have no mirrors', have(0))
+    await waitForBroker('have no mirrors', hasMirrors(0))
     const definition = {'ha-mode': 'all', 'ha-sync-mode': 'manual', 'ha-sync-batch-size': 1}
     await callApi(one, 'PUT', '/policies/%2F/ha', {pattern: '.*', definition})
-    await waitForBroker('mirror the queues', have(1))
+    await waitForBroker('mirror the queues', hasMirrors(1))
   }
 
   /** Limits the synchronisations that start from now on. 0 removes the limit. */
@@ -128,13 +128,13 @@ describe('a cluster of two nodes', () => {
         .split('\n')
         .map((line) => line.trimEnd())
         .sort()
-    const [original, own] = await Promise.all([
+    const [expected, actual] = await Promise.all([
       runRabbitmqctl(one, ['cluster_status']),
       runRmqctl(one, ['cluster_status'], asRmqctl),
     ])
-    expect(lines(own.stdout)).toEqual(lines(original.stdout))
+    expect(lines(actual.stdout)).toEqual(lines(expected.stdout))
     const maintenance = isVersionAtLeast('3.13') ? '' : `, nor whether ${two.node} is under maintenance`
-    expect(own.stderr).toBe(
+    expect(actual.stderr).toBe(
       `Warning: the management API does not report the Erlang version of ${two.node}${maintenance}.\n`,
     )
   })
@@ -161,13 +161,13 @@ describe('a cluster of two nodes', () => {
   it('ping and cluster_status report a stopped node', async () => {
     await two.rabbitmqctl('stop_app')
     try {
-      const [original, own] = await Promise.all([
+      const [expected, actual] = await Promise.all([
         runRabbitmqctl(one, ['cluster_status']),
         runRmqctl(one, ['cluster_status']),
       ])
-      expect({...own, stdout: normalizeStderr(own.stdout)}).toEqual({
-        ...original,
-        stdout: normalizeStderr(original.stdout),
+      expect({...actual, stdout: normalizeStderr(actual.stdout)}).toEqual({
+        ...expected,
+        stdout: normalizeStderr(expected.stdout),
       })
       expect(await runRmqctl(one, ['-n', two.node, 'ping', '-q'])).toMatchObject({exitCode: 69, stdout: ''})
       expect(await runRmqctl(one, ['-n', two.node, 'cluster_status'])).toMatchObject({exitCode: 69, stdout: ''})

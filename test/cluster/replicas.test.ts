@@ -16,8 +16,8 @@ import {getSharedCluster} from '../helpers/live/shared_cluster.js'
 import {asRmqctl, createToolLink, evalErlang, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const release = inject('release')
-const isOld = release.startsWith('3.')
+const version = inject('release')
+const isOld = version.startsWith('3.')
 /** From 4.3 on the commands and their messages are about all queue types on Raft. */
 const isGeneral = isVersionAtLeast('4.3')
 const tool = 'rabbitmq-queues'
@@ -28,7 +28,7 @@ const vhost = 'rep ä/b "c"'
 const v = encodeURIComponent(vhost)
 const p = ['-p', vhost]
 const pair = 'pair ä/b "c"'
-const asIs = (text: string) => text
+const identity = (text: string) => text
 const sorted = (text: string) => text.replaceAll(/^,/gm, '').split('\n').map(sortJsonKeys).sort().join('\n')
 /** Removes the Raft indexes and the leader, which may change at any time. */
 const settled = (text: string) => text.replace(/-?\b\d+\b/g, '0')
@@ -93,31 +93,31 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
     const now = await members()
     for (const [name, brokers] of Object.entries(layout)) {
       const path = `/${v}/${encodeURIComponent(name)}`
-      const wanted = brokers.map(({node}) => node)
+      const desired = brokers.map(({node}) => node)
       // A queue that has lost its first replica is declared again, because adding one back may take longer than a request.
-      const isWhole = now[name]?.includes(one.node)
-      if (now[name] && !isWhole) await callApi(one, 'DELETE', `/queues${path}`)
-      if (!isWhole) await callApi(one, 'PUT', `/queues${path}`, quorum)
-      const present = (isWhole && now[name]) || [one.node]
+      const isComplete = now[name]?.includes(one.node)
+      if (now[name] && !isComplete) await callApi(one, 'DELETE', `/queues${path}`)
+      if (!isComplete) await callApi(one, 'PUT', `/queues${path}`, quorum)
+      const present = (isComplete && now[name]) || [one.node]
       const change = (method: string, action: string) => async (node: string) => {
         await awaitCommitted(name)
         await sendRequest(one, method, `/queues/quorum${path}/replicas/${action}`, {node})
         await members()
       }
-      for (const node of wanted.filter((node) => !present.includes(node))) await change('POST', 'add')(node)
-      for (const node of present.filter((node) => !wanted.includes(node))) await change('DELETE', 'delete')(node)
+      for (const node of desired.filter((node) => !present.includes(node))) await change('POST', 'add')(node)
+      for (const node of present.filter((node) => !desired.includes(node))) await change('DELETE', 'delete')(node)
     }
-    const wanted = Object.entries(layout).map(([name, brokers]) => [name, brokers.map(({node}) => node).sort()])
-    expect(await members()).toEqual(Object.fromEntries(wanted))
+    const desired = Object.entries(layout).map(([name, brokers]) => [name, brokers.map(({node}) => node).sort()])
+    expect(await members()).toEqual(Object.fromEntries(desired))
     for (const name of Object.keys(layout)) await awaitCommitted(name)
   }
 
   /** Replaces `node1` to `node3`, because the names of the nodes are known only after their start. */
-  const placed = (cases: Omit<ParityCase, 'tool'>[], steady = asIs): ParityCase[] => {
+  const placed = (cases: Omit<ParityCase, 'tool'>[], steady = identity): ParityCase[] => {
     const all = cases.map((each) => ({tool, normalize: steady, ...each}))
     beforeAll(() => {
       for (const each of all)
-        each.args = each.args.map((word) => ({node1: one, node2: two, node3: three})[word]?.node ?? word)
+        each.args = each.args.map((arg) => ({node1: one, node2: two, node3: three})[arg]?.node ?? arg)
     })
     return all
   }
@@ -230,27 +230,27 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
     await prepare()
     await two.rabbitmqctl('stop_app')
     try {
-      const [own, its] = await Promise.all([
+      const [actual, expected] = await Promise.all([
         run(one, 'quorum_status', ...p, 'full', ...json),
         runRabbitmqctl(one, ['quorum_status', ...p, 'full', ...json], {tool}),
       ])
-      expect(toSortedRows(settled(own.stdout))).toEqual(toSortedRows(settled(its.stdout)))
-      expect(own.stdout).toMatch(/"Raft State":"(noproc|nodedown)"/)
+      expect(toSortedRows(settled(actual.stdout))).toEqual(toSortedRows(settled(expected.stdout)))
+      expect(actual.stdout).toMatch(/"Raft State":"(noproc|nodedown)"/)
 
       const grown = ['grow', two.node, 'all']
-      const [mine, other] = [await run(one, ...grown), await runRabbitmqctl(one, grown, {tool})]
-      expect({...mine, stderr: ''}).toEqual({...other, stderr: ''})
+      const [rmqctlResult, other] = [await run(one, ...grown), await runRabbitmqctl(one, grown, {tool})]
+      expect({...rmqctlResult, stderr: ''}).toEqual({...other, stderr: ''})
 
       if (!isGeneral) return
-      for (const [args, wanted] of [
+      for (const [args, desired] of [
         [['grow', three.node, 'all', '--queue-pattern', '^pair\\.'], {exitCode: 0, stdout: unstable}],
         [['shrink', one.node], {exitCode: 0, stdout: unstable}],
         [['shrink', two.node], {exitCode: 69, stderr: `Error:\n{:node_not_running, :"${two.node}"}\n`}],
       ] as const) {
-        const its = await runRabbitmqctl(one, [...args], {tool})
-        const own = await run(one, ...args)
-        expect({...own, stdout: sorted(own.stdout)}).toEqual({...its, stdout: sorted(its.stdout)})
-        expect(own).toMatchObject(wanted)
+        const expected = await runRabbitmqctl(one, [...args], {tool})
+        const actual = await run(one, ...args)
+        expect({...actual, stdout: sorted(actual.stdout)}).toEqual({...expected, stdout: sorted(expected.stdout)})
+        expect(actual).toMatchObject(desired)
       }
     } finally {
       await two.rabbitmqctl('start_app')
@@ -260,13 +260,13 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
   describe('side by side: leaders', () => {
     const names = Array.from({length: 6}, (_, i) => `lead${i}`)
     beforeAll(async () => {
-      const arguments_ = {
+      const queueArguments = {
         'x-queue-type': 'quorum',
         'x-quorum-initial-group-size': 3,
         'x-queue-leader-locator': 'client-local',
       }
       for (const name of names)
-        await callApi(one, 'PUT', `/queues/${v}/${name}`, {durable: true, arguments: arguments_})
+        await callApi(one, 'PUT', `/queues/${v}/${name}`, {durable: true, arguments: queueArguments})
       for (const name of [...Object.keys(layout), ...names]) await awaitCommitted(name)
     })
     afterAll(async () => {
@@ -282,9 +282,9 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
       expect(counts.reduce((sum, count) => sum + count, 0)).toBe(Object.keys(layout).length + names.length)
       expect(Math.max(...counts)).toBeLessThan(names.length)
       await awaitRebalancing(one)
-      const its = await runRabbitmqctl(one, ['rebalance', 'all', ...json], {tool})
-      expect(its.exitCode).toBe(0)
-      expect(JSON.parse(its.stdout).value).toHaveLength(value.length)
+      const expected = await runRabbitmqctl(one, ['rebalance', 'all', ...json], {tool})
+      expect(expected.exitCode).toBe(0)
+      expect(JSON.parse(expected.stdout).value).toHaveLength(value.length)
     })
   })
 })
@@ -297,7 +297,7 @@ describe('the replicas of quorum queues on one node', () => {
   })
   afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
-  describe.runIf(release === '3.10.8')('on a version that cannot change them over HTTP', () => {
+  describe.runIf(version === '3.10.8')('on a version that cannot change them over HTTP', () => {
     const lacking = 'Error: RabbitMQ 3.10.8 does not have replica management over HTTP, added in 3.11.19.\n'
     for (const args of [
       ['add_member', '-q', ...p, 'qq', broker.node],
@@ -311,12 +311,12 @@ describe('the replicas of quorum queues on one node', () => {
 
     it('quorum_status prints what the API has', async () => {
       const args = ['quorum_status', ...p, 'qq', ...json]
-      const own = await runRmqctl(broker, ['queues', ...args], asRmqctl)
-      const its = await runRabbitmqctl(broker, args, {tool})
-      const [[mine], [other]] = [JSON.parse(own.stdout), JSON.parse(its.stdout)]
-      expect(Object.keys(mine)).toEqual(Object.keys(other))
-      expect(mine).toMatchObject({'Node Name': broker.node, 'Raft State': 'leader', 'Log Index': '', Term: ''})
-      expect(own.stderr).toMatch(
+      const actual = await runRmqctl(broker, ['queues', ...args], asRmqctl)
+      const expected = await runRabbitmqctl(broker, args, {tool})
+      const [[rmqctlResult], [other]] = [JSON.parse(actual.stdout), JSON.parse(expected.stdout)]
+      expect(Object.keys(rmqctlResult)).toEqual(Object.keys(other))
+      expect(rmqctlResult).toMatchObject({'Node Name': broker.node, 'Raft State': 'leader', 'Log Index': '', Term: ''})
+      expect(actual.stderr).toMatch(
         /^Warning: the management API of RabbitMQ 3\.10\.8 .* the other columns are empty\.\n$/,
       )
     })
@@ -367,10 +367,10 @@ describe('the replicas of quorum queues on one node', () => {
   }
 })
 
-describe.skipIf(release === '3.10.8')('a broker that allows no changes of replicas', () => {
+describe.skipIf(version === '3.10.8')('a broker that allows no changes of replicas', () => {
   it('makes every such command fail with that reason', async () => {
     const config = ['management.restrictions.quorum_queue_replica_operations.disabled = true']
-    const broker = await startBroker({version: release, config})
+    const broker = await startBroker({version, config})
     try {
       await callApi(broker, 'PUT', '/queues/%2F/qq', {durable: true, arguments: {'x-queue-type': 'quorum'}})
       for (const args of [

@@ -7,7 +7,7 @@ import {run, runAs} from '../helpers/run.js'
 const getUser = (username = 'alice') => management().get(`/api/users/${username}`)
 const put = (username = 'alice', body?: object) => management().put(`/api/users/${username}`, body as undefined)
 const banner = 'Adding user "alice" ...\n'
-const remark =
+const hint =
   "Done. Don't forget to grant the user permissions to some virtual hosts! See 'rabbitmqctl help set_permissions' to learn more."
 
 describe('add_user', () => {
@@ -18,8 +18,8 @@ describe('add_user', () => {
   })
 
   for (const [options, stdout] of Object.entries({
-    '': `${banner}${remark}\n`,
-    '--formatter table': `${banner}${remark}\n`,
+    '': `${banner}${hint}\n`,
+    '--formatter table': `${banner}${hint}\n`,
     '-q': '',
     '-s': '',
   })) {
@@ -36,7 +36,7 @@ describe('add_user', () => {
       getUser().reply(404, notFound)
       put().reply(201)
       mockOverview()
-      const stdout = `{"message":"${remark}","node":"rabbit@one","status":"ok"}\n`
+      const stdout = `{"message":"${hint}","node":"rabbit@one","status":"ok"}\n`
       const outcome = await run('add_user', 'alice', 's3cret', '--formatter', 'json', ...quiet)
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })

@@ -38,7 +38,7 @@ describe('add_vhost', () => {
     arrange: () => expectCreation(),
   })
 
-  for (const [words, metadata] of [
+  for (const [argv, metadata] of [
     [['-d', 'Order intake'], {description: 'Order intake'}],
     [['--description', 'a', '--tags', 'eu,prod'], {description: 'a', tags: ['eu', 'prod']}],
     [['--description=--quiet', '--tags=-t'], {description: '--quiet', tags: ['-t']}],
@@ -46,9 +46,9 @@ describe('add_vhost', () => {
     [['--default-queue-type', 'stream'], typed('stream')],
     [['--default-queue-type', 'classic'], typed('classic')],
   ] as const) {
-    it(`stores ${words.join(' ')}`, async () => {
+    it(`stores ${argv.join(' ')}`, async () => {
       expectCreation(metadata)
-      expect(await run('add_vhost', 'orders', ...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+      expect(await run('add_vhost', 'orders', ...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
     })
   }
 

@@ -8,7 +8,7 @@ import {run} from '../helpers/run.js'
 import {createToken} from '../helpers/tokens.js'
 
 const file = () => writeDefinitionsFile('queues: [{name: a}, {name: b, type: quorum}]')
-const wanted = {
+const desired = {
   name: 'b',
   vhost: '/',
   type: 'quorum',
@@ -21,7 +21,7 @@ describe('apply', () => {
   it('imports missing objects in one request, and checks the result', async () => {
     mockBroker([createClassicQueue('a')])
     const api = management()
-      .post('/api/definitions', {queues: [wanted]})
+      .post('/api/definitions', {queues: [desired]})
       .reply(204)
       .get('/api/queues/%2F/b')
       .query({columns: 'name', disable_stats: 'true'})
@@ -58,16 +58,16 @@ describe('apply', () => {
 
   it('waits for a virtual host that is still starting', async () => {
     mockBroker([createClassicQueue('a')])
-    const answerImport = () => management().post('/api/definitions', {queues: [wanted]})
-    const answerLook = () => management().get('/api/queues/%2F/b').query(true)
-    answerImport().reply(204)
-    answerLook().reply(404, notFound)
-    answerImport().reply(400, {
+    const mockImport = () => management().post('/api/definitions', {queues: [desired]})
+    const interceptRevalidation = () => management().get('/api/queues/%2F/b').query(true)
+    mockImport().reply(204)
+    interceptRevalidation().reply(404, notFound)
+    mockImport().reply(400, {
       error: 'bad_request',
       reason: ['badmatch', ['error', ['queue_supervisor_not_found', []]]],
     })
-    answerImport().reply(204)
-    answerLook().reply(200, {name: 'b'})
+    mockImport().reply(204)
+    interceptRevalidation().reply(200, {name: 'b'})
     mockLiveState([createClassicQueue('a'), createClassicQueue('b', {type: 'quorum'})])
     expect(await run('apply', file())).toMatchObject({exitCode: 0, stderr: ''})
   })

@@ -3,7 +3,7 @@ import {describe, expect, it} from 'vitest'
 import {management} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
-const words = ['authenticate_user', 'alice', 's3cret']
+const argv = ['authenticate_user', 'alice', 's3cret']
 const banner = 'Authenticating user "alice" ...\n'
 const loggedIn = (user = 'alice', pass = 's3cret') => management().get('/api/whoami').basicAuth({user, pass})
 
@@ -17,13 +17,13 @@ describe('authenticate_user', () => {
   })) {
     it(`logs in as the given user, with ${options || 'no option'}`, async () => {
       loggedIn().reply(200, {name: 'alice', tags: ['management']})
-      const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+      const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('sends no request in a dry run', async () => {
-    expect(await run(...words, '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await run(...argv, '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
   it('sends unusual names and passwords unchanged', async () => {
@@ -34,7 +34,7 @@ describe('authenticate_user', () => {
   for (const reason of ['Not management user', 'User can only log in via localhost']) {
     it(`succeeds if the login is refused for a reason other than the password: ${reason}`, async () => {
       loggedIn().reply(401, {error: 'not_authorised', reason})
-      expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}Success\n`, stderr: ''})
+      expect(await run(...argv)).toEqual({exitCode: 0, stdout: `${banner}Success\n`, stderr: ''})
     })
   }
 
@@ -46,7 +46,7 @@ describe('authenticate_user', () => {
         [['--formatter', 'json'], ''],
       ] as const) {
         loggedIn().reply(401, {error: 'not_authorized', reason})
-        expect(await run(...words, ...options)).toEqual({exitCode: 65, stdout, stderr})
+        expect(await run(...argv, ...options)).toEqual({exitCode: 65, stdout, stderr})
       }
     })
   }
@@ -67,7 +67,7 @@ describe('authenticate_user', () => {
   ] as const) {
     it(`does not report a wrong password when the broker returns ${status}`, async () => {
       loggedIn().reply(status, {error: 'error', reason: 'No'})
-      const outcome = await run(...words)
+      const outcome = await run(...argv)
       expect(outcome).toMatchObject({exitCode, stdout: banner})
       expect(outcome.stderr).toMatch(/^Error: .*GET \/api\/whoami.*: No\.\n$/)
     })

@@ -89,7 +89,7 @@ describe('await', () => {
     expect(await run('await', 'check_queue', 'q')).toMatchObject({exitCode: 77, stdout: ''})
   })
 
-  for (const [words, reason] of [
+  for (const [argv, reason] of [
     [['delete_queue', 'q'], 'await supports only checks and lists, not delete_queue'],
     [['config', 'remove', 'prod'], 'await supports only checks and lists'],
     [['await', 'check_queue', 'q'], 'await supports only checks and lists'],
@@ -97,8 +97,8 @@ describe('await', () => {
     [['check_queues', 'q'], "unknown command 'check_queues'"],
     [[], 'not enough arguments.'],
   ] as const) {
-    it(`refuses ${words.join(' ') || 'no command'}, without a request`, async () => {
-      const {exitCode, stdout, stderr} = await run('await', ...words)
+    it(`refuses ${argv.join(' ') || 'no command'}, without a request`, async () => {
+      const {exitCode, stdout, stderr} = await run('await', ...argv)
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toContain(reason)
     })

@@ -7,11 +7,11 @@ import {afterAll, describe, expect, it} from 'vitest'
 import {management} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'batch-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'batch-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 const file = (...lines: string[]) => {
-  const path = join(folder, 'commands')
+  const path = join(directory, 'commands')
   writeFileSync(path, lines.join('\n'))
   return path
 }
@@ -21,7 +21,7 @@ const grant = (user: string, status = 204, vhost = '%2F') =>
   management()
     .put(`/api/permissions/${vhost}/${user}`, {configure: '^a', write: '.*', read: ''})
     .reply(status, status === 204 ? undefined : {error: 'bad_request', reason: 'not so'})
-const granting = (user: string) => `set_permissions ${user} '^a' '.*' ''`
+const grantLine = (user: string) => `set_permissions ${user} '^a' '.*' ''`
 const banner = (user: string, vhost = '/') => `Setting permissions for user "${user}" in vhost "${vhost}" ...\n`
 
 describe('batch', () => {
@@ -31,9 +31,9 @@ describe('batch', () => {
     const outcome = await batch([
       '# grants',
       '',
-      granting('alice'),
-      `-q ${granting('x')} --dry-run`,
-      `${granting('bob')} -p v`,
+      grantLine('alice'),
+      `-q ${grantLine('x')} --dry-run`,
+      `${grantLine('bob')} -p v`,
     ])
     expect(outcome).toEqual({
       exitCode: 0,
@@ -43,7 +43,7 @@ describe('batch', () => {
   })
 
   it('only counts the changes on a terminal, and prints what fails or lists something', async () => {
-    const usual = process.stdout.isTTY
+    const wasTTY = process.stdout.isTTY
     process.stdout.isTTY = true
     grant('alice')
     grant('bob', 403)
@@ -51,9 +51,9 @@ describe('batch', () => {
       .get('/api/vhosts')
       .query(true)
       .reply(200, [{name: 'orders'}])
-    const words = ['--keep-going', '--parallel', '1', file(granting('alice'), granting('bob'), '-q list_vhosts name')]
-    const {stdout, stderr} = await runAs('rmqctl', {}, 'batch', ...words)
-    process.stdout.isTTY = usual
+    const argv = ['--keep-going', '--parallel', '1', file(grantLine('alice'), grantLine('bob'), '-q list_vhosts name')]
+    const {stdout, stderr} = await runAs('rmqctl', {}, 'batch', ...argv)
+    process.stdout.isTTY = wasTTY
     expect(stdout).toMatch(/^Running 3 commands \.\.\.\n/)
     expect(stdout).not.toContain(banner('alice'))
     expect(stdout).toMatch(/name\norders\n3 of 3 commands done, 1 failed\n$/)
@@ -63,7 +63,7 @@ describe('batch', () => {
   it('passes --quiet and --vhost to every command', async () => {
     grant('alice', 204, 'v')
     grant('bob', 204, 'w')
-    expect(await batch([granting('alice'), `${granting('bob')} -p w`], '-q', '-p', 'v')).toEqual({
+    expect(await batch([grantLine('alice'), `${grantLine('bob')} -p w`], '-q', '-p', 'v')).toEqual({
       exitCode: 0,
       stdout: '',
       stderr: '',
@@ -73,7 +73,7 @@ describe('batch', () => {
   it('stops at the first failure, and reports what was done', async () => {
     grant('alice')
     grant('bob', 403)
-    const lines = [granting('alice'), granting('bob'), '', granting('carol'), granting('dave')]
+    const lines = [grantLine('alice'), grantLine('bob'), '', grantLine('carol'), grantLine('dave')]
     const {exitCode, stdout, stderr} = await batch(lines, '--parallel', '1', '-q')
     expect({exitCode, stdout}).toEqual({exitCode: 3, stdout: ''})
     expect(stderr).toMatch(/^Error: .*not so/)
@@ -86,7 +86,7 @@ describe('batch', () => {
   it('continues after a failure with --keep-going', async () => {
     grant('alice', 403)
     grant('bob')
-    const {exitCode, stdout, stderr} = await batch([granting('alice'), granting('bob')], '--keep-going')
+    const {exitCode, stdout, stderr} = await batch([grantLine('alice'), grantLine('bob')], '--keep-going')
     expect({exitCode, stdout}).toEqual({
       exitCode: 3,
       stdout: `Running 2 commands ...\n${banner('alice')}${banner('bob')}`,
@@ -100,32 +100,32 @@ describe('batch', () => {
       .query({disable_stats: 'true'})
       .delay(50)
       .reply(403, {error: 'not_authorised', reason: 'not so'})
-    const {exitCode, stderr} = await batch(['add_vhost --description text v', `${granting('alice')} -p v`], '-q')
+    const {exitCode, stderr} = await batch(['add_vhost --description text v', `${grantLine('alice')} -p v`], '-q')
     expect(exitCode).toBe(77)
     expect(stderr).toMatch(/; failed: line 1; not run: line 2\.\n$/)
   })
 
   it('runs a command that selects its objects after all lines before it', async () => {
     grant('alice', 409)
-    const {stderr} = await batch([granting('alice'), 'delete_queue --match ^tmp --yes'], '-q')
+    const {stderr} = await batch([grantLine('alice'), 'delete_queue --match ^tmp --yes'], '-q')
     expect(stderr).toMatch(/; failed: line 1; not run: line 2\.\n$/)
   })
 
   it('prints the help of a command at the position of its line', async () => {
     grant('alice')
-    const {exitCode, stdout} = await batch([granting('alice'), 'ping --help'])
+    const {exitCode, stdout} = await batch([grantLine('alice'), 'ping --help'])
     expect(exitCode).toBe(0)
     expect(stdout.startsWith(`Running 2 commands ...\n${banner('alice')}Usage: rmqctl ping\n`)).toBe(true)
   })
 
   it('exits with the code of the first failure if nothing was done', async () => {
     grant('alice', 403)
-    expect(await batch([granting('alice'), granting('bob')], '--parallel', '1')).toMatchObject({exitCode: 77})
+    expect(await batch([grantLine('alice'), grantLine('bob')], '--parallel', '1')).toMatchObject({exitCode: 77})
   })
 
   it('prints the result of each command as JSON, without secrets', async () => {
     grant('alice', 403)
-    const lines = [granting('alice'), "hash_password 's3cret' -q --dry-run", 'list_hashes']
+    const lines = [grantLine('alice'), "hash_password 's3cret' -q --dry-run", 'list_hashes']
     const {exitCode, stdout} = await batch(lines, '--keep-going', '--formatter', 'json')
     expect(exitCode).toBe(3)
     expect(JSON.parse(stdout)).toEqual([
@@ -144,13 +144,13 @@ describe('batch', () => {
   it('prints null as the exit code of a command that did not run', async () => {
     grant('alice', 403)
     const options = ['--parallel', '1', '--formatter', 'json']
-    const {stdout} = await batch([granting('alice'), granting('bob')], ...options)
+    const {stdout} = await batch([grantLine('alice'), grantLine('bob')], ...options)
     expect(JSON.parse(stdout)[1]).toMatchObject({line: 2, exit_code: null, stdout: ''})
   })
 
   it('checks all lines before anything is sent', async () => {
     const lines = [
-      granting('alice'),
+      grantLine('alice'),
       'set_permissions alice s3cret',
       'list_queues bogus',
       'no_such_command',
@@ -181,7 +181,7 @@ describe('batch', () => {
   })
 
   it('checks the lines and runs nothing in a dry run', async () => {
-    expect(await batch([granting('alice')], '--dry-run')).toEqual({
+    expect(await batch([grantLine('alice')], '--dry-run')).toEqual({
       exitCode: 0,
       stdout: 'Running 1 commands ...\n',
       stderr: 'Dry run: nothing was changed.\n',
@@ -196,10 +196,10 @@ describe('batch', () => {
 
   it('accepts a file without commands, and refuses a missing file', async () => {
     expect(await batch(['# nothing'], '-q')).toEqual({exitCode: 0, stdout: '', stderr: ''})
-    expect(await run('batch', join(folder, 'none'))).toEqual({
+    expect(await run('batch', join(directory, 'none'))).toEqual({
       exitCode: 65,
       stdout: '',
-      stderr: `Error: The file ${join(folder, 'none')} cannot be read (ENOENT).\n`,
+      stderr: `Error: The file ${join(directory, 'none')} cannot be read (ENOENT).\n`,
     })
   })
 

@@ -13,12 +13,12 @@ const queue = (state: string) => ({
   slave_nodes: ['rabbit@two'],
   synchronised_slave_nodes: [],
 })
-const words = ['cancel_sync_queue', '-p', 'orders', 'invoices']
+const argv = ['cancel_sync_queue', '-p', 'orders', 'invoices']
 const banner = "Stopping synchronising queue 'invoices' in vhost 'orders' ...\n"
 
 describe('cancel_sync_queue', () => {
   testAction({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => get(),
     arrange() {
@@ -47,7 +47,7 @@ describe('cancel_sync_queue', () => {
     it(`reports that there is nothing to cancel, with ${options || 'no option'}`, async () => {
       get().reply(200, queue('running'))
       post()
-      const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+      const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -55,7 +55,7 @@ describe('cancel_sync_queue', () => {
   it('reports the same for a queue without mirrors, and sends no cancellation', async () => {
     get().reply(200, {type: 'classic', state: 'running'})
     mockOverview('3.10.8')
-    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: 'not_syncing\n', stderr: ''})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout: 'not_syncing\n', stderr: ''})
   })
 
   it('prints that as JSON', async () => {
@@ -63,25 +63,25 @@ describe('cancel_sync_queue', () => {
     post()
     mockOverview()
     const stdout = '{"node":"rabbit@one","result":"ok","value":"not_syncing"}\n'
-    expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  for (const [what, status, body, reason] of [
+  for (const [description, status, body, reason] of [
     ['does not exist', 404, notFound, 'not_found'],
     ['is a quorum queue', 200, {type: 'quorum', state: 'running'}, 'quorum_queue_not_supported'],
     ['is a stream', 200, {type: 'stream', state: 'running'}, 'stream_queue_not_supported'],
   ] as const) {
-    it(`fails if the queue ${what}`, async () => {
+    it(`fails if the queue ${description}`, async () => {
       get().reply(status, body)
       mockOverview('3.10.8')
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr: `Error:\n${reason}\n`})
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr: `Error:\n${reason}\n`})
     })
   }
 
   it('reports that the version has no mirrors', async () => {
     get().reply(404, notFound)
     mockOverview('4.3.6')
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(/^Error: RabbitMQ 4\.3\.6 cannot mirror classic queues .*\.\n$/)
   })

@@ -18,11 +18,11 @@ describe('change_password', () => {
     },
   })
 
-  for (const [release, tags] of [
+  for (const [version, tags] of [
     ['3.8', 'monitoring,policymaker'],
     ['3.9', ['monitoring', 'policymaker']],
   ]) {
-    it(`sends the tags back in the format of ${release}`, async () => {
+    it(`sends the tags back in the format of ${version}`, async () => {
       user().reply(200, {
         name: 'alice',
         tags,

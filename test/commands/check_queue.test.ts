@@ -23,7 +23,7 @@ function queue(items: object[], {vhost = 'orders', pattern = '^q$'} = {}) {
   return management().persist().get(`/api/queues/${vhost}`).query(isFiltered).reply(200, {items: withStatistics})
 }
 
-const check = (...words: string[]) => run('check_queue', '-p', 'orders', 'q', ...words)
+const check = (...argv: string[]) => run('check_queue', '-p', 'orders', 'q', ...argv)
 
 const passed = {exitCode: 0, stdout: "Queue 'q' in vhost 'orders' is as expected.\n", stderr: ''}
 const failed = (faults: string) => ({
@@ -69,7 +69,7 @@ describe('check_queue', () => {
     expect(await run('check_queue', '-s', '-p', specialChars.name, specialChars.name)).toEqual({...passed, stdout: ''})
   })
 
-  for (const [words, item, outcome] of [
+  for (const [argv, item, outcome] of [
     [['messages=0'], {messages: 0}, passed],
     [['messages=0'], {messages: 12}, failed('messages is 12, not 0')],
     [['messages=0'], {}, failed('messages is empty, or not known yet')],
@@ -82,9 +82,9 @@ describe('check_queue', () => {
     [['--min', 'messages=1', '--max', 'messages=5'], {messages: 5}, passed],
     [['--max', 'messages=5'], {messages: 6}, failed('messages is 6, more than 5')],
   ] as const) {
-    it(`compares ${words.join(' ')} with ${JSON.stringify(item)}`, async () => {
+    it(`compares ${argv.join(' ')} with ${JSON.stringify(item)}`, async () => {
       queue([{name: 'q', ...item}])
-      expect(await check(...words)).toEqual(outcome)
+      expect(await check(...argv)).toEqual(outcome)
     })
   }
 
@@ -141,7 +141,7 @@ describe('check_queue', () => {
     )
   })
 
-  for (const [words, reason] of [
+  for (const [argv, reason] of [
     [['messages'], "'messages' is not a valid condition: write it as column=value, such as messages=0"],
     [['size=0'], 'Info key(s) size are not supported'],
     [['exclusive_consumer_pid=0'], 'the management API has no exclusive_consumer_pid'],
@@ -151,8 +151,8 @@ describe('check_queue', () => {
     [['policy='], "'policy=' has no value: to find empty ones, write 'policy~^$'"],
     [['name~('], 'the pattern "(" cannot be used: Unterminated group'],
   ] as const) {
-    it(`refuses ${words.join(' ')}`, async () => {
-      const {exitCode, stderr} = await check(...words)
+    it(`refuses ${argv.join(' ')}`, async () => {
+      const {exitCode, stderr} = await check(...argv)
       expect(exitCode).toBe(64)
       expect(stderr).toContain(reason)
     })

@@ -6,11 +6,11 @@ import {afterAll, describe, expect, it} from 'vitest'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'upgrade-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'upgrade-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 function write(name: string, text: string): string {
-  const file = join(folder, name)
+  const file = join(directory, name)
   writeFileSync(file, text)
   return file
 }
@@ -80,14 +80,14 @@ describe('check_upgrade', () => {
   })
 
   it('defaults to the next version on the upgrade path', async () => {
-    const advice = async (release: string) => {
-      const file = write('export.json', JSON.stringify({...exported, policies: [], rabbitmq_version: release}))
+    const advice = async (version: string) => {
+      const file = write('export.json', JSON.stringify({...exported, policies: [], rabbitmq_version: version}))
       const {exitCode, stdout} = await run('check_upgrade', '--file', file)
       const lines = stdout.replaceAll(file, 'FILE').split('\n')
       return [exitCode, lines[0], lines.at(-2)]
     }
-    const wholeWay = 'To check the full upgrade path: rmqctl check_upgrade 4.3 --file FILE'
-    expect(await advice('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2', wholeWay])
+    const fullPathHint = 'To check the full upgrade path: rmqctl check_upgrade 4.3 --file FILE'
+    expect(await advice('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2', fullPathHint])
     expect(await advice('4.2.1')).toEqual([
       69,
       'FILE · RabbitMQ 4.2.1 → 4.3',
@@ -131,10 +131,10 @@ describe('check_upgrade', () => {
   })
 
   it('exits with 65 for a file that it cannot read', async () => {
-    const {exitCode, stderr} = await run('check_upgrade', '4.3', '--file', join(folder, 'nope.json'))
+    const {exitCode, stderr} = await run('check_upgrade', '4.3', '--file', join(directory, 'nope.json'))
     expect({exitCode, stderr}).toEqual({
       exitCode: 65,
-      stderr: `Error: ${join(folder, 'nope.json')}: there is no such file.\n`,
+      stderr: `Error: ${join(directory, 'nope.json')}: there is no such file.\n`,
     })
   })
 })

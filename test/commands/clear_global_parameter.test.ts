@@ -5,11 +5,11 @@ import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (name = 'region') => management().delete(`/api/global-parameters/${name}`)
-const words = ['clear_global_parameter', 'region']
+const argv = ['clear_global_parameter', 'region']
 const banner = 'Clearing global runtime parameter "region" ...'
 
 describe('clear_global_parameter', () => {
-  testAction({argv: words, banner, firstRequest: remove, arrange: () => remove().reply(204)})
+  testAction({argv, banner, firstRequest: remove, arrange: () => remove().reply(204)})
 
   it('encodes special characters in names', async () => {
     remove(specialChars.segment).reply(204)
@@ -19,6 +19,6 @@ describe('clear_global_parameter', () => {
   it('fails for an unknown parameter', async () => {
     remove().reply(404, notFound)
     const stderr = 'Error:\nParameter does not exist\n'
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr})
   })
 })

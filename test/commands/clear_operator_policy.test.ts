@@ -7,11 +7,11 @@ import {run} from '../helpers/run.js'
 const remove = (vhost = 'orders', name = 'ceiling') => management().delete(`/api/operator-policies/${vhost}/${name}`)
 const list = (vhost = 'orders') => management().get(`/api/operator-policies/${vhost}`)
 const banner = 'Clearing operator policy "ceiling" on vhost "orders" ...\n'
-const words = ['clear_operator_policy', '-p', 'orders', 'ceiling']
+const argv = ['clear_operator_policy', '-p', 'orders', 'ceiling']
 const missing = {exitCode: 69, stdout: banner, stderr: 'Error:\nParameter does not exist\n'}
 
 describe('clear_operator_policy', () => {
-  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
+  testAction({argv, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
 
   it('encodes special characters in names', async () => {
     remove(specialChars.segment, specialChars.segment).reply(204)
@@ -22,7 +22,7 @@ describe('clear_operator_policy', () => {
   it('fails for an unknown policy', async () => {
     remove().reply(404, notFound)
     list().reply(200, [])
-    expect(await run(...words)).toEqual(missing)
+    expect(await run(...argv)).toEqual(missing)
   })
 
   for (const status of [404, 500]) {
@@ -30,21 +30,21 @@ describe('clear_operator_policy', () => {
       remove().reply(status, notFound)
       list().reply(404, notFound)
       mockWhoami(['administrator'])
-      expect(await run(...words)).toEqual(missing)
+      expect(await run(...argv)).toEqual(missing)
     })
   }
 
   it('fails if the API fails, although the vhost exists', async () => {
     remove().reply(500, {error: 'Internal Server Error', reason: 'crash'})
     list().reply(200, [])
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(69)
     expect(stderr).toContain('returned 500')
   })
 
   it('reports that the administrator has disabled such changes', async () => {
     remove().reply(405, {error: 'method_not_allowed', reason: 'no'})
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(69)
     expect(stderr).toContain('management.restrictions.operator_policy_changes.disabled')
   })

@@ -6,12 +6,12 @@ import {run} from '../helpers/run.js'
 
 const remove = () => management().delete('/api/parameters/federation-upstream/orders/eu')
 const vhost = () => management().get('/api/policies/orders')
-const words = ['clear_parameter', '-p', 'orders', 'federation-upstream', 'eu']
+const argv = ['clear_parameter', '-p', 'orders', 'federation-upstream', 'eu']
 const banner = 'Clearing runtime parameter "eu" for component "federation-upstream" on vhost "orders" ...\n'
 const missing = {exitCode: 69, stdout: banner, stderr: 'Error:\nParameter does not exist\n'}
 
 describe('clear_parameter', () => {
-  testAction({argv: words, banner: banner.trimEnd(), firstRequest: remove, arrange: () => remove().reply(204)})
+  testAction({argv, banner: banner.trimEnd(), firstRequest: remove, arrange: () => remove().reply(204)})
 
   it('encodes special characters in names', async () => {
     const {name, segment} = specialChars
@@ -22,21 +22,21 @@ describe('clear_parameter', () => {
   it('fails for an unknown parameter', async () => {
     remove().reply(404, notFound)
     vhost().reply(200, [])
-    expect(await run(...words)).toEqual(missing)
+    expect(await run(...argv)).toEqual(missing)
   })
 
   it('fails for an unknown vhost', async () => {
     remove().reply(404, notFound)
     vhost().reply(404, notFound)
     mockWhoami(['administrator'])
-    expect(await run(...words)).toEqual(missing)
+    expect(await run(...argv)).toEqual(missing)
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     remove().reply(404, notFound)
     vhost().reply(404, notFound)
     mockWhoami(['policymaker'])
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    expect(await run(...argv)).toMatchObject({exitCode: 77})
   })
 
   it('refuses a policy before any request, and names clear_policy', async () => {

@@ -20,11 +20,11 @@ describe('clear_password', () => {
     },
   })
 
-  for (const [release, tags] of [
+  for (const [version, tags] of [
     ['3.8', 'monitoring,policymaker'],
     ['3.9', ['monitoring', 'policymaker']],
   ]) {
-    it(`sends the tags back in the format of ${release}`, async () => {
+    it(`sends the tags back in the format of ${version}`, async () => {
       user(specialChars.segment).reply(200, {name: specialChars.name, tags, password_hash: 'old'})
       management().put(`/api/users/${specialChars.segment}`, {password_hash: '', tags}).reply(204)
       expect(await run('clear_password', specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})

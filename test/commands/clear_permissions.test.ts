@@ -6,11 +6,11 @@ import {run} from '../helpers/run.js'
 
 const remove = (vhost = 'orders', username = 'alice') => management().delete(`/api/permissions/${vhost}/${username}`)
 const banner = 'Clearing permissions for user "alice" in vhost "orders" ...\n'
-const words = ['clear_permissions', '-p', 'orders', 'alice']
+const argv = ['clear_permissions', '-p', 'orders', 'alice']
 
 describe('clear_permissions', () => {
   testAction({
-    argv: words,
+    argv,
     banner: 'Clearing permissions for user "alice" in vhost "orders" ...',
     firstRequest: () => remove(),
     arrange: () => remove().reply(204),
@@ -27,41 +27,41 @@ describe('clear_permissions', () => {
   })
 
   describe('when there is nothing to clear', () => {
-    for (const release of ['4.0.5', '4.3.6', '10.0.0']) {
-      it(`succeeds silently on ${release}, whether or not user and vhost exist`, async () => {
+    for (const version of ['4.0.5', '4.3.6', '10.0.0']) {
+      it(`succeeds silently on ${version}, whether or not user and vhost exist`, async () => {
         remove().reply(404, notFound)
-        mockOverview(release)
-        expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+        mockOverview(version)
+        expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
       })
     }
 
-    for (const release of ['3.8.9', '3.10.8']) {
+    for (const version of ['3.8.9', '3.10.8']) {
       const nothingToClear = () => {
         remove().reply(404, notFound)
-        mockOverview(release)
+        mockOverview(version)
       }
 
-      it(`succeeds silently on ${release} if user and vhost exist`, async () => {
+      it(`succeeds silently on ${version} if user and vhost exist`, async () => {
         nothingToClear()
         management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
         management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
-        expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+        expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
       })
 
-      it(`names an unknown user on ${release}`, async () => {
+      it(`names an unknown user on ${version}`, async () => {
         nothingToClear()
         management().get('/api/users/alice').reply(404, notFound)
         const stderr = 'Error:\nUser alice does not exist\n'
-        expect(await run(...words)).toEqual({exitCode: 67, stdout: banner, stderr})
+        expect(await run(...argv)).toEqual({exitCode: 67, stdout: banner, stderr})
       })
 
-      it(`names an unknown vhost on ${release}`, async () => {
+      it(`names an unknown vhost on ${version}`, async () => {
         nothingToClear()
         management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
         management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
         mockWhoami(['administrator'])
         const stderr = 'Error:\nVirtual host orders does not exist\n'
-        expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+        expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
       })
     }
 
@@ -70,7 +70,7 @@ describe('clear_permissions', () => {
       mockOverview('3.10.8')
       management().get('/api/users/alice').reply(404, notFound)
       const stderr = '{"message":"User alice does not exist","node":"rabbit@one","result":"error"}\n'
-      expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
+      expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
     })
   })
 })

@@ -7,12 +7,12 @@ import {run} from '../helpers/run.js'
 const remove = (vhost = 'orders', name = 'limit') => management().delete(`/api/policies/${vhost}/${name}`)
 const list = (vhost = 'orders') => management().get(`/api/policies/${vhost}`)
 const banner = 'Clearing policy "limit" on vhost "orders" ...\n'
-const words = ['clear_policy', '-p', 'orders', 'limit']
+const argv = ['clear_policy', '-p', 'orders', 'limit']
 
 describe('clear_policy', () => {
   testAction({
     coversBaseClass: true,
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => remove(),
     arrange: () => remove().reply(204),
@@ -30,7 +30,7 @@ describe('clear_policy', () => {
     it(`fails for an unknown policy with ${options.join(' ') || 'no option'}`, async () => {
       remove().reply(404, notFound)
       list().reply(200, [])
-      const {exitCode, stderr} = await run(...words, ...options)
+      const {exitCode, stderr} = await run(...argv, ...options)
       expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error:\nParameter does not exist\n'})
     })
   }
@@ -40,7 +40,7 @@ describe('clear_policy', () => {
     list().reply(404, notFound)
     mockWhoami(['administrator'])
     const stderr = 'Error:\nParameter does not exist\n'
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
@@ -48,7 +48,7 @@ describe('clear_policy', () => {
     list().reply(404, notFound)
     mockWhoami(['policymaker'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   testSelection({

@@ -6,10 +6,10 @@ import {run} from '../helpers/run.js'
 
 const remove = (rest = '') => management().delete(`/api/topic-permissions/orders/alice${rest}`)
 const banner = 'Clearing topic permissions for user "alice" in vhost "orders" ...\n'
-const words = ['clear_topic_permissions', '-p', 'orders', 'alice']
+const argv = ['clear_topic_permissions', '-p', 'orders', 'alice']
 
 describe('clear_topic_permissions', () => {
-  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
+  testAction({argv, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
 
   const user = (status: number) => management().get('/api/users/alice').reply(status, notFound)
   const vhost = (status: number) =>
@@ -17,7 +17,7 @@ describe('clear_topic_permissions', () => {
 
   it('clears the permissions on one exchange', async () => {
     remove(`/${specialChars.segment}`).reply(204)
-    expect(await run(...words, specialChars.name)).toEqual({
+    expect(await run(...argv, specialChars.name)).toEqual({
       exitCode: 0,
       stdout: `Clearing topic permissions on "${specialChars.name}" for user "alice" in vhost "orders" ...\n`,
       stderr: '',
@@ -32,7 +32,7 @@ describe('clear_topic_permissions', () => {
 
   it('does not clear the permissions on all exchanges for the default exchange', async () => {
     grants('amq.topic', '')
-    const {exitCode, stderr} = await run(...words, '')
+    const {exitCode, stderr} = await run(...argv, '')
     expect(exitCode).toBe(65)
     expect(stderr).toContain('Error: "" cannot be addressed over the management API')
   })
@@ -40,19 +40,19 @@ describe('clear_topic_permissions', () => {
   it('succeeds if there are no permissions on the default exchange', async () => {
     grants('amq.topic')
     mockOverview('4.0.5')
-    expect(await run('-q', ...words, '')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await run('-q', ...argv, '')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   it('names an unknown user on 3.10.8, also for the default exchange', async () => {
     grants()
     mockOverview('3.10.8')
     user(404)
-    expect(await run('-q', ...words, '')).toMatchObject({exitCode: 67, stderr: 'Error:\nUser alice does not exist\n'})
+    expect(await run('-q', ...argv, '')).toMatchObject({exitCode: 67, stderr: 'Error:\nUser alice does not exist\n'})
   })
 
   for (const exchange of ['.', '..']) {
     it(`does not clear the permissions on all exchanges for the exchange '${exchange}'`, async () => {
-      const {exitCode, stderr} = await run(...words, exchange)
+      const {exitCode, stderr} = await run(...argv, exchange)
       expect(exitCode).toBe(65)
       expect(stderr).toContain(`Error: "${exchange}" cannot be addressed over the management API`)
     })
@@ -62,7 +62,7 @@ describe('clear_topic_permissions', () => {
     it('succeeds from 4.0 on, as rabbitmqctl does', async () => {
       remove().reply(404, notFound)
       mockOverview('4.0.5')
-      expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+      expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
     })
 
     it('succeeds on 3.10.8 if user and vhost exist', async () => {
@@ -70,7 +70,7 @@ describe('clear_topic_permissions', () => {
       mockOverview('3.10.8')
       user(200)
       vhost(200)
-      expect(await run('-q', ...words, 'amq.topic')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+      expect(await run('-q', ...argv, 'amq.topic')).toEqual({exitCode: 0, stdout: '', stderr: ''})
     })
 
     it('names an unknown user on 3.10.8', async () => {
@@ -78,7 +78,7 @@ describe('clear_topic_permissions', () => {
       mockOverview('3.10.8')
       user(404)
       const stderr = 'Error:\nUser alice does not exist\n'
-      expect(await run(...words)).toEqual({exitCode: 67, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 67, stdout: banner, stderr})
     })
 
     it('names an unknown vhost on 3.10.8', async () => {
@@ -88,7 +88,7 @@ describe('clear_topic_permissions', () => {
       vhost(404)
       mockWhoami(['administrator'])
       const stderr = 'Error:\nVirtual host orders does not exist\n'
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
   })
 })

@@ -6,11 +6,11 @@ import {run} from '../helpers/run.js'
 
 const remove = (limit = 'max-channels', username = 'alice') =>
   management().delete(`/api/user-limits/${username}/${limit}`)
-const words = ['clear_user_limits', 'alice', 'max-channels']
+const argv = ['clear_user_limits', 'alice', 'max-channels']
 const banner = 'Clearing "max-channels" limit for user "alice" ...\n'
 
 describe('clear_user_limits', () => {
-  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
+  testAction({argv, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
 
   it('clears all limits', async () => {
     remove('all').reply(204)
@@ -26,15 +26,15 @@ describe('clear_user_limits', () => {
     })
   })
 
-  for (const [status, release] of [
+  for (const [status, version] of [
     [500, '3.10.8'],
     [404, '4.3.6'],
   ] as const) {
-    it(`fails for an unknown user, for which ${release} returns ${status}`, async () => {
+    it(`fails for an unknown user, for which ${version} returns ${status}`, async () => {
       remove().reply(status, {error: 'not_found', reason: 'vhost_not_found'})
       management().get('/api/users/alice').reply(404, notFound)
       const stderr = 'Error:\n{:no_such_user, "alice"}\n'
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
   }
 
@@ -42,6 +42,6 @@ describe('clear_user_limits', () => {
     remove().reply(500, {error: 'Internal Server Error', reason: 'No'})
     management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
     const stderr = 'Error: http://localhost:15672 returned 500 for DELETE /api/user-limits/alice/max-channels: No.\n'
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 })

@@ -6,11 +6,11 @@ import {run} from '../helpers/run.js'
 
 const remove = (vhost = 'orders') => management().delete(`/api/parameters/vhost-limits/${vhost}/limits`)
 const list = () => management().get('/api/vhost-limits/orders')
-const words = ['clear_vhost_limits', '-p', 'orders']
+const argv = ['clear_vhost_limits', '-p', 'orders']
 const banner = 'Clearing vhost "orders" limits ...\n'
 
 describe('clear_vhost_limits', () => {
-  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
+  testAction({argv, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
 
   it('encodes special characters in the vhost', async () => {
     remove(specialChars.segment).reply(204)
@@ -21,7 +21,7 @@ describe('clear_vhost_limits', () => {
     it(`fails if no limits are set, with ${options.join(' ') || 'no option'}`, async () => {
       remove().reply(404, notFound)
       list().reply(200, [])
-      const {exitCode, stderr} = await run(...words, ...options)
+      const {exitCode, stderr} = await run(...argv, ...options)
       expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error:\nParameter does not exist\n'})
     })
   }
@@ -31,13 +31,13 @@ describe('clear_vhost_limits', () => {
     list().reply(404, notFound)
     mockWhoami(['administrator'])
     const stderr = 'Error:\nParameter does not exist\n'
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     remove().reply(404, notFound)
     list().reply(404, notFound)
     mockWhoami(['policymaker'])
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    expect(await run(...argv)).toMatchObject({exitCode: 77})
   })
 })

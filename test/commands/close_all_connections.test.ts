@@ -23,7 +23,7 @@ const open = [
   {name: 'c', vhost: 'orders', node: 'rabbit@two'},
   {name: 'd', vhost: 'orders', node},
 ]
-const words = ['close_all_connections', '-p', 'orders', 'why']
+const argv = ['close_all_connections', '-p', 'orders', 'why']
 const banner = 'Closing all connections in vhost orders, reason: why...\n'
 
 /** Expects a list of the connections above, and the closing of those named. */
@@ -34,7 +34,7 @@ function expectClosing(...names: string[]) {
 }
 
 describe('close_all_connections', () => {
-  testBrokerCommand({argv: words, banner: banner.trimEnd(), firstRequest: list})
+  testBrokerCommand({argv, banner: banner.trimEnd(), firstRequest: list})
 
   it('succeeds if only the request for the note about permissions fails', async () => {
     list().reply(200, open)
@@ -62,19 +62,19 @@ describe('close_all_connections', () => {
   })) {
     it(`prints how many connections it has closed, with ${options || 'no option'}`, async () => {
       expectClosing('a', 'c', 'd')
-      expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('prints the result as JSON', async () => {
     expectClosing('a', 'c', 'd')
     const stdout = '{"node":"rabbit@one","result":"ok","value":"Closed 3 connections"}\n'
-    expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('closes no more connections than --limit', async () => {
     expectClosing('a', 'c')
-    expect(await run(...words, '--limit', '2')).toMatchObject({
+    expect(await run(...argv, '--limit', '2')).toMatchObject({
       exitCode: 0,
       stdout: 'Closing 2 connections in vhost orders, reason: why...\nClosed 2 connections\n',
     })
@@ -116,7 +116,7 @@ describe('close_all_connections', () => {
   it('waits between two connections', async () => {
     expectClosing('a', 'c', 'd')
     const sleeps = useFakeClock()
-    await run(...words, '--per-connection-delay', '60')
+    await run(...argv, '--per-connection-delay', '60')
     expect(sleeps).toEqual([60, 60])
   })
 
@@ -135,7 +135,7 @@ describe('close_all_connections', () => {
     remove('c').reply(404, notFound)
     remove('d').reply(204)
     mockWhoami(['administrator'])
-    expect(await run('-q', ...words)).toMatchObject({exitCode: 0, stdout: 'Closed 3 connections\n'})
+    expect(await run('-q', ...argv)).toMatchObject({exitCode: 0, stdout: 'Closed 3 connections\n'})
   })
 
   it('closes the others if one fails, and reports which are left', async () => {
@@ -149,7 +149,7 @@ describe('close_all_connections', () => {
       .delete('/api/connections/c')
       .reply(500, {error: 'Internal Server Error', reason: 'noproc'})
     remove('d').reply(204)
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 3,
       stdout: banner,
       stderr: `Error: closed 2 of 3 connections. ${origin} returned 500 for DELETE /api/connections/c: noproc.\n`,
@@ -160,7 +160,7 @@ describe('close_all_connections', () => {
     list().reply(200, open)
     remove('a').reply(204)
     remove('c').replyWithError(Object.assign(new Error('gone'), {code: 'ECONNRESET'}))
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(3)
     expect(stderr).toMatch(/^Error: closed 1 of 3 connections\. http:\/\/localhost:15672 /)
   })
@@ -168,14 +168,14 @@ describe('close_all_connections', () => {
   it('exits with the code of the first failure if all fail', async () => {
     list().reply(200, open)
     for (const name of ['a', 'c', 'd']) remove(name).reply(401, {error: 'not_authorised', reason: 'no'})
-    expect(await run(...words)).toMatchObject({exitCode: 77, stdout: banner})
+    expect(await run(...argv)).toMatchObject({exitCode: 77, stdout: banner})
   })
 
   it('reports that a user with limited permissions sees only their own connections', async () => {
     list().reply(200, [open[0]])
     remove('a').reply(204)
     mockWhoami(['management'])
-    expect(await run('-q', ...words)).toEqual({
+    expect(await run('-q', ...argv)).toEqual({
       exitCode: 0,
       stdout: 'Closed 1 connections\n',
       stderr: "Note: user 'guest' can close only its own connections; all others stay open.\n",
@@ -184,14 +184,14 @@ describe('close_all_connections', () => {
 
   for (const option of ['--limit', '--per-connection-delay']) {
     it(`refuses ${option} if it is not a number`, async () => {
-      const {exitCode, stdout, stderr} = await run(...words, option, 'x')
+      const {exitCode, stdout, stderr} = await run(...argv, option, 'x')
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toContain(`invalid value for ${option}: x\n`)
     })
   }
 
   it('refuses a negative limit, which crashes rabbitmqctl', async () => {
-    expect(await run(...words, '--limit', '-1')).toMatchObject({exitCode: 64, stdout: ''})
+    expect(await run(...argv, '--limit', '-1')).toMatchObject({exitCode: 64, stdout: ''})
   })
 
   it('needs an explanation', async () => {

@@ -40,12 +40,12 @@ describe('close_all_user_connections', () => {
     })
   }
 
-  for (const [words, text] of [
+  for (const [argv, text] of [
     [['alice'], 'not enough'],
     [['alice', 'why', 'more'], 'too many'],
   ] as const) {
     it(`refuses ${text} arguments`, async () => {
-      const {exitCode, stderr} = await run('close_all_user_connections', ...words)
+      const {exitCode, stderr} = await run('close_all_user_connections', ...argv)
       expect(exitCode).toBe(64)
       expect(stderr).toContain(`Error: ${text} arguments.\n`)
     })

@@ -62,17 +62,17 @@ describe('close_connection', () => {
       {name: '10.0.0.6:1 -> 10.0.0.1:5672', user_provided_name: 'two', protocol: 'AMQP 0-9-1'},
     ])
 
-  for (const [typed, note] of [
+  for (const [input, note] of [
     ['10.0.0.5:50123', ''],
     ['billing', ''],
     // This is the value of the pid column after shell parsing.
     ['10.0.0.5:50123-', expect.stringContaining('Quote the name.')],
   ] as const) {
-    it(`finds the connection of the client ${typed}`, async () => {
-      remove(encodeURIComponent(typed)).reply(404, notFound)
+    it(`finds the connection of the client ${input}`, async () => {
+      remove(encodeURIComponent(input)).reply(404, notFound)
       client()
       remove().reply(204)
-      expect(await run('-q', 'close_connection', typed, 'why')).toEqual({exitCode: 0, stdout: '', stderr: note})
+      expect(await run('-q', 'close_connection', input, 'why')).toEqual({exitCode: 0, stdout: '', stderr: note})
     })
   }
 
@@ -95,12 +95,12 @@ describe('close_connection', () => {
     })
   })
 
-  for (const [words, text] of [
+  for (const [argv, text] of [
     [['name'], 'not enough'],
     [['name', 'why', 'more'], 'too many'],
   ] as const) {
     it(`refuses ${text} arguments`, async () => {
-      const {exitCode, stdout, stderr} = await run('close_connection', ...words)
+      const {exitCode, stdout, stderr} = await run('close_connection', ...argv)
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toContain(`Error: ${text} arguments.\n`)
     })

@@ -19,7 +19,7 @@ const listener = (node: string, protocol: string, port: number, ip_address = '12
   ip_address,
   port,
 })
-const node = (name: string, more: object = {}) => ({
+const node = (name: string, extra: object = {}) => ({
   name,
   type: 'disc',
   running: true,
@@ -31,7 +31,7 @@ const node = (name: string, more: object = {}) => ({
     {name: 'kernel', version: '8.5.3'},
     {name: 'rabbit', version: '3.10.7'},
   ],
-  ...more,
+  ...extra,
 })
 const old = {
   node: one,
@@ -52,13 +52,13 @@ const flag = {name: 'quorum_queue', desc: 'Support', doc_url: '', state: 'enable
 
 const first = () => management().get('/api/overview').query({columns: columns.overview})
 
-function arrange(answer: object = old, nodes: object[] = [node(one)], flags: number | object[] = [flag]) {
-  first().reply(200, answer)
+function arrange(response: object = old, nodes: object[] = [node(one)], flags: number | object[] = [flag]) {
+  first().reply(200, response)
   management().get('/api/nodes').query({columns: columns.nodes}).reply(200, nodes)
   mockAlarms(nodes as {name: string}[])
-  const asked = management().get('/api/feature-flags')
-  if (typeof flags === 'number') asked.reply(flags, notAdministrator)
-  else asked.reply(200, flags)
+  const interceptor = management().get('/api/feature-flags')
+  if (typeof flags === 'number') interceptor.reply(flags, notAdministrator)
+  else interceptor.reply(200, flags)
 }
 
 const banner = `Cluster status of node ${one} ...\n`
@@ -201,8 +201,8 @@ describe('cluster_status', () => {
 
   it('prints an Erlang term without the listener data that the API lacks', async () => {
     mockOverview()
-    const more = node(two, {type: 'ram', partitions: [one], mem_alarm: true, disk_free_alarm: true})
-    arrange({...old, listeners: old.listeners.slice(0, 1)}, [node(one), more], [{...flag, callbacks: ['enable']}])
+    const extra = node(two, {type: 'ram', partitions: [one], mem_alarm: true, disk_free_alarm: true})
+    arrange({...old, listeners: old.listeners.slice(0, 1)}, [node(one), extra], [{...flag, callbacks: ['enable']}])
     const {stdout} = await run('cluster_status', '-q', '--formatter', 'erlang')
     expect(stdout).toMatchInlineSnapshot(`
       "[{nodes,[{disc,[rabbit@one]},{ram,[rabbit@two]}]},
@@ -235,7 +235,7 @@ describe('cluster_status', () => {
   })
 
   describe('of several nodes', () => {
-    const trouble = [
+    const unhealthyNodes = [
       node(two, {type: 'ram', mem_alarm: true, disk_free_alarm: true}),
       {name: three, type: 'disc', running: false},
       node(one, {partitions: [three, two], mem_alarm: true}),
@@ -244,7 +244,7 @@ describe('cluster_status', () => {
 
     it('prints what the API knows, and warns of what it lacks', async () => {
       mockOverview()
-      arrange(old, trouble)
+      arrange(old, unhealthyNodes)
       const {exitCode, stdout, stderr} = await run('cluster_status')
       expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: gaps})
       for (const [heading, ...lines] of [
@@ -268,7 +268,7 @@ describe('cluster_status', () => {
 
     it('prints the same as JSON, with the same warning', async () => {
       mockOverview()
-      arrange(old, trouble)
+      arrange(old, unhealthyNodes)
       const {stdout, stderr} = await run('cluster_status', '--formatter', 'json')
       expect(stderr).toBe(gaps)
       expect(JSON.parse(stdout)).toMatchObject({
@@ -286,13 +286,16 @@ describe('cluster_status', () => {
       })
     })
 
-    for (const [what, name] of [
+    for (const [description, name] of [
       ['stopped', three],
       ['unknown', 'rabbit@elsewhere'],
     ] as const) {
-      it(`fails before the banner if the node given by -n is ${what}`, async () => {
+      it(`fails before the banner if the node given by -n is ${description}`, async () => {
         mockOverview()
-        management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, trouble)
+        management()
+          .get('/api/nodes')
+          .query({columns: 'name,running', disable_stats: 'true'})
+          .reply(200, unhealthyNodes)
         const outcome = await run('--url', origin, '-n', name, 'cluster_status')
         const stderr = `Error: unable to perform an operation on node '${name}': rabbit@one responds at ${origin}, and its cluster has no running node of that name. Start ${name}, use a URL of its cluster, or remove --node.\n`
         expect(outcome).toEqual({exitCode: 69, stdout: '', stderr})
@@ -301,8 +304,8 @@ describe('cluster_status', () => {
 
     it('prints the node given by -n if it runs', async () => {
       mockOverview()
-      management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, trouble)
-      arrange(old, trouble)
+      management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, unhealthyNodes)
+      arrange(old, unhealthyNodes)
       const {exitCode, stdout} = await run('--url', origin, '-n', two, 'cluster_status')
       expect(exitCode).toBe(0)
       expect(stdout).toMatch(/^Cluster status of node rabbit@two \.\.\.\nBasics\n/)
@@ -345,11 +348,11 @@ describe('cluster_status', () => {
     })
 
     it('prints no RAM nodes from 4.3 on', async () => {
-      for (const [release, has] of Object.entries({'4.0.5': true, '4.2.11': true, '4.3.0': false, '5.0.0': false})) {
-        mockOverview(release)
-        arrange({...newer, rabbitmq_version: release}, nodes)
+      for (const [version, has] of Object.entries({'4.0.5': true, '4.2.11': true, '4.3.0': false, '5.0.0': false})) {
+        mockOverview(version)
+        arrange({...newer, rabbitmq_version: version}, nodes)
         const {stdout} = await run('cluster_status', '--formatter', 'json')
-        expect('ram_nodes' in JSON.parse(stdout), release).toBe(has)
+        expect('ram_nodes' in JSON.parse(stdout), version).toBe(has)
       }
     })
 
@@ -360,7 +363,7 @@ describe('cluster_status', () => {
       expect(below(stdout, 'Cluster Tags')).toBe('(none)')
     })
 
-    for (const [release, counts] of Object.entries({
+    for (const [version, counts] of Object.entries({
       '3.8.9': false,
       '3.10.8': false,
       '3.10.17': false,
@@ -368,9 +371,9 @@ describe('cluster_status', () => {
       '3.11.9': true,
       '4.3.6-rc.1': true,
     })) {
-      it(`${counts ? 'prints' : 'does not print'} cores on ${release}`, async () => {
-        mockOverview(release)
-        arrange({...old, rabbitmq_version: release})
+      it(`${counts ? 'prints' : 'does not print'} cores on ${version}`, async () => {
+        mockOverview(version)
+        arrange({...old, rabbitmq_version: version})
         const {stdout} = await run('cluster_status')
         expect(stdout.includes('CPU Cores')).toBe(counts)
       })

@@ -127,9 +127,9 @@ describe('__complete', () => {
     const api = queues(['q'])
     for (const _ of [1, 2]) expect(await complete({}, 'purge_queue', '-p', 'orders', '')).toEqual(printed('q\n:4\n'))
     api.done()
-    const folder = join(home, 'rmqctl', 'names')
-    const [file = ''] = readdirSync(folder)
-    expect(statSync(join(folder, file)).mode & 0o777).toBe(0o600)
+    const directory = join(home, 'rmqctl', 'names')
+    const [file = ''] = readdirSync(directory)
+    expect(statSync(join(directory, file)).mode & 0o777).toBe(0o600)
   })
 
   it('caches a failure', async () => {
@@ -170,7 +170,7 @@ describe('__complete', () => {
     const bash = (line: string, replaced: string, env = {}) =>
       complete({COMP_LINE: line, COMP_POINT: `${[...line].length}`, ...env}, replaced)
 
-    for (const [line, replaced, answer] of [
+    for (const [line, replaced, completions] of [
       ['rmqctl purge_queue -p orders ', '', '\\$\\(touch\\ x\\)'],
       ["rmqctl purge_queue -p orders '", '', '$(touch x)'],
       ['rmqctl purge_queue -p orders "', '', '\\$(touch x)'],
@@ -179,7 +179,7 @@ describe('__complete', () => {
     ] as const) {
       it(`quotes a name: ${line}`, async () => {
         queues(['$(touch x)'])
-        expect(await bash(line, replaced)).toEqual(printed(`${answer}\n:4\n`))
+        expect(await bash(line, replaced)).toEqual(printed(`${completions}\n:4\n`))
       })
     }
 

@@ -4,8 +4,8 @@ import {management} from '../helpers/management.js'
 import {createClassicQueue} from '../helpers/provisioning.js'
 import {run} from '../helpers/run.js'
 
-interface World {
-  release?: string
+interface BrokerState {
+  version?: string
   queues?: object[]
   consumers?: [queue: string, product: string][]
   policies?: object[]
@@ -15,42 +15,42 @@ interface World {
 
 /** Mocks a broker with one virtual host, for any number of requests. */
 function broker({
-  release = '4.0.5',
+  version = '4.0.5',
   queues = [],
   consumers = [],
   policies = [],
   channels = [],
   settings = '[]',
-}: World) {
-  const answer = (path: string | RegExp, body: object | string) =>
+}: BrokerState) {
+  const mockResponse = (path: string | RegExp, body: object | string) =>
     management().persist().get(path).query(true).optionally().reply(200, body)
   const connection = (at: number) => `10.0.0.1:${at} -> 10.0.0.9:5672`
-  answer('/api/overview', {cluster_name: 'mq', node: 'rabbit@one', rabbitmq_version: release})
-  answer('/api/whoami', {name: 'guest', tags: ['administrator']})
-  answer('/api/users/guest/permissions', [{vhost: '/', configure: '.*', write: '.*', read: '.*'}])
-  answer('/api/users/web', {name: 'web', tags: []})
-  answer('/api/vhosts', [{name: '/', default_queue_type: 'classic'}])
-  answer(
+  mockResponse('/api/overview', {cluster_name: 'mq', node: 'rabbit@one', rabbitmq_version: version})
+  mockResponse('/api/whoami', {name: 'guest', tags: ['administrator']})
+  mockResponse('/api/users/guest/permissions', [{vhost: '/', configure: '.*', write: '.*', read: '.*'}])
+  mockResponse('/api/users/web', {name: 'web', tags: []})
+  mockResponse('/api/vhosts', [{name: '/', default_queue_type: 'classic'}])
+  mockResponse(
     '/api/queues/%2F',
     queues.map((queue) => ({messages: 0, messages_ready: 0, messages_unacknowledged: 0, consumers: 0, ...queue})),
   )
-  answer('/api/policies/%2F', policies)
-  answer('/api/operator-policies/%2F', [])
-  answer('/api/global-parameters', [])
-  answer('/api/parameters', [])
-  answer('/api/exchanges/%2F', [{name: ''}])
-  answer('/api/exchanges/%2F/amq.default', {name: ''})
-  answer('/api/channels', channels)
-  answer('/api/bindings/%2F', [])
+  mockResponse('/api/policies/%2F', policies)
+  mockResponse('/api/operator-policies/%2F', [])
+  mockResponse('/api/global-parameters', [])
+  mockResponse('/api/parameters', [])
+  mockResponse('/api/exchanges/%2F', [{name: ''}])
+  mockResponse('/api/exchanges/%2F/amq.default', {name: ''})
+  mockResponse('/api/channels', channels)
+  mockResponse('/api/bindings/%2F', [])
   management().persist().get('/api/config/effective').optionally().reply(200, settings, {'content-type': 'text/plain'})
-  answer(
+  mockResponse(
     '/api/consumers/%2F',
     consumers.map(([name], at) => ({
       queue: {name, vhost: '/'},
       channel_details: {name: `${connection(at)} (1)`, connection_name: connection(at), user: 'web'},
     })),
   )
-  answer(
+  mockResponse(
     '/api/connections',
     consumers.map(([name, product], at) => ({
       ...{name: connection(at), user: 'web', peer_host: '10.0.0.1'},
@@ -59,8 +59,8 @@ function broker({
   )
 }
 
-const plan = async (...words: string[]) => {
-  const {exitCode, stdout, stderr} = await run('convert_queues', '--dry-run', ...words)
+const plan = async (...argv: string[]) => {
+  const {exitCode, stdout, stderr} = await run('convert_queues', '--dry-run', ...argv)
   return {exitCode, stderr, stdout, lines: stdout.split('\n').filter((line) => /^ {2}[±~]/.test(line))}
 }
 
@@ -87,7 +87,7 @@ describe('convert_queues', () => {
 
   it('skips queues whose consumers are incompatible', async () => {
     const queues = [createClassicQueue('celery'), createClassicQueue('idle'), createClassicQueue('used')]
-    const consumers: World['consumers'] = [
+    const consumers: BrokerState['consumers'] = [
       ['celery', 'py-amqp'],
       ['used', 'pika'],
     ]
@@ -115,7 +115,7 @@ describe('convert_queues', () => {
   })
 
   it('lists the changes of behaviour in JSON, and changes nothing if one loses messages', async () => {
-    broker({release: '3.13.7', queues: [createClassicQueue('delay', {arguments: {'x-expires': 9000}})]})
+    broker({version: '3.13.7', queues: [createClassicQueue('delay', {arguments: {'x-expires': 9000}})]})
     const {exitCode, stdout, stderr} = await run('convert_queues', '--formatter', 'json')
     expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('it needs --allow-data-loss')})
     expect(JSON.parse(stdout).changes.find(({kind}: {kind: string}) => kind === 'queue').behaviour).toContainEqual({
@@ -137,7 +137,7 @@ describe('convert_queues', () => {
   })
 
   it('uses the prefetch setting if the broker reports it', async () => {
-    broker({release: '3.13.7', queues: [createClassicQueue('celery')], consumers: [['celery', 'py-amqp']]})
+    broker({version: '3.13.7', queues: [createClassicQueue('celery')], consumers: [['celery', 'py-amqp']]})
     expect((await plan()).lines).toContainEqual(expect.stringMatching(/± queue +celery/))
   })
 
@@ -161,13 +161,15 @@ describe('convert_queues', () => {
     ['3.10.8', {'ha-mode': 'all', 'ha-sync-batch-size': 5}, {'apply-to': 'queues', priority: 2}],
   ])(
     'gives quorum queues of %s a separate policy if they would ignore the current one',
-    async (release, foreign, own) => {
+    async (version, foreign, expectedKeys) => {
       const definition = {...foreign, 'max-length': 7}
       const policies = [{vhost: '/', name: 'lazy', pattern: '^a', 'apply-to': 'queues', priority: 3, definition}]
-      broker({release, queues: [createClassicQueue('a')], policies})
+      broker({version, queues: [createClassicQueue('a')], policies})
       const {stdout} = await plan()
-      expect(stdout).toMatch(new RegExp(`\\+ policy +lazy-quorum +pattern: \\^a; apply-to: ${own['apply-to']};`))
-      expect(stdout).toContain(`definition.max-length: 7; priority: ${own.priority};`)
+      expect(stdout).toMatch(
+        new RegExp(`\\+ policy +lazy-quorum +pattern: \\^a; apply-to: ${expectedKeys['apply-to']};`),
+      )
+      expect(stdout).toContain(`definition.max-length: 7; priority: ${expectedKeys.priority};`)
     },
   )
 

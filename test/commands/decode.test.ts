@@ -43,7 +43,7 @@ describe('decode', () => {
     expect(await printed('--formatter', 'yaml')).toBe('node: a@b\nresult: ok\nvalue:\n  - 228\n  - 1\n')
   })
 
-  for (const [what, words] of [
+  for (const [description, argv] of [
     ['a wrong passphrase', [`<<"${base64}">>`, 'hunter2']],
     ['another cipher', [`<<"${base64}">>`, 'pw', '--cipher', 'aes_256_cbc']],
     ['broken Base64', [`<<"${base64.slice(1)}">>`, 'pw']],
@@ -54,8 +54,8 @@ describe('decode', () => {
     ['another pair', ['{plaintext, <<"x">>}', 'pw']],
     ['no term', [`encrypted:${base64}`, 'pw']],
   ] as const) {
-    it(`suggests possible causes for ${what}`, async () => {
-      expect(await run('decode', ...words)).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr: failure})
+    it(`suggests possible causes for ${description}`, async () => {
+      expect(await run('decode', ...argv)).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr: failure})
     })
   }
 

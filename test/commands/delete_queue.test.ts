@@ -15,7 +15,7 @@ const find = (name = '^q$', vhost = 'orders') =>
     page: '1',
     page_size: '500',
   })
-const answerQueue = (queue: object = {messages_ready: 2}) =>
+const mockQueue = (queue: object = {messages_ready: 2}) =>
   find().reply(200, {items: [{name: 'q', type: 'classic', ...queue}]})
 /** Mocks the request right before a deletion with a condition. */
 const check = () =>
@@ -28,12 +28,12 @@ const running = {type: 'classic', state: 'running', messages_ready: 0}
 const remove = (vhost = 'orders', name = 'q') => management().delete(`/api/queues/${vhost}/${name}`)
 const refused = (reason: string, query = {}) => remove().query(query).reply(400, {error: 'bad_request', reason})
 const banner = "Deleting queue 'q' on vhost 'orders' ...\n"
-const words = ['delete_queue', '-p', 'orders', 'q']
+const argv = ['delete_queue', '-p', 'orders', 'q']
 const done = 'Queue was successfully deleted with 2 ready messages\n'
 
 describe('delete_queue', () => {
   testBrokerCommand({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => find(),
     advice:
@@ -41,10 +41,10 @@ describe('delete_queue', () => {
   })
 
   it('names the missing permission if only the deletion is refused', async () => {
-    answerQueue()
+    mockQueue()
     remove().reply(401, {error: 'not_authorised', reason: 'Access refused.'})
     mockWhoami(['administrator'])
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(77)
     expect(stderr).toContain("set_permissions -p 'orders' 'guest' '.*' '.*' '.*'\n")
   })
@@ -57,9 +57,9 @@ describe('delete_queue', () => {
     '--formatter erlang': `${banner}<<"Queue was successfully deleted with 2 ready messages">>\n`,
   })) {
     it(`prints how many messages were ready, with ${options || 'no option'}`, async () => {
-      answerQueue()
+      mockQueue()
       remove().reply(204)
-      const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+      const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -82,9 +82,9 @@ describe('delete_queue', () => {
     [{type: 'quorum'}, 'Queue was successfully deleted\n'],
   ] as const) {
     it(`prints no count for ${JSON.stringify(queue)}`, async () => {
-      answerQueue(queue)
+      mockQueue(queue)
       remove().reply(204)
-      expect(await run('-q', ...words)).toEqual({exitCode: 0, stdout: message, stderr: ''})
+      expect(await run('-q', ...argv)).toEqual({exitCode: 0, stdout: message, stderr: ''})
     })
   }
 
@@ -95,10 +95,10 @@ describe('delete_queue', () => {
     [['--if-unused=false', '-e', '--no-if-empty'], {}, '...'],
   ] as const) {
     it(`passes the conditions to the broker with ${options.join(' ')}`, async () => {
-      answerQueue()
+      mockQueue()
       if (shown !== '...') check().reply(200, running)
       remove().query(query).reply(204)
-      const {exitCode, stdout} = await run(...words, ...options)
+      const {exitCode, stdout} = await run(...argv, ...options)
       expect({exitCode, stdout}).toEqual({
         exitCode: 0,
         stdout: `Deleting queue 'q' on vhost 'orders' ${shown}\n${done}`,
@@ -110,17 +110,17 @@ describe('delete_queue', () => {
     ['-e', 'if-empty', "queue 'q' in vhost 'orders' not empty", 'Queue is not empty'],
     ['-u', 'if-unused', "queue 'q' in vhost 'orders' in use", 'Queue is in use'],
   ] as const) {
-    for (const [release, exitCode, message] of [
+    for (const [version, exitCode, message] of [
       ['3.10.8', 64, old],
       ['4.0.5', 69, `{:amqp_error, :precondition_failed, ~c"${reason}", :none}`],
     ] as const) {
-      it(`fails as ${release} does if ${condition} is not met, with any formatter`, async () => {
+      it(`fails as ${version} does if ${condition} is not met, with any formatter`, async () => {
         for (const options of [[], ['--formatter', 'json']]) {
-          answerQueue()
+          mockQueue()
           check().reply(200, running)
           refused(reason, {[condition]: 'true'})
-          mockOverview(release)
-          const outcome = await run(...words, option, ...options)
+          mockOverview(version)
+          const outcome = await run(...argv, option, ...options)
           expect(outcome).toMatchObject({exitCode, stderr: `Error:\n${message}\n`})
         }
       })
@@ -130,11 +130,11 @@ describe('delete_queue', () => {
   it("prints the broker's error for a quorum queue with a condition", async () => {
     const reason =
       "cannot delete queue 'q' in vhost 'orders'. queue.delete operations with if-empty flag set are not supported by quorum queues"
-    answerQueue({type: 'quorum'})
+    mockQueue({type: 'quorum'})
     check().reply(200, {...running, type: 'quorum'})
     refused(reason, {'if-empty': 'true'})
     const stderr = `Error:\n{:amqp_error, :not_implemented, ~c"${reason}", :none}\n`
-    expect(await run(...words, '-e')).toMatchObject({exitCode: 69, stderr})
+    expect(await run(...argv, '-e')).toMatchObject({exitCode: 69, stderr})
   })
 
   describe('with a condition', () => {
@@ -146,10 +146,10 @@ describe('delete_queue', () => {
         .reply(200, {items})
 
     it('sends no deletion for a queue that has messages', async () => {
-      answerQueue()
+      mockQueue()
       check().reply(200, {...running, messages_ready: 2})
       mockOverview('3.10.8')
-      expect(await run(...words, '-e')).toMatchObject({exitCode: 64, stderr: 'Error:\nQueue is not empty\n'})
+      expect(await run(...argv, '-e')).toMatchObject({exitCode: 64, stderr: 'Error:\nQueue is not empty\n'})
     })
 
     it.each([
@@ -161,7 +161,7 @@ describe('delete_queue', () => {
       listed([])
       check().reply(status, body)
       listed([])
-      expect(await run(...words, '-e')).toEqual({
+      expect(await run(...argv, '-e')).toEqual({
         exitCode: 69,
         stdout: "Deleting queue 'q' on vhost 'orders' if queue is empty ...\n",
         stderr: "Error: queue 'q' in vhost 'orders' is down on node rabbit@three: try again when it is running.\n",
@@ -169,10 +169,10 @@ describe('delete_queue', () => {
     })
 
     it('keeps a running quorum queue, which the broker refuses, also with --allow-data-loss', async () => {
-      answerQueue({type: 'quorum', messages_ready: 100})
+      mockQueue({type: 'quorum', messages_ready: 100})
       check().reply(200, {...running, type: 'quorum', messages_ready: 100})
       refused('queue.delete operations with if-empty flag set are not supported by quorum queues', {'if-empty': 'true'})
-      const {exitCode, stderr} = await run(...words, '-e', '--allow-data-loss')
+      const {exitCode, stderr} = await run(...argv, '-e', '--allow-data-loss')
       expect(stderr).toContain('not supported by quorum queues')
       expect(exitCode).toBe(69)
     })
@@ -182,23 +182,23 @@ describe('delete_queue', () => {
       check().reply(500)
       listed([down])
       remove().reply(204)
-      expect(await run(...words, '-e', '--allow-data-loss')).toMatchObject({exitCode: 0, stderr: ''})
+      expect(await run(...argv, '-e', '--allow-data-loss')).toMatchObject({exitCode: 0, stderr: ''})
     })
   })
 
   it('explains why it cannot reach a queue that is exclusive to another connection', async () => {
     const reason = "cannot obtain exclusive access to locked queue 'q' in vhost 'orders'."
-    answerQueue()
+    mockQueue()
     refused(reason)
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(65)
     expect(stderr).toContain(reason)
   })
 
   it('reports that it cannot force a deletion that the API refuses', async () => {
-    answerQueue()
+    mockQueue()
     refused("cannot delete protected queue 'q' in vhost 'orders'")
-    const {exitCode, stderr} = await run(...words, '--force')
+    const {exitCode, stderr} = await run(...argv, '--force')
     expect(exitCode).toBe(65)
     expect(stderr).toMatch(
       /^Note: the management API cannot force a deletion: set --via to do so\.\nError: .*protected/,
@@ -206,9 +206,9 @@ describe('delete_queue', () => {
   })
 
   it('ignores --force if the API deletes the queue', async () => {
-    answerQueue()
+    mockQueue()
     remove().reply(204)
-    expect(await run(...words, '--force')).toEqual({
+    expect(await run(...argv, '--force')).toEqual({
       exitCode: 0,
       stdout: `${banner}${done}`,
       stderr: '',
@@ -216,13 +216,13 @@ describe('delete_queue', () => {
   })
 
   const unknown = {'4.0.5': 'Queue not found', '4.1.0': 'No such queue was found'}
-  for (const [release, text] of Object.entries(unknown)) {
-    it(`fails for an unknown queue as ${release} does, with any formatter`, async () => {
+  for (const [version, text] of Object.entries(unknown)) {
+    it(`fails for an unknown queue as ${version} does, with any formatter`, async () => {
       for (const options of [[], ['--formatter', 'json']]) {
         find().reply(200, {items: []})
         remove().reply(404, notFound)
-        mockOverview(release)
-        const {exitCode, stderr} = await run(...words, ...options)
+        mockOverview(version)
+        const {exitCode, stderr} = await run(...argv, ...options)
         expect({exitCode, stderr}).toEqual({exitCode: 64, stderr: `Error:\n${text}\n`})
       }
     })
@@ -232,14 +232,14 @@ describe('delete_queue', () => {
     find().reply(404, notFound)
     mockWhoami(['administrator'])
     mockOverview('3.10.8')
-    expect(await run(...words)).toEqual({exitCode: 64, stdout: banner, stderr: 'Error:\nQueue not found\n'})
+    expect(await run(...argv)).toEqual({exitCode: 64, stdout: banner, stderr: 'Error:\nQueue not found\n'})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     find().reply(404, notFound)
     mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   it('encodes special characters in names', async () => {

@@ -8,10 +8,10 @@ const path = (name = 's', vhost = 'orders') => `/api/parameters/shovel/${vhost}/
 const get = (...args: string[]) => management().get(path(...args))
 const remove = (...args: string[]) => management().delete(path(...args))
 const banner = 'Deleting shovel s in vhost orders\n'
-const words = ['delete_shovel', '-p', 'orders', 's']
+const argv = ['delete_shovel', '-p', 'orders', 's']
 
 describe('delete_shovel', () => {
-  testBrokerCommand({argv: words, banner: banner.trimEnd(), firstRequest: () => get()})
+  testBrokerCommand({argv, banner: banner.trimEnd(), firstRequest: () => get()})
 
   for (const [options, stdout] of Object.entries({
     '': banner,
@@ -22,7 +22,7 @@ describe('delete_shovel', () => {
     it(`prints ${stdout ? 'its banner' : 'nothing'} with ${options || 'no option'}`, async () => {
       get().reply(200, {})
       remove().reply(204)
-      expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -38,7 +38,7 @@ describe('delete_shovel', () => {
     })
   }
 
-  for (const [release, stderr] of [
+  for (const [version, stderr] of [
     [
       '3.10.8',
       "Error:\nShovel with the given name was not found on the target node 'rabbit@one' and / or virtual host 'orders'\n",
@@ -49,10 +49,10 @@ describe('delete_shovel', () => {
     ],
   ] as const) {
     for (const options of [[], ['--formatter', 'json']]) {
-      it(`fails for an unknown shovel as ${release} does, with ${options.join(' ') || 'no option'}`, async () => {
+      it(`fails for an unknown shovel as ${version} does, with ${options.join(' ') || 'no option'}`, async () => {
         get().reply(404, notFound)
-        mockOverview(release)
-        expect(await run(...words, ...options)).toMatchObject({exitCode: 69, stderr})
+        mockOverview(version)
+        expect(await run(...argv, ...options)).toMatchObject({exitCode: 69, stderr})
       })
     }
   }
@@ -60,7 +60,7 @@ describe('delete_shovel', () => {
   it('ignores --force if the API deletes the shovel', async () => {
     get().reply(200, {})
     remove().reply(204)
-    expect(await run('-q', ...words, '--force')).toEqual({
+    expect(await run('-q', ...argv, '--force')).toEqual({
       exitCode: 0,
       stdout: '',
       stderr: '',

@@ -21,18 +21,18 @@ describe('delete_user', () => {
     expect(await run('delete_user', specialChars.name)).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  for (const release of ['4.0.5', '4.3.6']) {
-    it(`succeeds silently for an unknown user on ${release}`, async () => {
+  for (const version of ['4.0.5', '4.3.6']) {
+    it(`succeeds silently for an unknown user on ${version}`, async () => {
       remove().reply(404, notFound)
-      mockOverview(release)
+      mockOverview(version)
       expect(await run('delete_user', 'alice')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
     })
   }
 
-  for (const release of ['3.8.9', '3.10.8']) {
-    it(`fails for an unknown user on ${release}`, async () => {
+  for (const version of ['3.8.9', '3.10.8']) {
+    it(`fails for an unknown user on ${version}`, async () => {
       remove().reply(404, notFound)
-      mockOverview(release)
+      mockOverview(version)
       const stderr = 'Error:\nUser "alice" does not exist\n'
       expect(await run('delete_user', 'alice')).toEqual({exitCode: 67, stdout: banner, stderr})
     })

@@ -36,7 +36,7 @@ const details = {
 const policy = {vhost, pattern: '', 'apply-to': 'queues'}
 
 /** The API responses for a snapshot. */
-const answers: Record<string, unknown> = {
+const responses: Record<string, unknown> = {
   '/api/whoami': {name: 'alice', tags: ['administrator']},
   '/api/overview': {rabbitmq_version: '4.3.6', node: 'rabbit@one'},
   '/api/consumers/orders': [{queue: {name, vhost}, prefetch_count: 50, channel_details: channel}],
@@ -58,13 +58,13 @@ const answers: Record<string, unknown> = {
   '/api/operator-policies/orders': [],
 }
 
-function serve(overrides?: typeof answers) {
+function serve(overrides?: typeof responses) {
   const api = management().persist()
   api
     .get('/api/queues/orders')
     .query(({page}) => page === '1')
     .reply(200, {items: [queue]})
-  for (const [path, body] of Object.entries({...answers, ...overrides}))
+  for (const [path, body] of Object.entries({...responses, ...overrides}))
     api
       .get(path)
       .optionally(overrides !== undefined)

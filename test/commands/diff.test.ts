@@ -134,20 +134,20 @@ To apply this, add --replace --allow-data-loss.
 
   it('compares two brokers', async () => {
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, arguments: {}}
-    const answers = (names: string[]) => ({
+    const responses = (names: string[]) => ({
       '/api/vhosts': [{name: '/'}],
       '/api/queues/%2F': names.map((name) => ({...queue, name, messages: 0, consumers: 0})),
     })
     // The last queue is one that another run of rmqctl uses.
-    const ofSecond = ['both', 'second', 'rmqctl-queue-mjhx0k2a-9f31c2d4']
-    mockClusters({blue: answers(['both', 'first']), green: answers(ofSecond)})
-    const words = ['--from', 'http://guest:s3cret@blue:15672', '--to', 'http://guest:s3cret@green:15672', '--exit-code']
-    const {exitCode, stdout} = await run('diff', ...words)
+    const secondItems = ['both', 'second', 'rmqctl-queue-mjhx0k2a-9f31c2d4']
+    mockClusters({blue: responses(['both', 'first']), green: responses(secondItems)})
+    const argv = ['--from', 'http://guest:s3cret@blue:15672', '--to', 'http://guest:s3cret@green:15672', '--exit-code']
+    const {exitCode, stdout} = await run('diff', ...argv)
     expect({exitCode, changes: stdout.match(/^ {2}[-+~±] .*?(?= {2,}\w+$|$)/gm)}).toEqual({
       exitCode: 2,
       changes: [expect.stringMatching(/\+ queue +first/), expect.stringMatching(/- queue +second/)],
     })
-    expect(await run('diff', 'some.yaml', ...words)).toMatchObject({exitCode: 64})
+    expect(await run('diff', 'some.yaml', ...argv)).toMatchObject({exitCode: 64})
   })
 })
 

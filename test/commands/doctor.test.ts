@@ -8,12 +8,12 @@ import {startForwardProxy} from '../helpers/forward_proxy.js'
 import {PersistentProcess} from '../helpers/persistent_process.js'
 import {findUnusedPort, Servers} from '../helpers/servers.js'
 
-const resident = new PersistentProcess(process.execPath)
+const persistent = new PersistentProcess(process.execPath)
 const servers = new Servers()
 const ca = new CertificateAuthority()
 afterEach(() => servers.close())
 afterAll(async () => {
-  await resident.close()
+  await persistent.close()
   rmSync(ca.directory, {recursive: true})
 })
 
@@ -23,7 +23,7 @@ type Row = Record<'endpoint' | 'check' | 'status' | 'detail' | 'advice', string>
 async function doctor(...argv: string[]) {
   const args = ['doctor', '--username', 'alice', '--password', 's3cret', '--formatter', 'json', ...argv]
   const env = {XDG_CONFIG_HOME: '/nonexistent', HOME: '/nonexistent'}
-  const {exitCode, stdout, stderr} = await resident.run({program: 'rmqctl', args, env})
+  const {exitCode, stdout, stderr} = await persistent.run({program: 'rmqctl', args, env})
   expect(stdout + stderr).not.toContain('s3cret')
   const rows: Row[] = stdout === '' ? [] : JSON.parse(stdout).checks
   for (const {status, advice, check} of rows)
@@ -33,7 +33,7 @@ async function doctor(...argv: string[]) {
 
 const detail = (rows: Row[], check: string) => rows.find((row) => row.check === check)?.detail
 
-interface Answers {
+interface Responses {
   overview?: object | string
   whoami?: object
   vhosts?: string[]
@@ -42,7 +42,7 @@ interface Answers {
   status?: number
   aheadMs?: number
   /** the value of --vhost */
-  asked?: string
+  requested?: string
   /** whether a reverse proxy in front of the API decodes paths */
   decodes?: boolean
 }
@@ -57,7 +57,7 @@ const api =
     nodes = [],
     status = 200,
     aheadMs,
-  }: Answers = {}) =>
+  }: Responses = {}) =>
   ({url = ''}: IncomingMessage, response: ServerResponse) => {
     if (aheadMs) response.setHeader('date', new Date(Date.now() + aheadMs).toUTCString())
     const send = (code: number, body: object | string) => {
@@ -78,13 +78,13 @@ const api =
     if (url.startsWith('/api/health/checks/alarms')) return send(200, {status: 'ok'})
     if (url.startsWith('/api/parameters/shovel?')) return send(200, [])
     if (/^\/api\/[a-z-]+\?/.test(url) || /^\/api\/[a-z-]+$/.test(url)) return send(200, [])
-    const isThere = vhost !== undefined && vhosts.includes(decodeURIComponent(vhost))
-    send(isThere ? 200 : 404, isThere ? {name: '/'} : {error: 'Object Not Found', reason: 'Not Found'})
+    const exists = vhost !== undefined && vhosts.includes(decodeURIComponent(vhost))
+    send(exists ? 200 : 404, exists ? {name: '/'} : {error: 'Object Not Found', reason: 'Not Found'})
   }
 
 const passed = ['dns ok', 'tcp ok', 'tls ok', 'http ok', 'version ok', 'clock ok', 'path ok', 'user ok', 'vhost ok']
-const serve = async (answers: Answers = {}) =>
-  `http://127.0.0.1:${await (answers.decodes ? servers.decodingProxy(api(answers)) : servers.http(api(answers)))}`
+const serve = async (responses: Responses = {}) =>
+  `http://127.0.0.1:${await (responses.decodes ? servers.decodingProxy(api(responses)) : servers.http(api(responses)))}`
 
 describe('doctor', () => {
   it('reports no problems', async () => {
@@ -103,7 +103,7 @@ describe('doctor', () => {
   ])('prints the severity %s in every format, and fails only for an error', async (severity, other, exitCode, text) => {
     const url = await serve({nodes: [node('one', '4.3.6'), other]})
     const print = (formatter: string) =>
-      resident.run({
+      persistent.run({
         program: 'rmqctl',
         args: ['doctor', '--url', url, '--formatter', formatter],
         env: {HOME: '/nonexistent'},
@@ -131,7 +131,7 @@ describe('doctor', () => {
     const closed = `http://127.0.0.1:${await findUnusedPort()}`
     const open = await serve({nodes: [node('one', '4.3.6'), {name: 'two', running: false}]})
     const args = ['doctor', '--url', closed, '--url', open, '--formatter', formatter]
-    const outcome = await resident.run({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
+    const outcome = await persistent.run({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
     expect(outcome).toMatchObject({exitCode, stdout: expect.stringMatching(text)})
   })
 
@@ -151,7 +151,7 @@ describe('doctor', () => {
     expect(detail(rows.slice(-1), 'dns')).toMatch(/^nope\.invalid cannot be resolved \(E/)
   }, 60_000)
 
-  const answers: Array<[string, Answers, number, string, RegExp]> = [
+  const responses: Array<[string, Responses, number, string, RegExp]> = [
     [
       'refused credentials',
       {status: 401, overview: {error: 'not_authorized', reason: 'Login failed'}},
@@ -200,10 +200,10 @@ describe('doctor', () => {
     ['a clock ahead', {aheadMs: 600_000}, 0, 'clock warning', /^is (59\d|60\d) s ahead of this machine$/],
     ['a reverse proxy that decodes paths', {decodes: true}, 69, 'path failed', /alters encoded slashes in paths/],
     ['a clock behind', {aheadMs: -600_000}, 0, 'clock warning', /^is (59\d|60\d) s behind this machine$/],
-    ['a missing virtual host', {vhosts: [], asked: '/'}, 69, 'vhost failed', /virtual host "\/" does not exist$/],
+    ['a missing virtual host', {vhosts: [], requested: '/'}, 69, 'vhost failed', /virtual host "\/" does not exist$/],
     [
       'a hidden virtual host',
-      {vhosts: [], asked: '/', whoami: {name: 'alice', tags: ['management']}},
+      {vhosts: [], requested: '/', whoami: {name: 'alice', tags: ['management']}},
       77,
       'vhost failed',
       /or the user has no access to it/,
@@ -218,11 +218,11 @@ describe('doctor', () => {
     ],
     ['no permission', {permissions: []}, 0, 'vhost warning', /^no permissions in "\/"$/],
   ]
-  it.each(answers)('reports %s', async (_name, more, exitCode, status, said) => {
-    const outcome = await doctor('--url', await serve(more), ...(more.asked ? ['--vhost', more.asked] : []))
+  it.each(responses)('reports %s', async (_name, extra, exitCode, status, expectedText) => {
+    const outcome = await doctor('--url', await serve(extra), ...(extra.requested ? ['--vhost', extra.requested] : []))
     expect(outcome).toMatchObject({exitCode, statuses: expect.arrayContaining([status])})
     const [check = ''] = status.split(' ')
-    expect(detail(outcome.rows, check)).toMatch(said)
+    expect(detail(outcome.rows, check)).toMatch(expectedText)
   })
 })
 
@@ -281,43 +281,36 @@ describe('doctor: TLS', () => {
       /accepted because of --insecure/,
     ],
   ]
-  it.each(cases)('reports %s', async (_name, pair, argv, wrong, check, said) => {
+  it.each(cases)('reports %s', async (_name, pair, argv, wrong, check, expectedText) => {
     const port = await servers.https(readPair(pair), api())
     const {exitCode, rows, statuses} = await doctor('--url', `https://127.0.0.1:${port}`, ...argv)
     expect(statuses.filter((each) => !each.endsWith(' ok')).sort()).toEqual([...wrong].sort())
-    expect(detail(rows, check)).toMatch(said)
+    expect(detail(rows, check)).toMatch(expectedText)
     expect(exitCode).toBe(wrong.some((each) => each.endsWith('failed')) ? 69 : 0)
     if (exitCode === 0) expect(statuses).toContain('vhost ok')
   })
 
   it.each(cases)('reports %s behind a proxy', async (name, pair, argv, wrong, check) => {
     const proxy = await startForwardProxy(servers, await servers.https(readPair(pair), api()))
-    const words = ['--url', 'https://mq.example', '--proxy', proxy, ...argv]
-    const {exitCode, rows, statuses} = await doctor(...words)
+    const args = ['--url', 'https://mq.example', '--proxy', proxy, ...argv]
+    const {exitCode, rows, statuses} = await doctor(...args)
     // No certificate is for that name, so there is one more failure, unless --insecure is given.
-    const isLet = argv.includes('--insecure')
-    const expected = new Set([...wrong, isLet ? 'hostname warning' : 'hostname failed'])
+    const isInsecure = argv.includes('--insecure')
+    const expected = new Set([...wrong, isInsecure ? 'hostname warning' : 'hostname failed'])
     expect({name, statuses: statuses.filter((each) => !each.endsWith(' ok')).sort()}).toEqual({
       name,
       statuses: [...expected].sort(),
     })
     expect(statuses.some((each) => each.startsWith(`${check} `))).toBe(true)
     expect(detail(rows, 'tls')).toMatch(/^TLSv1\.3, .*, behind the proxy http:\/\/127.* of --proxy$/)
-    expect(exitCode).toBe(isLet ? 0 : 69)
+    expect(exitCode).toBe(isInsecure ? 0 : 69)
   })
 
   it('accepts a good certificate behind a proxy', async () => {
     const port = await servers.https(readPair(ca.sign('far', 'DNS:mq.example', 60)), api())
-    const words = [
-      '--url',
-      'https://mq.example',
-      '--proxy',
-      await startForwardProxy(servers, port),
-      '--cacert',
-      ca.cert,
-    ]
-    const {exitCode, rows, statuses} = await doctor(...words)
-    expect({exitCode, amiss: statuses.filter((each) => !each.endsWith(' ok'))}).toEqual({exitCode: 0, amiss: []})
+    const argv = ['--url', 'https://mq.example', '--proxy', await startForwardProxy(servers, port), '--cacert', ca.cert]
+    const {exitCode, rows, statuses} = await doctor(...argv)
+    expect({exitCode, problems: statuses.filter((each) => !each.endsWith(' ok'))}).toEqual({exitCode: 0, problems: []})
     expect(detail(rows, 'hostname')).toBe('for DNS:mq.example')
   })
 

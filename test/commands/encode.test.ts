@@ -23,7 +23,7 @@ describe('encode', () => {
     ['[{a,<<"ä">>},#{b => 1.5},-12345678901234567890]', ['--cipher', 'des_ede3_cbc', '--hash', 'blake2b']],
     ["'an atom'", ['--cipher', 'chacha20', '--hash', 'md5', '--iterations', '2']],
   ] as const) {
-    it(`prints a value that decode decrypts to ${value}${options.map((word) => ` ${word}`).join('')}`, async () => {
+    it(`prints a value that decode decrypts to ${value}${options.map((arg) => ` ${arg}`).join('')}`, async () => {
       const {stdout: encrypted} = await run('-q', 'encode', value, 'pass phräse', ...options)
       expect(await run('-q', 'decode', encrypted, 'pass phräse', ...options)).toEqual({
         exitCode: 0,

@@ -7,7 +7,7 @@ import {run} from '../helpers/run.js'
 const banner = 'Application environment of node rabbit@one ...'
 const get = () => management().get('/api/config/effective')
 /** RabbitMQ responds to this request in Latin-1. */
-const answer = (text: string) => get().reply(200, Buffer.from(text, 'latin1'), {'content-type': 'text/plain'})
+const mockResponse = (text: string) => get().reply(200, Buffer.from(text, 'latin1'), {'content-type': 'text/plain'})
 const text = `[{amqp_client,[]},
  {kernel,[{logger,[{handler,default,#{config => #{type => standard_io}}}]},
           {net_ticktime,60}]},
@@ -36,7 +36,7 @@ describe('environment', () => {
   })) {
     it(`prints the node's environment with ${options || 'no option'}`, async () => {
       mockOverview()
-      answer(text)
+      mockResponse(text)
       const outcome = await run('environment', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })

@@ -7,10 +7,10 @@ import {testBrokerCommand} from '../helpers/base_commands.js'
 import {management} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'export-'))
-afterAll(() => rmSync(folder, {recursive: true}))
-const file = join(folder, 'defs.json')
-const words = ['export_definitions', file]
+const directory = mkdtempSync(join(tmpdir(), 'export-'))
+afterAll(() => rmSync(directory, {recursive: true}))
+const file = join(directory, 'defs.json')
+const argv = ['export_definitions', file]
 const banner = `Exporting definitions in JSON to a file at "${file}" ...`
 
 const get = () => management().get('/api/definitions')
@@ -63,7 +63,7 @@ const arrange = () => {
 
 describe('export_definitions', () => {
   testBrokerCommand({
-    argv: words,
+    argv,
     banner,
     firstRequest: () => {
       vhosts().reply(200, [])
@@ -73,7 +73,7 @@ describe('export_definitions', () => {
 
   it('writes all definitions in a fixed order, including those that the API omits', async () => {
     arrange()
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: ''})
     expect(readFileSync(file, 'utf8')).toBe(text)
   })
 
@@ -140,8 +140,8 @@ describe('export_definitions', () => {
   })
 
   it.skipIf(process.platform === 'win32')('replaces a link, and keeps the file that it names', async () => {
-    const target = join(folder, 'target.json')
-    const link = join(folder, 'link.json')
+    const target = join(directory, 'target.json')
+    const link = join(directory, 'link.json')
     writeFileSync(target, 'kept')
     symlinkSync(target, link)
     arrange()
@@ -153,18 +153,18 @@ describe('export_definitions', () => {
     writeFileSync(file, 'old')
     get().reply(500, {error: 'Internal Server Error', reason: 'x'})
     vhosts().reply(200, [])
-    expect(await run(...words)).toMatchObject({exitCode: 69})
+    expect(await run(...argv)).toMatchObject({exitCode: 69})
     expect(readFileSync(file, 'utf8')).toBe('old')
   })
 
   it('fails if the file is a directory', async () => {
     arrange()
-    const {exitCode, stderr} = await run('export_definitions', folder)
-    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: `Error:\nPath ${folder} is a directory\n`})
+    const {exitCode, stderr} = await run('export_definitions', directory)
+    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: `Error:\nPath ${directory} is a directory\n`})
   })
 
   for (const [args, message] of [
-    [[join(folder, 'none/x.json')], `Bad argument: Directory ${join(folder, 'none')} does not exist`],
+    [[join(directory, 'none/x.json')], `Bad argument: Directory ${join(directory, 'none')} does not exist`],
     [[file, '--format', 'bogus'], 'Bad argument: Format should be either json or erlang'],
   ] as const) {
     it(`refuses ${args.slice(1).join(' ') || 'a missing directory'} before any request`, async () => {
@@ -175,7 +175,7 @@ describe('export_definitions', () => {
   }
 
   it('refuses --format erlang before any request', async () => {
-    const target = join(folder, 'x.erl')
+    const target = join(directory, 'x.erl')
     const {exitCode, stderr} = await run('export_definitions', target, '--format', 'erlang')
     expect(exitCode).toBe(69)
     expect(stderr).toContain('the management API supports definitions only as JSON')

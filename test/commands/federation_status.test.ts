@@ -5,7 +5,7 @@ import {run} from '../helpers/run.js'
 
 const get = (below = '') => management().get(`/api/federation-links${below}`)
 /** Mocks the list of links, and the user as an administrator. */
-function answerLinks(links: object[], below = '') {
+function mockLinks(links: object[], below = '') {
   get(below).reply(200, links)
   mockWhoami(['administrator'])
 }
@@ -49,7 +49,7 @@ const brokenTerm = `[#{consumer_tag => <<"federation-link-down">>,error => econn
 describe('federation_status', () => {
   it('prints the links as Erlang', async () => {
     mockOverview()
-    answerLinks([broken, link])
+    mockLinks([broken, link])
     expect(await run('federation_status')).toEqual({
       exitCode: 0,
       stdout: `${banner}[#{error => <<>>,exchange => <<"x">>,id => <<"5c470aa2">>,
@@ -65,7 +65,7 @@ describe('federation_status', () => {
 
   it('prints links that are down', async () => {
     mockOverview()
-    answerLinks([broken], '/state/down/')
+    mockLinks([broken], '/state/down/')
     expect(await run('federation_status', '--only-down')).toEqual({
       exitCode: 0,
       stdout: `Listing federation links which are down on node rabbit@one...\n${brokenTerm}`,
@@ -75,7 +75,7 @@ describe('federation_status', () => {
 
   it('prints JSON', async () => {
     mockOverview()
-    answerLinks([{...broken, error: '{auth_failure,"no"}'}])
+    mockLinks([{...broken, error: '{auth_failure,"no"}'}])
     expect(await run('federation_status', '--formatter', 'json')).toEqual({
       exitCode: 0,
       stdout:
@@ -90,7 +90,7 @@ describe('federation_status', () => {
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
       .reply(200, [{name: 'rabbit@two', running: true}])
-    answerLinks([link, {...broken, node: 'rabbit@two'}])
+    mockLinks([link, {...broken, node: 'rabbit@two'}])
     const outcome = await run('-q', 'federation_status', '--url', origin, '-n', 'rabbit@two')
     expect(outcome).toEqual({exitCode: 0, stdout: brokenTerm, stderr: ''})
   })
@@ -104,7 +104,7 @@ describe('federation_status', () => {
   })) {
     it(`prints no links with ${options || 'no option'}`, async () => {
       mockOverview()
-      answerLinks([])
+      mockLinks([])
       const outcome = await run('federation_status', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -113,7 +113,7 @@ describe('federation_status', () => {
   it('retries if the request fails because a link is starting', async () => {
     mockOverview()
     get().times(2).reply(500, '')
-    answerLinks([broken])
+    mockLinks([broken])
     expect(await run('-q', 'federation_status')).toEqual({exitCode: 0, stdout: brokenTerm, stderr: ''})
   })
 

@@ -4,13 +4,13 @@ import {testHealthCheck, testMissingCheck, testOtherNode} from '../helpers/base_
 import {management, mockOverview} from '../helpers/management.js'
 import {runAs} from '../helpers/run.js'
 
-const words = ['has_reached_target_cluster_size']
+const argv = ['has_reached_target_cluster_size']
 const get = () => management().get('/api/health/checks/reached-target-cluster-size')
 const message = 'Target cluster size on node rabbit@one has not been reached: 1 of 3 nodes are online'
 
 describe('has_reached_target_cluster_size', () => {
   testHealthCheck({
-    argv: words,
+    argv,
     banner: 'Checking if target cluster size has been reached on node rabbit@one ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
@@ -23,14 +23,14 @@ describe('has_reached_target_cluster_size', () => {
       json: {message, online: 1, result: 'error', target: 3},
     },
   })
-  testOtherNode(words, 'the target cluster size')
-  testMissingCheck(words, get, 'a health check for the cluster size', '4.2.4')
+  testOtherNode(argv, 'the target cluster size')
+  testMissingCheck(argv, get, 'a health check for the cluster size', '4.2.4')
 
   for (const tool of ['rabbitmq-diagnostics', 'rabbitmq-upgrade']) {
     it(`is also a command of ${tool}`, async () => {
       mockOverview()
       get().reply(200, {status: 'ok'})
-      expect(await runAs(tool, {}, ...words, '-s')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+      expect(await runAs(tool, {}, ...argv, '-s')).toEqual({exitCode: 0, stdout: '', stderr: ''})
     })
   }
 })

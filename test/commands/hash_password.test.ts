@@ -46,13 +46,13 @@ describe('hash_password', () => {
     expect(isHashOf(JSON.parse(stdout).message, 'sha256', 'x')).toBe(true)
   })
 
-  for (const [words, text] of [
+  for (const [argv, text] of [
     [['', '--hashing-algorithm', 'md5'], 'password cannot be an empty string'],
     [['s3cret', '--hashing-algorithm', 'rot13'], 'unsupported hashing algorithm: rot13'],
     [['s3cret', '--hashing-algorithm', 'constructor'], 'unsupported hashing algorithm: constructor'],
   ] as const) {
-    it(`refuses ${words.join(' ')}`, async () => {
-      const {exitCode, stdout, stderr} = await runAs('rabbitmqctl', {}, 'hash_password', ...words)
+    it(`refuses ${argv.join(' ')}`, async () => {
+      const {exitCode, stdout, stderr} = await runAs('rabbitmqctl', {}, 'hash_password', ...argv)
       expect({exitCode, stdout}).toEqual({exitCode: 65, stdout: ''})
       expect(stderr).toContain(`Error (argument validation): Bad argument: ${text}\nArguments given:\n\thash_password `)
       expect(stderr).not.toContain('s3cret')

@@ -57,24 +57,24 @@ describe('help', () => {
     expect(await run('help', '--dry-run')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
-  for (const [typed, text] of [
+  for (const [input, text] of [
     ['list_queue', "Command 'list_queue' not found. \nDid you mean 'list_queues'? \n"],
     ['zzzzz', "Command 'zzzzz' not found."],
     ['', "Command '' not found."],
   ] as const) {
-    it(`fails for the unknown command '${typed}' with the error message of rabbitmqctl`, async () => {
-      const outcome = await runAs('rabbitmqctl', {}, 'help', typed)
+    it(`fails for the unknown command '${input}' with the error message of rabbitmqctl`, async () => {
+      const outcome = await runAs('rabbitmqctl', {}, 'help', input)
       expect(outcome).toEqual({exitCode: 64, stdout: '', stderr: `Error:\n\n${text}\n`})
     })
   }
 
-  for (const [typed, text] of [
+  for (const [input, text] of [
     ['diagnostics list_user', "Command 'list_user' not found. Did you mean 'rmqctl diagnostics list_users'?"],
     ['check_alarms', "Command 'check_alarms' not found here: it is 'rmqctl diagnostics check_alarms'."],
     ['', "Command '' not found."],
   ] as const) {
-    it(`prints a two-line suggestion for '${typed}'`, async () => {
-      const {exitCode, stdout, stderr} = await run('help', ...typed.split(' '))
+    it(`prints a two-line suggestion for '${input}'`, async () => {
+      const {exitCode, stdout, stderr} = await run('help', ...input.split(' '))
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toMatch(/^.*\nRun 'rmqctl help.*' to see all commands\.\n$/)
       expect(stderr.split('\n')[0]).toBe(text)

@@ -7,18 +7,18 @@ import {testBrokerCommand} from '../helpers/base_commands.js'
 import {interceptGrantRemoval, management, mockOverview, mockVhostCreationChecks} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'import-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'import-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 const holding = (text: string) => {
-  const file = join(folder, `${Math.random()}.json`)
+  const file = join(directory, `${Math.random()}.json`)
   writeFileSync(file, text)
   return file
 }
 
-const file = join(folder, 'defs.json')
+const file = join(directory, 'defs.json')
 const definitions = {users: [{name: 'a', tags: []}], vhosts: [{name: 'orders'}]}
 writeFileSync(file, JSON.stringify(definitions))
-const words = ['import_definitions', file]
+const argv = ['import_definitions', file]
 const banner = `Importing definitions in JSON from a file at "${file}" ...`
 const sentence = 'Successfully started definition import. This process is asynchronous and can take some time.'
 
@@ -38,7 +38,7 @@ const post = (body: Parameters<ReturnType<typeof management>['post']>[1] = defin
 
 describe('import_definitions', () => {
   testBrokerCommand({
-    argv: words,
+    argv,
     banner,
     firstRequest: () => {
       mockOverview()
@@ -64,15 +64,15 @@ describe('import_definitions', () => {
     api.done()
   })
 
-  for (const [release, advice] of [
+  for (const [version, advice] of [
     ['3.10.8', ''],
     ['4.3.6', ' Watch target node logs for completion.'],
   ] as const) {
-    it(`sends the file and prints the banner of ${release}`, async () => {
+    it(`sends the file and prints the banner of ${version}`, async () => {
       vhosts('orders')
       post().reply(204)
-      mockOverview(release)
-      expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}\n${sentence}${advice}\n`, stderr: ''})
+      mockOverview(version)
+      expect(await run(...argv)).toEqual({exitCode: 0, stdout: `${banner}\n${sentence}${advice}\n`, stderr: ''})
     })
   }
 
@@ -90,13 +90,15 @@ describe('import_definitions', () => {
   })
 
   it('imports with -p also a single virtual host that the API exported, under any name', async () => {
-    const ofOne = {queues: [{name: 'q'}], parameters: [{name: 'p', vhost: 'old'}]}
+    const singleVhostExport = {queues: [{name: 'q'}], parameters: [{name: 'p', vhost: 'old'}]}
     vhosts('orders')
     post({
       ...{vhosts: [], ...none},
       ...{queues: [{name: 'q', vhost: 'orders'}], parameters: [{name: 'p', vhost: 'orders'}]},
     }).reply(204)
-    expect(await run('import_definitions', '-q', '-p', 'orders', holding(JSON.stringify(ofOne)))).toEqual(silent)
+    expect(await run('import_definitions', '-q', '-p', 'orders', holding(JSON.stringify(singleVhostExport)))).toEqual(
+      silent,
+    )
   })
 
   it('refuses a file without the virtual host of -p', async () => {
@@ -108,7 +110,7 @@ describe('import_definitions', () => {
     it(`prints nothing with ${options}`, async () => {
       vhosts('orders')
       post().reply(204)
-      expect(await run(...words, options)).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, options)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -117,7 +119,7 @@ describe('import_definitions', () => {
     post().reply(204)
     mockOverview()
     const stdout = '{"node":"rabbit@one","result":"ok"}'
-    expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('sends numbers exactly as they are in the file', async () => {
@@ -166,7 +168,7 @@ describe('import_definitions', () => {
     interceptGrantRemoval('orders').reply(500, '')
     post({...definitions, vhosts: []}).reply(204)
     const stderr = expect.stringContaining("virtual host 'orders' was created, but the permissions")
-    expect(await run('-q', ...words)).toEqual({exitCode: 3, stdout: '', stderr})
+    expect(await run('-q', ...argv)).toEqual({exitCode: 3, stdout: '', stderr})
   })
 
   it('reports that a part may have been imported, and still removes these permissions', async () => {
@@ -175,7 +177,7 @@ describe('import_definitions', () => {
     post({vhosts: definitions.vhosts}).reply(400, {error: 'bad_request', reason: 'timeout'})
     interceptGrantRemoval('orders').reply(404, {error: 'Object Not Found', reason: 'Not Found'})
     const stderr = 'Error:\ntimeout\nSome of the definitions may have been imported.\n'
-    expect(await run('-q', ...words)).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run('-q', ...argv)).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   for (const [reason, stderr, exitCode] of [
@@ -195,14 +197,14 @@ describe('import_definitions', () => {
     it(`prints an error for the reason ${JSON.stringify(reason)}`, async () => {
       vhosts('orders')
       post().reply(400, {error: 'bad_request', reason})
-      expect(await run('-q', ...words)).toEqual({exitCode, stdout: '', stderr})
+      expect(await run('-q', ...argv)).toEqual({exitCode, stdout: '', stderr})
     })
   }
 
   it('reports that a part may have been imported if the broker crashes', async () => {
     vhosts('orders')
     post().reply(500, '')
-    const {exitCode, stderr} = await run('-q', ...words)
+    const {exitCode, stderr} = await run('-q', ...argv)
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(/returned 500 .* Some of the definitions may have been imported\.\n$/)
   })
@@ -220,7 +222,7 @@ describe('import_definitions', () => {
 
     it('skips the import if the broker has all definitions', async () => {
       there([{name: 'z'}, {tags: [], name: 'a', limits: {}}])
-      expect(await run(...words, '--skip-if-unchanged')).toEqual({
+      expect(await run(...argv, '--skip-if-unchanged')).toEqual({
         exitCode: 0,
         stdout: `${banner}\n`,
         stderr: 'Note: nothing was imported, because the broker already has all of these definitions.\n',
@@ -232,7 +234,7 @@ describe('import_definitions', () => {
         there(users)
         vhosts('orders')
         post().reply(204)
-        expect(await run('-q', ...words, '--skip-if-unchanged')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+        expect(await run('-q', ...argv, '--skip-if-unchanged')).toEqual({exitCode: 0, stdout: '', stderr: ''})
       })
     }
   })
@@ -272,7 +274,7 @@ describe('import_definitions', () => {
   }
 
   it('refuses --format erlang before any request', async () => {
-    const {exitCode, stderr} = await run(...words, '--format', 'erlang')
+    const {exitCode, stderr} = await run(...argv, '--format', 'erlang')
     expect(exitCode).toBe(69)
     expect(stderr).toContain('the management API supports definitions only as JSON')
   })

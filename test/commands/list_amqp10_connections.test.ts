@@ -4,7 +4,7 @@ import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
 const banner = 'Listing AMQP 1.0 connections ...\n'
-const words = ['list_amqp10_connections']
+const argv = ['list_amqp10_connections']
 const current = {
   name: '127.0.0.1:9999 -> 127.0.0.1:5672',
   node: 'rabbit@one',
@@ -32,7 +32,7 @@ describe('list_amqp10_connections', () => {
   it('lists only AMQP 1.0 connections', async () => {
     mockOverview('4.3.6')
     mockConnections('name,user').reply(200, [...others, current])
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 0,
       stdout: `${banner}conn_name\tuser\n${current.name}\talice\n`,
       stderr: '',
@@ -42,7 +42,7 @@ describe('list_amqp10_connections', () => {
   it('prints on 3.10.8 what close_connection accepts', async () => {
     mockOverview('3.10.8')
     mockConnections('name,node').reply(200, [...others, old])
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 0,
       stdout: `${banner}pid\n${old.name.replaceAll(' ', '')}\n`,
       stderr: '',
@@ -52,7 +52,7 @@ describe('list_amqp10_connections', () => {
   it('lists a connection with several sessions once', async () => {
     const elsewhere = {...old, node: 'rabbit@two'}
     mockConnections('name,node').reply(200, [old, old, elsewhere, old])
-    const {stdout} = await run('diagnostics', ...words, 'node,conn_name', '-s')
+    const {stdout} = await run('diagnostics', ...argv, 'node,conn_name', '-s')
     expect(stdout).toBe(`rabbit@one\t${old.name}\nrabbit@two\t${old.name}\n`)
   })
 
@@ -67,7 +67,7 @@ describe('list_amqp10_connections', () => {
   ] as const) {
     it(`prints the column ${column}`, async () => {
       mockConnections(`name,${member}`).reply(200, [current])
-      expect(await run(...words, column, '--formatter', 'json')).toEqual({
+      expect(await run(...argv, column, '--formatter', 'json')).toEqual({
         exitCode: 0,
         stdout: `[\n{"${column}":${json}}\n]\n`,
         stderr: '',
@@ -77,21 +77,21 @@ describe('list_amqp10_connections', () => {
 
   it('leaves the host empty, since the API has only the address', async () => {
     mockConnections('name').reply(200, [current])
-    expect(await run(...words, 'host', '-s', '--formatter', 'json')).toEqual({
+    expect(await run(...argv, 'host', '-s', '--formatter', 'json')).toEqual({
       exitCode: 0,
       stdout: '[\n{"host":""}\n]\n',
       stderr: 'Warning: the management API has no host (nearest: conn_name); the values are left empty.\n',
     })
   })
 
-  for (const [release, connection, first] of [
+  for (const [version, connection, first] of [
     ['3.10.8', old, 'pid'],
     ['4.3.6', current, 'conn_name'],
   ] as const) {
-    it(`prints the columns of ${release} with -V`, async () => {
-      mockOverview(release)
+    it(`prints the columns of ${version} with -V`, async () => {
+      mockOverview(version)
       management().get('/api/connections').query(true).reply(200, [connection])
-      const {stdout} = await run(...words, '-V', '--formatter', 'json')
+      const {stdout} = await run(...argv, '-V', '--formatter', 'json')
       const names = Object.keys(JSON.parse(stdout)[0])
       expect([names[0], names.length]).toEqual([first, 20])
     })
@@ -100,15 +100,15 @@ describe('list_amqp10_connections', () => {
   it('prints nothing for no rows, as rabbitmqctl does', async () => {
     mockConnections('name').reply(200, others)
     mockWhoami(['administrator'])
-    expect(await run(...words, 'conn_name')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await run(...argv, 'conn_name')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
   it('refuses an unknown column before any request', async () => {
-    expect(await run(...words, 'nosuch')).toMatchObject({exitCode: 64, stdout: ''})
+    expect(await run(...argv, 'nosuch')).toMatchObject({exitCode: 64, stdout: ''})
   })
 
   it('exits with 77 if the user lacks the permission', async () => {
     mockConnections('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
-    expect(await run(...words, 'conn_name')).toMatchObject({exitCode: 77})
+    expect(await run(...argv, 'conn_name')).toMatchObject({exitCode: 77})
   })
 })

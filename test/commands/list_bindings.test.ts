@@ -8,20 +8,20 @@ const keys = 'source,destination,destination_type,routing_key,properties_key'
 const get = (columns = `${keys},arguments`, vhost = 'orders') =>
   management().get(`/api/bindings/${vhost}`).query({columns})
 const banner = 'Listing bindings for vhost orders...\n'
-const words = ['list_bindings', '-p', 'orders']
-const binding = (source: string, destination: string, routing_key: string, more = {}) => ({
+const argv = ['list_bindings', '-p', 'orders']
+const binding = (source: string, destination: string, routing_key: string, extra = {}) => ({
   source,
   destination,
   destination_type: 'queue',
   routing_key,
   properties_key: routing_key || '~',
   arguments: {},
-  ...more,
+  ...extra,
 })
 
 describe('list_bindings', () => {
   testList({
-    argv: words,
+    argv,
     banner: 'Listing bindings for vhost orders...',
     firstRequest: () => get(),
     arrange: () =>
@@ -51,7 +51,7 @@ describe('list_bindings', () => {
 
   it('is also a command of rabbitmq-diagnostics', async () => {
     get(keys).reply(200, [binding('', 'q', 'q')])
-    expect(await run('diagnostics', ...words, '-s', 'routing_key')).toMatchObject({exitCode: 0, stdout: 'q\n'})
+    expect(await run('diagnostics', ...argv, '-s', 'routing_key')).toMatchObject({exitCode: 0, stdout: 'q\n'})
   })
 
   it('encodes the vhost', async () => {
@@ -71,14 +71,14 @@ describe('list_bindings', () => {
       binding('b', 'p', 'z'),
       binding('a', 'z', 'z'),
     ])
-    const {stdout} = await run('-s', ...words, 'source_name,destination_name', 'destination_kind', 'routing_key')
+    const {stdout} = await run('-s', ...argv, 'source_name,destination_name', 'destination_kind', 'routing_key')
     expect(stdout).toBe(
       'a\tz\tqueue\tz\nb\tp\tqueue\tz\nb\tq\texchange\ta\nb\tq\tqueue\tk\nb\tq\tqueue\tk\nb\tq\tqueue\t～\nb\tq\tqueue\t🐰\n',
     )
   })
 
   it('refuses an unknown column before any request', async () => {
-    const {exitCode, stdout, stderr} = await run(...words, 'source')
+    const {exitCode, stdout, stderr} = await run(...argv, 'source')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
     expect(stderr).toContain('Error: Info key(s) source are not supported\n')
   })
@@ -87,7 +87,7 @@ describe('list_bindings', () => {
     it(`prints no rows for an unknown vhost, with ${options || 'no option'}`, async () => {
       get().reply(404, notFound)
       mockWhoami(['administrator'])
-      const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+      const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -96,7 +96,7 @@ describe('list_bindings', () => {
     get().reply(404, notFound)
     mockWhoami('management')
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   for (const name of ['', '.', '..']) {

@@ -117,8 +117,12 @@ describe('list_connections', () => {
     }
 
     it('have the name without spaces as pid, unless two nodes have that name', async () => {
-      const twin = {...connection, name: '127.0.0.1:50000 -> 127.0.0.1:5672'}
-      get('name,node,user').reply(200, [connection, {...twin, node: 'rabbit@one'}, {...twin, node: 'rabbit@two'}])
+      const duplicate = {...connection, name: '127.0.0.1:50000 -> 127.0.0.1:5672'}
+      get('name,node,user').reply(200, [
+        connection,
+        {...duplicate, node: 'rabbit@one'},
+        {...duplicate, node: 'rabbit@two'},
+      ])
       expect(await run('-s', 'list_connections', 'pid', 'user', '--formatter', 'json')).toEqual({
         exitCode: 0,
         stdout: `[\n{"pid":"","user":"alice"}\n,{"pid":"","user":"alice"}\n,{"pid":"${connection.name.replaceAll(' ', '')}","user":"alice"}\n]\n`,

@@ -16,8 +16,8 @@ const types = (queues: Record<string, string>, vhost = 'orders') =>
       Object.entries(queues).map(([name, type]) => ({name, type})),
     )
 const banner = 'Listing consumers in vhost orders ...\n'
-const words = ['list_consumers', '-p', 'orders']
-const consumer = (queue: string, consumer_tag: string, more = {}) => ({
+const argv = ['list_consumers', '-p', 'orders']
+const consumer = (queue: string, consumer_tag: string, extra = {}) => ({
   queue: {name: queue},
   consumer_tag,
   ack_required: true,
@@ -25,11 +25,11 @@ const consumer = (queue: string, consumer_tag: string, more = {}) => ({
   active: true,
   arguments: {},
   channel_details: {name: '127.0.0.1:1 -> 127.0.0.1:2 (1)', node: 'n'},
-  ...more,
+  ...extra,
 })
 
 describe('list_consumers', () => {
-  testBrokerCommand({argv: [...words, 'queue_name'], banner: banner.trimEnd(), firstRequest: () => get(keys)})
+  testBrokerCommand({argv: [...argv, 'queue_name'], banner: banner.trimEnd(), firstRequest: () => get(keys)})
 
   const header = 'queue_name\tchannel_pid\tconsumer_tag\tack_required\tprefetch_count\tactive\targuments\n'
   const rows =
@@ -51,7 +51,7 @@ describe('list_consumers', () => {
         consumer('a', 't', {ack_required: false, prefetch_count: 0, active: false}),
       ])
       types({a: 'quorum', b: 'classic'})
-      const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+      const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -63,7 +63,7 @@ describe('list_consumers', () => {
     it(`groups consumers by queue as ${format}`, async () => {
       get(keys).reply(200, [consumer('b', '1'), consumer('a', '2'), consumer('b', '3')])
       types({a: 'classic', b: 'classic'})
-      const outcome = await run('-q', ...words, 'queue_name', '--formatter', format)
+      const outcome = await run('-q', ...argv, 'queue_name', '--formatter', format)
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -71,13 +71,13 @@ describe('list_consumers', () => {
   it('omits consumers of streams, as rabbitmqctl does', async () => {
     get(keys).reply(200, [consumer('s', '1'), consumer('q', '2'), consumer('gone since', '3')])
     types({q: 'classic', s: 'stream'})
-    expect(await run('-s', ...words, 'queue_name')).toMatchObject({stdout: 'gone since\nq\n'})
+    expect(await run('-s', ...argv, 'queue_name')).toMatchObject({stdout: 'gone since\nq\n'})
   })
 
   it('prints the columns in the order of rabbitmqctl', async () => {
     get(`${keys},active`).reply(200, [consumer('q', 't')])
     types({q: 'classic'})
-    const outcome = await run('-q', ...words, 'active', 'consumer_tag', 'queue_name')
+    const outcome = await run('-q', ...argv, 'active', 'consumer_tag', 'queue_name')
     expect(outcome).toMatchObject({stdout: 'queue_name\tconsumer_tag\tactive\nq\tt\ttrue\n'})
   })
 
@@ -87,7 +87,7 @@ describe('list_consumers', () => {
     ])
     types({})
     const columns = ['exclusive', 'channel_details.name', 'channel_details.connection_name', 'channel_details.user']
-    const outcome = await run('-s', ...words, ...columns)
+    const outcome = await run('-s', ...argv, ...columns)
     expect(outcome).toEqual({exitCode: 0, stdout: 'true\tc (1)\tc\tu\n', stderr: ''})
   })
 
@@ -97,7 +97,7 @@ describe('list_consumers', () => {
       consumer('q', '2', {activity_status: 'up'}),
     ])
     types({q: 'classic'})
-    const {stdout} = await run('-q', ...words, 'active', 'activity_status', '--formatter', 'erlang')
+    const {stdout} = await run('-q', ...argv, 'active', 'activity_status', '--formatter', 'erlang')
     expect(stdout).toBe('[[[{active,false},{activity_status,waiting}],\n  [{active,true},{activity_status,up}]]]\n')
   })
 
@@ -110,7 +110,7 @@ describe('list_consumers', () => {
   it('is also a command of rabbitmq-diagnostics', async () => {
     get(keys).reply(200, [consumer('q', 't')])
     types({q: 'classic'})
-    expect(await run('diagnostics', ...words, '-s', 'consumer_tag')).toMatchObject({exitCode: 0, stdout: 't\n'})
+    expect(await run('diagnostics', ...argv, '-s', 'consumer_tag')).toMatchObject({exitCode: 0, stdout: 't\n'})
   })
 
   for (const [options, stdout] of Object.entries({
@@ -123,7 +123,7 @@ describe('list_consumers', () => {
     it(`prints no rows for an unknown vhost, with ${options || 'no option'}`, async () => {
       get(keys).reply(404, notFound)
       mockWhoami(['administrator'])
-      const outcome = await run(...words, 'queue_name', ...options.split(' ').filter(Boolean))
+      const outcome = await run(...argv, 'queue_name', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -132,7 +132,7 @@ describe('list_consumers', () => {
     get(keys).reply(404, notFound)
     mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...words, 'queue_name')).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv, 'queue_name')).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   it("lists the consumers in the vhost '..', which cannot be sent in a path", async () => {
@@ -154,7 +154,7 @@ describe('list_consumers', () => {
   })
 
   it('refuses an unknown column before any request', async () => {
-    const {exitCode, stdout, stderr} = await run(...words, 'queue', 'channel')
+    const {exitCode, stdout, stderr} = await run(...argv, 'queue', 'channel')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
     expect(stderr).toContain('Error: Info key(s) channel,queue are not supported\n')
   })

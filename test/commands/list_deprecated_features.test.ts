@@ -46,8 +46,8 @@ describe('list_deprecated_features', () => {
     get().times(2).reply(200, [older])
     const plain = await run('-q', 'list_deprecated_features', ...table)
     expect(plain.stdout).toBe('name\tdeprecation_phase\nglobal_qos\tpermitted_by_default\n')
-    const asked = await run('-q', 'list_deprecated_features', 'name', 'state', 'doc_url', ...table)
-    expect(asked.stdout).toBe('name\tstate\tdoc_url\nglobal_qos\t\thttps://example.com\n')
+    const requested = await run('-q', 'list_deprecated_features', 'name', 'state', 'doc_url', ...table)
+    expect(requested.stdout).toBe('name\tstate\tdoc_url\nglobal_qos\t\thttps://example.com\n')
   })
 
   it('lists the features in use', async () => {

@@ -7,11 +7,11 @@ import {run} from '../helpers/run.js'
 const get = (columns = 'name,type', vhost = 'orders') =>
   management().get(`/api/exchanges/${vhost}`).query({columns, disable_stats: 'true'})
 const banner = 'Listing exchanges for vhost orders ...\n'
-const words = ['list_exchanges', '-p', 'orders']
+const argv = ['list_exchanges', '-p', 'orders']
 
 describe('list_exchanges', () => {
   testList({
-    argv: words,
+    argv,
     banner: 'Listing exchanges for vhost orders ...',
     firstRequest: () => get(),
     arrange: () =>
@@ -32,7 +32,7 @@ describe('list_exchanges', () => {
 
   it('is also a command of rabbitmq-diagnostics', async () => {
     get().reply(200, [{name: '', type: 'direct'}])
-    expect(await run('diagnostics', ...words, '-s')).toMatchObject({exitCode: 0, stdout: '\tdirect\n'})
+    expect(await run('diagnostics', ...argv, '-s')).toMatchObject({exitCode: 0, stdout: '\tdirect\n'})
   })
 
   for (const [vhost, segment] of [
@@ -66,18 +66,18 @@ describe('list_exchanges', () => {
         ['json', `[\n{"${column}":${json}}\n]\n`],
       ] as const) {
         get(`name,${column}`).reply(200, [exchange])
-        expect(await run('-s', ...words, column, '--formatter', format)).toEqual({exitCode: 0, stdout, stderr: ''})
+        expect(await run('-s', ...argv, column, '--formatter', format)).toEqual({exitCode: 0, stdout, stderr: ''})
       }
     })
   }
 
   it('leaves the policy empty if there is none', async () => {
     get('name,policy').reply(200, [{name: 'e'}])
-    expect(await run('-s', ...words, 'policy,name')).toMatchObject({stdout: '\te\n'})
+    expect(await run('-s', ...argv, 'policy,name')).toMatchObject({stdout: '\te\n'})
   })
 
   it('refuses an unknown column before any request', async () => {
-    const {exitCode, stdout, stderr} = await run(...words, 'name', 'vhost')
+    const {exitCode, stdout, stderr} = await run(...argv, 'name', 'vhost')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
     expect(stderr).toContain('Error: Info key(s) vhost are not supported\n')
   })
@@ -91,7 +91,7 @@ describe('list_exchanges', () => {
     it(`prints no rows for an unknown vhost, with ${options || 'no option'}`, async () => {
       get().reply(404, notFound)
       mockWhoami(['administrator'])
-      const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+      const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -100,7 +100,7 @@ describe('list_exchanges', () => {
     get().reply(404, notFound)
     mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   describe('with a vhost that cannot be sent in a path', () => {

@@ -3,7 +3,7 @@ import {describe, expect, it} from 'vitest'
 import {management, mockNodes, mockOverview, notFound, origin} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
-const words = ['list_node_auth_attempt_stats']
+const argv = ['list_node_auth_attempt_stats']
 const banner = 'Listing authentication\n attempts for node "rabbit@one" ...\n'
 const get = (rest = 'rabbit%40one') => management().get(`/api/auth/attempts/${rest}`)
 const counts = {auth_attempts: 4, auth_attempts_failed: 1, auth_attempts_succeeded: 3}
@@ -29,7 +29,7 @@ describe('list_node_auth_attempt_stats', () => {
     it(`prints its rows with ${option || 'no option'}`, async () => {
       mockOverview()
       get().reply(200, all)
-      expect(await run(...words, ...(option ? [option] : []))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...(option ? [option] : []))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -37,7 +37,7 @@ describe('list_node_auth_attempt_stats', () => {
     mockOverview()
     get('rabbit%40one/source').reply(200, bySource)
     const stdout = '::1\tä/b "c"\thttp\t4\t1\t3\n'
-    expect(await run(...words, '--by-source', '-s')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '--by-source', '-s')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   for (const [option, stdout] of [
@@ -48,7 +48,7 @@ describe('list_node_auth_attempt_stats', () => {
     it(`reports with ${option} that there are none`, async () => {
       mockOverview()
       get().reply(200, [])
-      expect(await run(...words, option)).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, option)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -59,7 +59,7 @@ describe('list_node_auth_attempt_stats', () => {
     const {exitCode, stdout} = await runAs(
       'rabbitmq-diagnostics',
       {},
-      ...words,
+      ...argv,
       '-s',
       '--url',
       origin,
@@ -73,6 +73,6 @@ describe('list_node_auth_attempt_stats', () => {
     mockOverview('3.8.9')
     get().reply(404, notFound)
     const stderr = 'Error: RabbitMQ 3.8.9 does not have authentication attempt counters, added in 3.8.10.\n'
-    expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 })

@@ -5,7 +5,7 @@ import {management, mockWhoami, notFound, specialChars} from '../helpers/managem
 import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/operator-policies/${vhost}`)
-const words = ['list_operator_policies', '-p', 'orders']
+const argv = ['list_operator_policies', '-p', 'orders']
 const banner = 'Listing operator policy overrides for vhost "orders" ...'
 const policy = {
   vhost: 'orders',
@@ -19,7 +19,7 @@ const other = {...policy, name: 'a "ä"', definition: {'message-ttl': 1}, priori
 
 describe('list_operator_policies', () => {
   testList({
-    argv: words,
+    argv,
     banner,
     firstRequest: () => get(),
     arrange: () => get().reply(200, [policy, other]),
@@ -45,13 +45,13 @@ describe('list_operator_policies', () => {
   it('prints one empty result for no rows', async () => {
     get().reply(200, [])
     mockWhoami(['administrator'])
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 
   it('fails for an unknown vhost', async () => {
     get().reply(404, notFound)
     mockWhoami(['administrator'])
-    expect(await run('-q', ...words)).toEqual({
+    expect(await run('-q', ...argv)).toEqual({
       exitCode: 65,
       stdout: '',
       stderr: "Virtual host 'orders' does not exist\n",
@@ -59,6 +59,6 @@ describe('list_operator_policies', () => {
   })
 
   it('refuses columns', async () => {
-    expect(await run(...words, 'name')).toMatchObject({exitCode: 64})
+    expect(await run(...argv, 'name')).toMatchObject({exitCode: 64})
   })
 })

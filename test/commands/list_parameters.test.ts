@@ -6,7 +6,7 @@ import {run} from '../helpers/run.js'
 
 const get = () => management().get('/api/parameters')
 const vhost = () => management().get('/api/policies/orders')
-const words = ['list_parameters', '-p', 'orders']
+const argv = ['list_parameters', '-p', 'orders']
 const banner = 'Listing runtime parameters for vhost "orders" ...'
 const limits = {vhost: 'orders', component: 'vhost-limits', name: 'limits', value: {'max-queues': 9}}
 const upstreams = [
@@ -16,7 +16,7 @@ const upstreams = [
 
 describe('list_parameters', () => {
   testList({
-    argv: words,
+    argv,
     banner,
     firstRequest: get,
     arrange: () => get().reply(200, [limits, {...limits, vhost: 'other'}, ...upstreams]),
@@ -43,11 +43,11 @@ describe('list_parameters', () => {
     get().reply(200, [{...limits, vhost: 'other'}])
     vhost().reply(200, [])
     mockWhoami(['administrator'])
-    expect(await run('diagnostics', ...words)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
+    expect(await run('diagnostics', ...argv)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 
   testUnknownVhost({
-    argv: words,
+    argv,
     banner,
     arrangeUnknownVhost: () => {
       get().reply(200, [])
@@ -59,6 +59,6 @@ describe('list_parameters', () => {
     const value = '{"a":1.0,"b":9007199254740993}'
     const text = `[{"vhost":"orders","component":"c","name":"n","value":${value}}]`
     get().reply(200, text, {'content-type': 'application/json'})
-    expect(await run('-s', ...words)).toMatchObject({stdout: `c\tn\t${value}\n`})
+    expect(await run('-s', ...argv)).toMatchObject({stdout: `c\tn\t${value}\n`})
   })
 })

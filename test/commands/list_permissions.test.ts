@@ -6,13 +6,13 @@ import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}/permissions`)
 const banner = 'Listing permissions for vhost "orders" ...\n'
-const words = ['list_permissions', '-p', 'orders']
+const argv = ['list_permissions', '-p', 'orders']
 const grant = {user: 'alice', vhost: 'orders', configure: '^o\\.', write: '', read: '.*'}
 
 describe('list_permissions', () => {
   testList({
     coversBaseClass: true,
-    argv: words,
+    argv,
     banner: 'Listing permissions for vhost "orders" ...',
     firstRequest: () => get(),
     arrange: () => get().reply(200, [{...grant, user: 'guest', configure: '"'}, grant]),
@@ -35,9 +35,9 @@ describe('list_permissions', () => {
     })
   }
 
-  testEmptyList({coversBaseClass: true, argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
+  testEmptyList({coversBaseClass: true, argv, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
 
-  testUnknownVhost({argv: words, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
+  testUnknownVhost({argv, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
 
   for (const name of ['', '.', '..']) {
     const vhosts = (...names: string[]) =>

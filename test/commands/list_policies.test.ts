@@ -6,7 +6,7 @@ import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/policies/${vhost}`)
 const banner = 'Listing policies for vhost "orders" ...\n'
-const words = ['list_policies', '-p', 'orders']
+const argv = ['list_policies', '-p', 'orders']
 const policy = {
   vhost: 'orders',
   name: 'b',
@@ -19,7 +19,7 @@ const other = {...policy, name: 'a "ä"', 'apply-to': 'all', definition: {'alter
 
 describe('list_policies', () => {
   testList({
-    argv: words,
+    argv,
     banner: 'Listing policies for vhost "orders" ...',
     firstRequest: () => get(),
     arrange: () => get().reply(200, [policy, other]),
@@ -45,7 +45,7 @@ describe('list_policies', () => {
       .replace('"definition":0', `"definition":${definition}`)
       .replace('"priority":0', '"priority":99999999999999999999')
     get().reply(200, text, {'content-type': 'application/json'})
-    const {stdout} = await run('-s', ...words)
+    const {stdout} = await run('-s', ...argv)
     expect(stdout).toBe(`orders\tb\t^q\\.\tqueues\t${definition}\t99999999999999999999\n`)
   })
 
@@ -61,12 +61,12 @@ describe('list_policies', () => {
 
   it('is also a command of rabbitmq-diagnostics', async () => {
     get().reply(200, [other])
-    expect(await run('diagnostics', ...words)).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run('diagnostics', ...argv)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  testEmptyList({argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
+  testEmptyList({argv, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
 
-  testUnknownVhost({argv: words, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
+  testUnknownVhost({argv, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
 
   describe('with a vhost that cannot be sent in a path', () => {
     it('finds its policies in the full list', async () => {
@@ -100,7 +100,7 @@ describe('list_policies', () => {
   })
 
   it('refuses columns', async () => {
-    const {exitCode, stderr} = await run(...words, 'name')
+    const {exitCode, stderr} = await run(...argv, 'name')
     expect(exitCode).toBe(64)
     expect(stderr).toMatch(/^Error: too many arguments\.\n/)
   })

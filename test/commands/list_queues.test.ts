@@ -25,13 +25,13 @@ const getTotals = (columns = 'name,messages', vhost = 'orders') =>
     .get(`/api/queues/${vhost}`)
     .query({columns, ...totals})
 const banner = 'Timeout: 60.0 seconds ...\nListing queues for vhost orders ...\n'
-const words = ['list_queues', '-p', 'orders']
+const argv = ['list_queues', '-p', 'orders']
 
 beforeEach(() => void useFakeClock())
 
 describe('list_queues', () => {
   testList({
-    argv: words,
+    argv,
     banner: 'Timeout: 60.0 seconds ...\nListing queues for vhost orders ...',
     firstRequest: () => getTotals(),
     arrange: () =>
@@ -60,7 +60,7 @@ describe('list_queues', () => {
     const replicas = {type: 'quorum', members: ['a', 'b', 'c'], online: ['a']}
     const queue = {name: 'q', state: 'running', ...replicas}
     mockQueueSources([{...queue, messages: 0}], [{...queue, messages: 0, consumers: 0}])
-    expect(await run('-s', ...words, 'name', 'state', 'messages', 'consumers')).toEqual({
+    expect(await run('-s', ...argv, 'name', 'state', 'messages', 'consumers')).toEqual({
       exitCode: 0,
       stdout: 'q\tminority\t\t\n',
       stderr: '',
@@ -68,15 +68,15 @@ describe('list_queues', () => {
   })
 
   describe('the columns', () => {
-    for (const typed of [
+    for (const input of [
       ['messages', 'name'],
       ['messages,name'],
       ['messages,', 'name'],
       ['messages', 'name', 'messages'],
     ]) {
-      it(`are read from ${JSON.stringify(typed)}`, async () => {
+      it(`are read from ${JSON.stringify(input)}`, async () => {
         getTotals().reply(200, [{name: 'q', messages: 1}])
-        expect(await run('-q', ...words, ...typed)).toMatchObject({stdout: 'messages\tname\n1\tq\n'})
+        expect(await run('-q', ...argv, ...input)).toMatchObject({stdout: 'messages\tname\n1\tq\n'})
       })
     }
 
@@ -85,7 +85,7 @@ describe('list_queues', () => {
         {name: 'b', state: 'down'},
         {name: 'a', state: 'running'},
       ])
-      expect(await run('-s', ...words, 'state')).toMatchObject({stdout: 'running\ndown\n'})
+      expect(await run('-s', ...argv, 'state')).toMatchObject({stdout: 'running\ndown\n'})
     })
 
     it.each([
@@ -98,7 +98,7 @@ describe('list_queues', () => {
         [{name: 'q', type: 'quorum', messages: 7, policy: 'new', leader: 'rabbit@new'}],
         [{name: 'q', messages: 0, consumers: 1, policy: 'old', leader: 'rabbit@old', slave_nodes: ['rabbit@old']}],
       )
-      expect(await run('-s', ...words, columns)).toMatchObject({stdout: `${row}\n`})
+      expect(await run('-s', ...argv, columns)).toMatchObject({stdout: `${row}\n`})
       expect(sources.sort()).toEqual(expectedSources)
     })
 
@@ -126,7 +126,7 @@ describe('list_queues', () => {
           200,
           operatorPolicies.map((each) => ({...policy, definition: {'max-length': 5}, ...each})),
         )
-      expect(await run('-s', ...words, 'operator_policy', 'effective_policy_definition')).toMatchObject({
+      expect(await run('-s', ...argv, 'operator_policy', 'effective_policy_definition')).toMatchObject({
         stdout: `${row}\n`,
       })
     })
@@ -167,7 +167,7 @@ describe('list_queues', () => {
           ['table', `${cell}\n`],
           ['json', `[\n{"${column}":${json}}\n]\n`],
         ] as const) {
-          const outcome = await run('-s', ...words, column, '--formatter', format)
+          const outcome = await run('-s', ...argv, column, '--formatter', format)
           expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
         }
       })
@@ -184,7 +184,7 @@ describe('list_queues', () => {
           {name: 'stream', consumers: 0, messages: 5, type: 'stream'},
         ],
       )
-      const {stdout} = await run('-s', ...words, 'name', 'messages', 'type')
+      const {stdout} = await run('-s', ...argv, 'name', 'messages', 'type')
       expect(stdout).toBe('classic\t3\tclassic\nstream\t5\tstream\n')
     })
   })
@@ -193,7 +193,7 @@ describe('list_queues', () => {
     const columns = 'name,messages,consumers'
     const old = {name: 'old', messages: 5, consumers: 1}
     const fresh = {name: 'fresh', messages: 2, state: 'running'}
-    const list = (...options: string[]) => run('-s', ...words, ...options, columns)
+    const list = (...options: string[]) => run('-s', ...argv, ...options, columns)
     const incomplete = {exitCode: 0, stdout: 'fresh\t2\t\nold\t5\t1\n', stderr: ''}
 
     it('is waited for if it is new, and the counts are read after the wait', async () => {
@@ -256,26 +256,26 @@ describe('list_queues', () => {
 
     it('leave `exclusive` empty for queues that are not classic', async () => {
       get('name,exclusive,type', definitions).reply(200, [{name: 'q', type: 'quorum', exclusive: false}])
-      expect(await run('-s', ...words, 'exclusive')).toMatchObject({stdout: '\n'})
+      expect(await run('-s', ...argv, 'exclusive')).toMatchObject({stdout: '\n'})
     })
 
-    for (const [release, stdout] of [
+    for (const [version, stdout] of [
       ['3.10.8', '\t\nrabbit@two\t[rabbit@two, rabbit@one]\n'],
       ['4.0.5', 'rabbit@one\t[rabbit@one]\nrabbit@two\t[rabbit@two, rabbit@one]\n'],
     ] as const) {
-      it(`use the node of a classic queue as its leader or not, as ${release} does`, async () => {
+      it(`use the node of a classic queue as its leader or not, as ${version} does`, async () => {
         get('name,leader,type,node,members').reply(200, [
           {name: 'a', type: 'classic', node: 'rabbit@one'},
           {name: 'b', type: 'quorum', leader: 'rabbit@two', members: ['rabbit@two', 'rabbit@one']},
         ])
-        mockOverview(release)
-        expect(await run('-s', ...words, 'leader', 'members')).toEqual({exitCode: 0, stdout, stderr: ''})
+        mockOverview(version)
+        expect(await run('-s', ...argv, 'leader', 'members')).toEqual({exitCode: 0, stdout, stderr: ''})
       })
     }
 
     it('are empty, with one warning, if the API lacks them', async () => {
       get('name', definitions).reply(200, [{name: 'q'}])
-      expect(await run('-s', ...words, 'exclusive_consumer_pid', 'name')).toEqual({
+      expect(await run('-s', ...argv, 'exclusive_consumer_pid', 'name')).toEqual({
         exitCode: 0,
         stdout: '\tq\n',
         stderr:
@@ -284,7 +284,7 @@ describe('list_queues', () => {
     })
 
     it('are refused before any request if they do not exist', async () => {
-      const {exitCode, stdout, stderr} = await run(...words, 'zulu', 'name', 'constructor,name')
+      const {exitCode, stdout, stderr} = await run(...argv, 'zulu', 'name', 'constructor,name')
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toMatch(/^Error: Info key\(s\) constructor,zulu are not supported\nUsage: rmqctl list_queues /)
     })
@@ -299,14 +299,14 @@ describe('list_queues', () => {
     ])('of a killed node is listed with the columns %s', async (columns, stdout, stderr) => {
       omittedQueues.push({name: 'b', type: 'classic', state: 'down', node: 'rabbit@two'})
       getTotals(columns).reply(200, [{name: 'a', messages: 1, state: 'running'}])
-      expect(await run('-s', ...words, ...columns.split(','))).toEqual({exitCode: 0, stdout, stderr})
+      expect(await run('-s', ...argv, ...columns.split(','))).toEqual({exitCode: 0, stdout, stderr})
     })
 
     it('does not show the count from before it lost quorum', async () => {
       omittedQueues.push({name: 'b', type: 'quorum', state: 'running', members: ['x', 'y', 'z'], online: ['x']})
       getTotals().reply(200, [{name: 'b', messages: 7}])
       const stderr = warning('has lost quorum (offline: y, z)')
-      expect(await run('-s', ...words)).toEqual({exitCode: 0, stdout: 'b\t\n', stderr})
+      expect(await run('-s', ...argv)).toEqual({exitCode: 0, stdout: 'b\t\n', stderr})
     })
   })
 
@@ -324,7 +324,7 @@ describe('list_queues', () => {
     ] as const) {
       it(`with ${options.join(' ')}`, async () => {
         get(columns, query).reply(200, states)
-        expect(await run('-s', ...words, 'name', ...options)).toEqual({exitCode: 0, stdout, stderr: ''})
+        expect(await run('-s', ...argv, 'name', ...options)).toEqual({exitCode: 0, stdout, stderr: ''})
       })
     }
 
@@ -335,7 +335,7 @@ describe('list_queues', () => {
         {name: 'b', node: 'rabbit@two'},
         {name: 'c', node: 'rabbit@two', leader: 'rabbit@one'},
       ])
-      expect(await run('-s', ...words, 'name', '--local')).toEqual({exitCode: 0, stdout: 'a\nc\n', stderr: ''})
+      expect(await run('-s', ...argv, 'name', '--local')).toEqual({exitCode: 0, stdout: 'a\nc\n', stderr: ''})
     })
 
     it('queues whose leader is on the node given by -n with --local', async () => {
@@ -345,7 +345,7 @@ describe('list_queues', () => {
         {name: 'a', node: 'rabbit@one'},
         {name: 'b', node: 'rabbit@two'},
       ])
-      const outcome = await run('-s', '-n', 'rabbit@two', ...words, 'name', '--local')
+      const outcome = await run('-s', '-n', 'rabbit@two', ...argv, 'name', '--local')
       expect(outcome).toEqual({exitCode: 0, stdout: 'b\n', stderr: ''})
     })
   })
@@ -361,7 +361,7 @@ describe('list_queues', () => {
     it(`prints nothing for no rows with ${options || 'no option'}, as rabbitmqctl does`, async () => {
       getTotals().reply(200, [])
       mockWhoami(['administrator'])
-      const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+      const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -369,7 +369,7 @@ describe('list_queues', () => {
   it('prints no queues for an unknown vhost', async () => {
     getTotals().reply(404, notFound)
     mockWhoami(['administrator'])
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
   for (const [vhosts, exitCode, stderr] of [
@@ -381,7 +381,7 @@ describe('list_queues', () => {
       mockWhoami(['monitoring'])
       const names = vhosts.map((name) => ({name}))
       management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, names)
-      expect(await run(...words)).toEqual({exitCode, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode, stdout: banner, stderr})
     })
   }
 
@@ -389,7 +389,7 @@ describe('list_queues', () => {
     getTotals().reply(404, notFound)
     mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   for (const name of ['', '.', '..']) {
@@ -411,14 +411,14 @@ describe('list_queues', () => {
       [['-t', '5'], '5.0'],
       [['--timeout=120'], '120.0'],
     ] as const) {
-      const {stdout} = await run(...words, '--dry-run', ...options)
+      const {stdout} = await run(...argv, '--dry-run', ...options)
       expect(stdout).toBe(`Timeout: ${shown} seconds ...\nListing queues for vhost orders ...\n`)
     }
   })
 
   it('prints its banner and no rows if a response is truncated', async () => {
     getTotals().reply(200, '[{"name":"a","messages":1},{"na', {'content-type': 'application/json'})
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 69,
       stdout: banner,
       stderr:

@@ -12,7 +12,7 @@ const connection = {
   state: 'running',
   channels: 1,
 }
-const words = ['list_stomp_connections', '--formatter', 'json']
+const argv = ['list_stomp_connections', '--formatter', 'json']
 
 useSettledStatistics()
 
@@ -35,13 +35,13 @@ describe('list_stomp_connections', () => {
   ] as const) {
     it(`prints the column ${column}`, async () => {
       mockConnections(`name,${member}`).reply(200, [connection])
-      expect(await run(...words, column)).toEqual({exitCode: 0, stdout: `[\n{"${column}":${json}}\n]\n`, stderr: ''})
+      expect(await run(...argv, column)).toEqual({exitCode: 0, stdout: `[\n{"${column}":${json}}\n]\n`, stderr: ''})
     })
   }
 
   it('prints all columns with -V', async () => {
     mockConnections().reply(200, [connection])
-    const {stdout} = await run(...words, '-V')
+    const {stdout} = await run(...argv, '-V')
     expect(Object.keys(JSON.parse(stdout)[0]).length).toBe(24)
   })
 
@@ -56,8 +56,8 @@ describe('list_stomp_connections', () => {
   })
 
   it('refuses an unknown column, and exits with 77 if the user lacks the permission', async () => {
-    expect(await run(...words, 'nosuch')).toMatchObject({exitCode: 64, stdout: ''})
+    expect(await run(...argv, 'nosuch')).toMatchObject({exitCode: 64, stdout: ''})
     mockConnections('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
-    expect(await run(...words, 'conn_name')).toMatchObject({exitCode: 77})
+    expect(await run(...argv, 'conn_name')).toMatchObject({exitCode: 77})
   })
 })

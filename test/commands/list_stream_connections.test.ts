@@ -20,12 +20,12 @@ const connection = {
 const other = {...connection, name: '127.0.0.1:10000 -> 127.0.0.1:5552'}
 
 describe('list_stream_connections', () => {
-  for (const [release, columns, rows] of [
+  for (const [version, columns, rows] of [
     ['3.10.8', 'name', `${connection.name}\n${other.name}\n`],
     ['4.3.6', 'name,node', `rabbit@one\t${connection.name}\nrabbit@one\t${other.name}\n`],
   ] as const) {
-    it(`prints the columns of ${release} by default`, async () => {
-      mockOverview(release)
+    it(`prints the columns of ${version} by default`, async () => {
+      mockOverview(version)
       get(columns).reply(200, [other, connection])
       expect(await run('list_stream_connections', '-s', '--formatter', 'table')).toEqual({
         exitCode: 0,
@@ -69,13 +69,13 @@ describe('list_stream_connections', () => {
     expect(stdout).toBe('2\n0\n')
   })
 
-  for (const [release, count] of [
+  for (const [version, count] of [
     ['3.10.8', 22],
     ['4.0.5', 24],
     ['4.3.6', 25],
   ] as const) {
-    it(`prints the ${count} columns of ${release} with -V, even if others are requested`, async () => {
-      mockOverview(release)
+    it(`prints the ${count} columns of ${version} with -V, even if others are requested`, async () => {
+      mockOverview(version)
       management().get('/api/stream/connections').query(true).reply(200, [connection])
       management().get('/api/stream/consumers').query(true).reply(200, [])
       const {exitCode, stdout} = await run('list_stream_connections', '-V', 'ssl', '--formatter', 'json')

@@ -20,10 +20,10 @@ const consumer = {
   properties: {name: 'g'},
 }
 const other = {...consumer, subscription_id: 9, properties: {}}
-const words = ['list_stream_consumers', '-p', 'orders', '--formatter', 'json']
+const argv = ['list_stream_consumers', '-p', 'orders', '--formatter', 'json']
 
 describe('list_stream_consumers', () => {
-  for (const [release, rows, stderr] of [
+  for (const [version, rows, stderr] of [
     [
       '3.10.8',
       [
@@ -41,16 +41,16 @@ describe('list_stream_consumers', () => {
       '',
     ],
   ] as const) {
-    it(`prints the columns of ${release} for the virtual host`, async () => {
-      mockOverview(release)
+    it(`prints the columns of ${version} for the virtual host`, async () => {
+      mockOverview(version)
       get().reply(200, [{...consumer, queue: {name: 'x', vhost: '/'}}, consumer, other])
-      expect(await run(...words)).toEqual({exitCode: 0, stdout: `[\n${rows.join('\n,')}\n]\n`, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 0, stdout: `[\n${rows.join('\n,')}\n]\n`, stderr})
     })
   }
 
   it('requests only the columns that it prints', async () => {
     get('queue.name,connection_details.node').reply(200, [consumer])
-    expect(await run(...words, 'stream', 'node')).toMatchObject({
+    expect(await run(...argv, 'stream', 'node')).toMatchObject({
       stdout: '[\n{"stream":"s ä","node":"rabbit@one"}\n]\n',
     })
   })
@@ -73,11 +73,11 @@ describe('list_stream_consumers', () => {
   ] as const) {
     it(`exits with ${exitCode} when the broker returns ${status}`, async () => {
       get('queue.name').reply(status, notFound)
-      expect(await run(...words, 'stream')).toMatchObject({exitCode, stdout: ''})
+      expect(await run(...argv, 'stream')).toMatchObject({exitCode, stdout: ''})
     })
   }
 
   it('refuses an unknown column before any request', async () => {
-    expect(await run(...words, 'nosuch')).toMatchObject({exitCode: 64, stdout: ''})
+    expect(await run(...argv, 'nosuch')).toMatchObject({exitCode: 64, stdout: ''})
   })
 })

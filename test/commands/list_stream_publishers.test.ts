@@ -13,18 +13,18 @@ const publisher = {
   confirmed: 2,
   errored: 1,
 }
-const words = ['list_stream_publishers', '--formatter', 'table']
+const argv = ['list_stream_publishers', '--formatter', 'table']
 const columns = 'publisher_id\tstream\treference\tmessages_published\tmessages_confirmed\tmessages_errored'
 
 describe('list_stream_publishers', () => {
-  for (const [release, stdout] of [
+  for (const [version, stdout] of [
     ['3.10.8', `connection_pid\t${columns}\n<rabbit@one>\t1\ts ä\tr "ä"\t3\t2\t1\n`],
     ['4.3.6', `${columns}\n1\ts ä\tr "ä"\t3\t2\t1\n`],
   ] as const) {
-    it(`prints the columns of ${release} for the virtual host`, async () => {
-      mockOverview(release)
+    it(`prints the columns of ${version} for the virtual host`, async () => {
+      mockOverview(version)
       get().reply(200, [{...publisher, queue: {name: 'x', vhost: 'other'}}, publisher])
-      expect(await run(...words)).toMatchObject({exitCode: 0, stdout: `Listing stream publishers ...\n${stdout}`})
+      expect(await run(...argv)).toMatchObject({exitCode: 0, stdout: `Listing stream publishers ...\n${stdout}`})
     })
   }
 
@@ -33,13 +33,13 @@ describe('list_stream_publishers', () => {
       .get('/api/stream/publishers')
       .query({columns: 'connection_details.name,publisher_id,reference,connection_details.node,queue.vhost'})
       .reply(200, [publisher])
-    expect(await run('-s', ...words, 'reference', 'node')).toMatchObject({stdout: 'r "ä"\trabbit@one\n'})
+    expect(await run('-s', ...argv, 'reference', 'node')).toMatchObject({stdout: 'r "ä"\trabbit@one\n'})
   })
 
   it('prints all columns with -V', async () => {
     mockOverview()
     get().reply(200, [publisher])
-    expect(await run('-s', ...words, '-V')).toMatchObject({
+    expect(await run('-s', ...argv, '-V')).toMatchObject({
       stdout: '<rabbit@one>\trabbit@one\t1\ts ä\tr "ä"\t3\t2\t1\n',
     })
   })
@@ -72,7 +72,7 @@ describe('list_stream_publishers', () => {
   ] as const) {
     it(`exits with ${exitCode} when the broker returns ${status}`, async () => {
       get().reply(status, notFound)
-      expect(await run(...words, 'stream')).toMatchObject({exitCode})
+      expect(await run(...argv, 'stream')).toMatchObject({exitCode})
     })
   }
 })

@@ -5,13 +5,13 @@ import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}/topic-permissions`)
-const words = ['list_topic_permissions', '-p', 'orders']
+const argv = ['list_topic_permissions', '-p', 'orders']
 const banner = 'Listing topic permissions for vhost "orders" ...\n'
 const grant = {user: 'alice', vhost: 'orders', exchange: 'amq.topic', write: '^w', read: ''}
 
 describe('list_topic_permissions', () => {
   testList({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => get(),
     arrange: () => get().reply(200, [grant, {...grant, exchange: 'a "b"'}]),
@@ -33,11 +33,11 @@ describe('list_topic_permissions', () => {
 
   it('is also a command of rabbitmq-diagnostics', async () => {
     get().reply(200, [grant])
-    expect(await run('diagnostics', ...words)).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run('diagnostics', ...argv)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  testEmptyList({argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
-  testUnknownVhost({argv: words, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
+  testEmptyList({argv, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
+  testUnknownVhost({argv, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
 
   it('lists a vhost that cannot be sent in a path', async () => {
     management()

@@ -7,7 +7,7 @@ import {run} from '../helpers/run.js'
 
 const get = (username = 'alice') => management().get(`/api/user-limits/${username}`)
 const all = () => management().get('/api/user-limits')
-const words = ['list_user_limits', '--user', 'alice']
+const argv = ['list_user_limits', '--user', 'alice']
 const limits = '{"max-channels":5,"max-connections":10}'
 const both = {user: 'alice', value: {'max-connections': 10, 'max-channels': 5}}
 
@@ -24,7 +24,7 @@ describe('list_user_limits', () => {
   it('prints only its message as JSON', async () => {
     get().reply(200, [both])
     const stdout = `${JSON.stringify({message: limits})}\n`
-    expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('prints the limits of guest by default, and an empty object if there are none', async () => {
@@ -36,7 +36,7 @@ describe('list_user_limits', () => {
   for (const options of [[], ['--formatter', 'json']]) {
     it(`fails for an unknown user with ${options.join(' ') || 'no option'}`, async () => {
       get().reply(404, notFound)
-      const {exitCode, stderr} = await run(...words, ...options)
+      const {exitCode, stderr} = await run(...argv, ...options)
       expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error:\n{:no_such_user, "alice"}\n'})
     })
   }

@@ -28,8 +28,8 @@ describe('list_user_permissions', () => {
     expect(await run('-s', 'list_user_permissions', specialChars.name)).toMatchObject({stdout: 'orders\t^o\t\t.*\n'})
   })
 
-  const words = ['list_user_permissions', 'alice']
-  testEmptyList({argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
+  const argv = ['list_user_permissions', 'alice']
+  testEmptyList({argv, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
 
   for (const options of [[], ['--formatter', 'json']]) {
     it(`fails for an unknown user with ${options.join(' ') || 'no option'}`, async () => {

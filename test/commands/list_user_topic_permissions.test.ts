@@ -5,14 +5,14 @@ import {management, mockWhoami, notFound, specialChars} from '../helpers/managem
 import {run} from '../helpers/run.js'
 
 const get = (username = 'alice') => management().get(`/api/users/${username}/topic-permissions`)
-const words = ['list_user_topic_permissions', 'alice']
+const argv = ['list_user_topic_permissions', 'alice']
 const banner = 'Listing topic permissions for user "alice" ...\n'
 const grant = {user: 'alice', vhost: 'orders', exchange: 'amq.topic', write: '^w', read: ''}
 const rows = '/\tamq.topic\t^w\t\norders\tamq.topic\t^w\t\n'
 const header = 'vhost\texchange\twrite\tread\n'
 
 describe('list_user_topic_permissions', () => {
-  testBrokerCommand({argv: words, banner: banner.trimEnd(), firstRequest: () => get()})
+  testBrokerCommand({argv, banner: banner.trimEnd(), firstRequest: () => get()})
 
   for (const [options, stdout] of Object.entries({
     '': `${banner}${rows}`,
@@ -30,7 +30,7 @@ describe('list_user_topic_permissions', () => {
   })) {
     it(`prints its rows with ${options || 'no option'}, without a header by default`, async () => {
       get().reply(200, [grant, {...grant, vhost: '/'}])
-      const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+      const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -44,19 +44,19 @@ describe('list_user_topic_permissions', () => {
 
   it('is also a command of rabbitmq-diagnostics', async () => {
     get().reply(200, [grant])
-    expect(await run('diagnostics', ...words)).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run('diagnostics', ...argv)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('prints one empty result for no rows', async () => {
     get().reply(200, [])
     mockWhoami(['administrator'])
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: ''})
   })
 
   for (const options of [[], ['--formatter', 'json']]) {
     it(`fails for an unknown user with ${options.join(' ') || 'no option'}`, async () => {
       get().reply(404, notFound)
-      const {exitCode, stderr} = await run(...words, ...options)
+      const {exitCode, stderr} = await run(...argv, ...options)
       expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error:\n{:no_such_user, "alice"}\n'})
     })
   }

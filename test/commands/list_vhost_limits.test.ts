@@ -7,7 +7,7 @@ import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/vhost-limits/${vhost}`)
 const all = () => management().get('/api/vhost-limits')
-const words = ['list_vhost_limits', '-p', 'orders']
+const argv = ['list_vhost_limits', '-p', 'orders']
 const banner = 'Listing limits for vhost "orders" ...'
 const limits = '{"max-connections":10,"max-queues":5}'
 const both = {vhost: 'orders', value: {'max-queues': 5, 'max-connections': 10}}
@@ -18,27 +18,27 @@ describe('list_vhost_limits', () => {
   it('prints limits quoted as CSV', async () => {
     get().reply(200, [both])
     const stdout = '"{""max-connections"":10,""max-queues"":5}"\n'
-    expect(await run(...words, '--formatter', 'csv')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '--formatter', 'csv')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('prints limits with the node as JSON', async () => {
     get().reply(200, [both])
     mockOverview()
     const stdout = `${JSON.stringify({node: 'rabbit@one', result: 'ok', value: limits})}\n`
-    expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('keeps numbers exactly as the broker sends them', async () => {
     const value = '{"max-queues":123456789012345678901234567890}'
     get().reply(200, `[{"vhost":"orders","value":${value}}]`, {'content-type': 'application/json'})
-    expect(await run('-q', ...words)).toEqual({exitCode: 0, stdout: `${value}\n`, stderr: ''})
+    expect(await run('-q', ...argv)).toEqual({exitCode: 0, stdout: `${value}\n`, stderr: ''})
   })
 
   for (const none of [[], [{vhost: 'orders', value: []}], [{vhost: 'orders', value: {}}]]) {
     for (const [options, stdout] of Object.entries({'': `${banner}\n\n`, '-s': '\n', '--formatter json': '[]\n'})) {
       it(`prints nothing for ${JSON.stringify(none)} with ${options || 'no option'}`, async () => {
         get().reply(200, none)
-        const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+        const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
         expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
       })
     }
@@ -53,7 +53,7 @@ describe('list_vhost_limits', () => {
     })
   })
 
-  testUnknownVhost({argv: words, banner, arrangeUnknownVhost: () => get().reply(404, notFound)})
+  testUnknownVhost({argv, banner, arrangeUnknownVhost: () => get().reply(404, notFound)})
 })
 
 describe('list_vhost_limits --global', () => {

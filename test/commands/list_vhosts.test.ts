@@ -38,10 +38,10 @@ describe('list_vhosts', () => {
     ['cluster_state', '[{rabbit@one, running}]', '{"rabbit@one":"running"}'],
   ] as const) {
     it(`prints the column ${column}, and requests only it and the name`, async () => {
-      const asked = column === 'name' ? 'name' : `name,${column}`
-      get(asked).reply(200, [vhost])
+      const requested = column === 'name' ? 'name' : `name,${column}`
+      get(requested).reply(200, [vhost])
       expect(await run('-q', 'list_vhosts', column)).toMatchObject({exitCode: 0, stdout: `${column}\n${cell}\n`})
-      get(asked).reply(200, [vhost])
+      get(requested).reply(200, [vhost])
       const {stdout} = await run('list_vhosts', column, '--formatter', 'json')
       expect(stdout).toBe(`[\n{"${column}":${json}}\n]\n`)
     })

@@ -7,12 +7,12 @@ import {run} from '../helpers/run.js'
 const all = Object.values(commands).filter(({viaReason}) => viaReason)
 
 describe.each(all)('$id without --via', ({id, viaReason}) => {
-  const words = id.split(':')
-  const name = words.at(-1)
-  const tool = words.length > 1 ? `rabbitmq-${words[0]}` : 'rabbitmqctl'
+  const argv = id.split(':')
+  const name = argv.at(-1)
+  const tool = argv.length > 1 ? `rabbitmq-${argv[0]}` : 'rabbitmqctl'
 
   it('names the command, the reason and the setting, and exits with 69', async () => {
-    const {exitCode, stdout, stderr} = await run(...words, ...splitArgs(nodeCommands[id]?.validArgs ?? ''))
+    const {exitCode, stdout, stderr} = await run(...argv, ...splitArgs(nodeCommands[id]?.validArgs ?? ''))
     expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
     expect(viaReason).toMatch(/^\w.* .*[^.]$/)
     expect(stderr).toBe(
@@ -22,7 +22,7 @@ describe.each(all)('$id without --via', ({id, viaReason}) => {
 
   for (const [line, code, problem] of listInvalidCases(id)) {
     it(`refuses ${line || 'no arguments'}`, async () => {
-      const {exitCode, stdout, stderr} = await run(...words, ...splitArgs(line))
+      const {exitCode, stdout, stderr} = await run(...argv, ...splitArgs(line))
       expect({exitCode, stdout}).toEqual({exitCode: code, stdout: ''})
       // rmqctl may add a line of advice.
       expect(stderr.split('\nUsage: ')[0]?.replace(/\nFor a virtual host, .*$/, '')).toBe(`Error: ${problem}`)

@@ -53,11 +53,11 @@ describe('ping', () => {
     expect(await run(...at('rabbit@two'))).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  for (const [what, node] of [
+  for (const [description, node] of [
     ['that is stopped', 'rabbit@three'],
     ['of another cluster', 'rabbit@elsewhere'],
   ] as const) {
-    it(`fails for a node ${what}, also as JSON`, async () => {
+    it(`fails for a node ${description}, also as JSON`, async () => {
       for (const [options, stdout] of [
         [[], `${banner(node, 3000)}\n`],
         [['-q'], ''],

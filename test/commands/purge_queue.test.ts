@@ -16,11 +16,11 @@ const find = (vhost = 'orders') =>
     enable_queue_totals: 'true',
   })
 const banner = "Purging queue 'q' in vhost 'orders' ...\n"
-const words = ['purge_queue', '-p', 'orders', 'q']
+const argv = ['purge_queue', '-p', 'orders', 'q']
 
 describe('purge_queue', () => {
   testAction({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => purge(),
     arrange: () => purge().reply(204),
@@ -39,7 +39,7 @@ describe('purge_queue', () => {
   it('gives no such advice if the password is wrong', async () => {
     purge().reply(401, {error: 'not_authorised', reason: 'Login failed'})
     management().get('/api/whoami').reply(401, {error: 'not_authorised', reason: 'Login failed'})
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(77)
     expect(stderr).not.toContain('set_permissions')
   })
@@ -52,26 +52,26 @@ describe('purge_queue', () => {
     })
   })
 
-  for (const [release, exitCode, stderr] of [
+  for (const [version, exitCode, stderr] of [
     ['3.10.8', 69, 'Error:\nnot_found\n'],
     ['4.0.5', 65, 'Object (queue, stream, exchange, etc) was not found\n'],
   ] as const) {
-    it(`fails for an unknown queue as ${release} does, with any formatter`, async () => {
+    it(`fails for an unknown queue as ${version} does, with any formatter`, async () => {
       for (const options of [[], ['--formatter', 'json']]) {
         purge().reply(404, notFound)
         find().reply(200, {items: []})
-        mockOverview(release)
-        const outcome = await run(...words, ...options)
+        mockOverview(version)
+        const outcome = await run(...argv, ...options)
         expect(outcome).toEqual({exitCode, stdout: options.length > 0 ? '' : banner, stderr})
       }
     })
 
-    it(`fails for an unknown vhost as ${release} does`, async () => {
+    it(`fails for an unknown vhost as ${version} does`, async () => {
       purge().reply(404, notFound)
       find().reply(404, notFound)
       mockWhoami(['administrator'])
-      mockOverview(release)
-      expect(await run(...words)).toEqual({exitCode, stdout: banner, stderr})
+      mockOverview(version)
+      expect(await run(...argv)).toEqual({exitCode, stdout: banner, stderr})
     })
   }
 
@@ -80,19 +80,19 @@ describe('purge_queue', () => {
     find().reply(404, notFound)
     mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   it('fails for a stream', async () => {
     const reason = "queue.purge not supported by stream queues queue 'q' in vhost 'orders'"
     purge().reply(400, {error: 'bad_request', reason})
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr: 'Error:\nnot_supported\n'})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr: 'Error:\nnot_supported\n'})
   })
 
   it('explains why it cannot reach a queue that is exclusive to another connection', async () => {
     const reason = "cannot obtain exclusive access to locked queue 'q' in vhost 'orders'."
     purge().reply(400, {error: 'bad_request', reason})
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(65)
     expect(stderr).toContain(reason)
   })

@@ -6,11 +6,11 @@ import {mirroringOnlyPolicy, mirroringPolicy, nonMirroringPolicy} from '../helpe
 import {run} from '../helpers/run.js'
 
 const list = () => management().get('/api/policies')
-const words = ['remove_classic_queue_mirroring_from_policies']
+const argv = ['remove_classic_queue_mirroring_from_policies']
 
-describe(words[0] as string, () => {
+describe(argv[0] as string, () => {
   testAction({
-    argv: words,
+    argv,
     banner: 'Will remove keys that enable classic queue mirroring from all regular and operator policies',
     firstRequest: list,
     arrange: () => {
@@ -27,6 +27,6 @@ describe(words[0] as string, () => {
     management().put('/api/policies/orders/ha', kept).reply(204)
     management().get('/api/operator-policies').reply(200, [mirroringOnlyPolicy])
     management().delete('/api/operator-policies/a%2F%C3%A4/all%20%221%22').reply(204)
-    expect(await run('-q', ...words)).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await run('-q', ...argv)).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 })

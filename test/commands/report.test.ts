@@ -21,7 +21,7 @@ const empty: Record<string, object> = {
 /** Mocks the requests of all sections. Paths in `failing` get that status instead. */
 function arrange(failing: Record<string, number> = {}, version = '4.3.6') {
   const bodies: Record<string, object> = {...empty, '/overview': {...empty['/overview'], rabbitmq_version: version}}
-  const asked: string[] = []
+  const requested: string[] = []
   management()
     .get(/^\/api/)
     .optionally()
@@ -29,26 +29,26 @@ function arrange(failing: Record<string, number> = {}, version = '4.3.6') {
     .reply((request: string | {url: string}) => {
       const url = typeof request === 'string' ? request : request.url
       const path = new URL(url, origin).pathname.slice(4)
-      asked.push(path)
+      requested.push(path)
       if (url.includes('page=')) return [200, '{"items":[]}', json]
       const status = failing[path] ?? 200
       if (path === '/config/effective' && status === 200)
         return [200, '[{rabbit,[{a,1}]}]\n', {'content-type': 'text/plain'}]
       return [status, JSON.stringify(status === 200 ? (bodies[path] ?? []) : notFound), json]
     })
-  return asked
+  return requested
 }
 
 const json = {'content-type': 'application/json'}
 /** The banners of the sections. Some versions of rabbitmqctl lack some of them. */
-const ofNode = [
+const nodeBanners = [
   'Status of node rabbit@one ...\nRuntime\n',
   'Cluster status of node rabbit@one ...\nBasics\n',
   'Application environment of node rabbit@one ...\n[{rabbit,[{a,1}]}]\n',
   'Listing connections ...\n',
   'Listing channels ...\n',
 ]
-const ofVhost = (vhost: string) => [
+const vhostBanners = (vhost: string) => [
   `Timeout: 60.0 seconds ...\nListing queues for vhost ${vhost} ...\n`,
   `Listing exchanges for vhost ${vhost} ...\n`,
   `Listing bindings for vhost ${vhost}...\n`,
@@ -61,19 +61,19 @@ describe('report', () => {
     arrange()
     const {exitCode, stdout, stderr} = await run('report')
     expect(exitCode).toBe(0)
-    const parts = [...ofNode, ...ofVhost('/'), ...ofVhost('b')]
-    const places = parts.map((part) => stdout.indexOf(`\n\n${part}`))
-    expect(places).not.toContain(-1)
-    expect(places).toEqual(places.toSorted((one, other) => one - other))
-    expect(stdout.startsWith(`${banner}\n${ofNode[0]}`)).toBe(true)
+    const parts = [...nodeBanners, ...vhostBanners('/'), ...vhostBanners('b')]
+    const positions = parts.map((part) => stdout.indexOf(`\n\n${part}`))
+    expect(positions).not.toContain(-1)
+    expect(positions).toEqual(positions.toSorted((one, other) => one - other))
+    expect(stdout.startsWith(`${banner}\n${nodeBanners[0]}`)).toBe(true)
     expect(stderr).toContain("Warning: the report omits os_env: it requires the node's CLI tools.\n")
     expect(stderr).toContain("Warning: the report omits command_line_arguments: it requires the node's CLI tools.\n")
   })
 
   it('requests all columns of the lists, in each vhost', async () => {
-    const asked = arrange()
+    const requested = arrange()
     await run('diagnostics', 'report')
-    expect(asked).toEqual(expect.arrayContaining(['/connections', '/channels', '/queues/%2F', '/queues/b']))
+    expect(requested).toEqual(expect.arrayContaining(['/connections', '/channels', '/queues/%2F', '/queues/b']))
   })
 
   it('prints no banners with -q', async () => {

@@ -9,7 +9,7 @@ const restart = (vhost = '%2F', id = '5c470aa2', node = 'rabbit%40one') =>
 
 const link = {id: '5c470aa2', node: 'rabbit@one', vhost: '/'}
 const banner = 'Restarting federation link 5c470aa2 on node rabbit@one\n'
-const words = ['restart_federation_link', '5c470aa2']
+const argv = ['restart_federation_link', '5c470aa2']
 const unknown = {exitCode: 69, stdout: banner, stderr: 'Error:\nLink with the given ID was not found\n'}
 
 describe('restart_federation_link restarts a link', () => {
@@ -22,7 +22,7 @@ describe('restart_federation_link restarts a link', () => {
       mockOverview()
       list().reply(200, [{...link, id: 'other', vhost: 'other'}, link])
       restart().reply(204)
-      expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -34,27 +34,27 @@ describe('restart_federation_link restarts a link', () => {
       .reply(200, [{name: 'rabbit@two', running: true}])
     list().reply(200, [{...link, node: 'rabbit@two', vhost: specialChars.name}, link])
     restart(specialChars.segment, '5c470aa2', 'rabbit%40two').reply(204)
-    expect(await run('-q', ...words, '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run('-q', ...argv, '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('fails for an id that no link of the node has', async () => {
     mockOverview()
     list().reply(200, [{...link, node: 'rabbit@two'}])
-    expect(await run(...words)).toEqual(unknown)
+    expect(await run(...argv)).toEqual(unknown)
   })
 
   it('fails if the link is deleted concurrently', async () => {
     mockOverview()
     list().reply(200, [link])
     restart().reply(404, notFound)
-    expect(await run(...words)).toEqual(unknown)
+    expect(await run(...argv)).toEqual(unknown)
   })
 
   it('exits with 77 if the user lacks the permission', async () => {
     mockOverview()
     list().reply(200, [link])
     restart().reply(401, {error: 'not_authorised', reason: 'Access refused'})
-    expect(await run(...words)).toMatchObject({exitCode: 77, stdout: banner})
+    expect(await run(...argv)).toMatchObject({exitCode: 77, stdout: banner})
   })
 
   it('needs an id', async () => {

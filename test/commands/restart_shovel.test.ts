@@ -6,7 +6,7 @@ import {run} from '../helpers/run.js'
 
 const restart = (name = 's', vhost = 'orders') => management().delete(`/api/shovels/vhost/${vhost}/${name}/restart`)
 const parameter = () => management().get('/api/parameters/shovel/orders/s')
-const words = ['restart_shovel', '-p', 'orders', 's']
+const argv = ['restart_shovel', '-p', 'orders', 's']
 const banner = 'Restarting dynamic Shovel s in virtual host orders on node rabbit@one\n'
 
 describe('restart_shovel', () => {
@@ -19,7 +19,7 @@ describe('restart_shovel', () => {
     it(`prints ${stdout ? 'its banner' : 'nothing'} with ${options || 'no option'}`, async () => {
       mockOverview()
       restart().reply(204)
-      expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -36,7 +36,7 @@ describe('restart_shovel', () => {
     mockOverview()
     restart().reply(404, notFound)
     parameter().reply(404, notFound)
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 69,
       stdout: banner,
       stderr:
@@ -49,7 +49,7 @@ describe('restart_shovel', () => {
     restart().reply(404, notFound)
     parameter().reply(200, {})
     mockWhoami(['administrator'])
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 69,
       stdout: banner,
       stderr:
@@ -67,11 +67,11 @@ describe('restart_shovel', () => {
   it('exits with 77 if the user lacks the permission', async () => {
     mockOverview()
     restart().reply(401, {error: 'not_authorised', reason: 'Access refused'})
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    expect(await run(...argv)).toMatchObject({exitCode: 77})
   })
 
   it('checks only the node in a dry run', async () => {
     mockOverview()
-    expect(await run(...words, '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: dryRunMessage})
+    expect(await run(...argv, '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: dryRunMessage})
   })
 })

@@ -8,7 +8,7 @@ const getVhost = (vhost = 'orders') =>
   management().get(`/api/vhosts/${vhost}`).query({columns: 'cluster_state', disable_stats: 'true'})
 const states = (state: object) => getVhost().reply(200, {cluster_state: state})
 const start = (node = 'rabbit%40one', vhost = 'orders') => management().post(`/api/vhosts/${vhost}/start/${node}`)
-const words = ['restart_vhost', '-p', 'orders']
+const args = ['restart_vhost', '-p', 'orders']
 const banner = "Trying to restart vhost 'orders' on node 'rabbit@one' ...\n"
 const started = "Successfully restarted vhost 'orders' on node 'rabbit@one'"
 const runs = "Vhost 'orders' is already running on node 'rabbit@one'"
@@ -21,7 +21,7 @@ describe('restart_vhost', () => {
     ['--formatter json', (message: string) => `${JSON.stringify({message})}\n`],
     ['--formatter erlang', (text: string) => `${banner}<<"${text}">>\n`],
   ] as const) {
-    const argv = [...words, ...options.split(' ').filter(Boolean)]
+    const argv = [...args, ...options.split(' ').filter(Boolean)]
     it(`starts a stopped vhost, with ${options || 'no option'}`, async () => {
       mockOverview()
       states({'rabbit@one': 'stopped', 'rabbit@two': 'running'})
@@ -44,7 +44,7 @@ describe('restart_vhost', () => {
       .reply(200, [{name: 'rabbit@two', running: true}])
     states({'rabbit@one': 'running', 'rabbit@two': 'stopped'})
     start('rabbit%40two').reply(204)
-    expect(await run(...words, '--url', origin, '-n', 'rabbit@two')).toEqual({
+    expect(await run(...args, '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 0,
       stdout:
         "Trying to restart vhost 'orders' on node 'rabbit@two' ...\nSuccessfully restarted vhost 'orders' on node 'rabbit@two'\n",
@@ -58,7 +58,7 @@ describe('restart_vhost', () => {
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
       .reply(200, [{name: 'rabbit@two', running: false}])
-    const {exitCode, stderr} = await run(...words, '--url', origin, '-n', 'rabbit@two')
+    const {exitCode, stderr} = await run(...args, '--url', origin, '-n', 'rabbit@two')
     expect(exitCode).toBe(69)
     expect(stderr).toContain("unable to perform an operation on node 'rabbit@two'")
   })
@@ -75,7 +75,7 @@ describe('restart_vhost', () => {
       mockOverview()
       getVhost().reply(404, notFound)
       mockWhoami(['administrator'])
-      const {exitCode, stderr} = await run(...words, ...options)
+      const {exitCode, stderr} = await run(...args, ...options)
       expect({exitCode, stderr}).toEqual({
         exitCode: 70,
         stderr: `Error:\nFailed to start vhost 'orders' on node 'rabbit@one'Reason: {:no_such_vhost, "orders"}\n`,
@@ -87,7 +87,7 @@ describe('restart_vhost', () => {
     mockOverview()
     states({'rabbit@one': 'stopped'})
     start().reply(400, {error: 'bad_request', reason: 'Request to node rabbit@one failed with {shutdown,disk}'})
-    expect(await run(...words)).toEqual({
+    expect(await run(...args)).toEqual({
       exitCode: 70,
       stdout: banner,
       stderr:
@@ -99,7 +99,7 @@ describe('restart_vhost', () => {
     mockOverview()
     getVhost().reply(404, notFound)
     mockWhoami(['management'])
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    expect(await run(...args)).toMatchObject({exitCode: 77})
   })
 
   for (const status of [401, 403]) {
@@ -107,13 +107,13 @@ describe('restart_vhost', () => {
       mockOverview()
       states({'rabbit@one': 'stopped'})
       start().reply(status, {error: 'not_authorised', reason: 'Access refused'})
-      expect(await run(...words)).toMatchObject({exitCode: 77})
+      expect(await run(...args)).toMatchObject({exitCode: 77})
     })
   }
 
   it('prints its banner and checks only the node in a dry run', async () => {
     mockOverview()
-    const outcome = await run(...words, '--url', origin, '-n', 'rabbit@one', '--dry-run')
+    const outcome = await run(...args, '--url', origin, '-n', 'rabbit@one', '--dry-run')
     expect(outcome).toEqual({exitCode: 0, stdout: banner, stderr: dryRunMessage})
   })
 })

@@ -525,15 +525,15 @@ Notes:
   })
 
   describe('another run', () => {
-    const rival = 'rmqctl-restarting-0-00000000'
-    const rivalJournal = () => ({fingerprint: '', startedAt: 0, done: [], current: null, heartbeat: Date.now()})
+    const otherRun = 'rmqctl-restarting-0-00000000'
+    const otherJournal = () => ({fingerprint: '', startedAt: 0, done: [], current: null, heartbeat: Date.now()})
     beforeEach(() => {
       cluster = new FakeCluster()
-      cluster.users.set(rival, {name: rival, tags: ['checksum']})
+      cluster.users.set(otherRun, {name: otherRun, tags: ['checksum']})
     })
 
     it('blocks while it renews its lease', async () => {
-      cluster.onRequest = () => void cluster.globalParameters.set(rival, rivalJournal())
+      cluster.onRequest = () => void cluster.globalParameters.set(otherRun, otherJournal())
       expect(await restartAll()).toMatchObject({
         exitCode: 2,
         stderr: expect.stringContaining('another rolling restart is in progress'),
@@ -543,35 +543,35 @@ Notes:
 
     it('that starts at the same time is noticed before the first node', async () => {
       cluster.onRequest = (request) =>
-        void (request.startsWith('PUT /global') && cluster.globalParameters.set(rival, rivalJournal()))
+        void (request.startsWith('PUT /global') && cluster.globalParameters.set(otherRun, otherJournal()))
       expect(await restartAll()).toMatchObject({exitCode: 2})
       expect(cluster.events).toEqual([])
-      expect([...cluster.globalParameters.keys()]).toEqual([rival])
+      expect([...cluster.globalParameters.keys()]).toEqual([otherRun])
     })
 
     it('that has taken over stops this one', async () => {
       afterRestartOf('mq1', () => {
-        cluster.users.set(rival, {name: rival, tags: ['checksum']})
-        cluster.globalParameters.set(rival, rivalJournal())
+        cluster.users.set(otherRun, {name: otherRun, tags: ['checksum']})
+        cluster.globalParameters.set(otherRun, otherJournal())
       })
       expect(await restartAll(...via())).toMatchObject({
         exitCode: 3,
         stderr: expect.stringContaining('another rolling restart'),
       })
       expect(cluster.events).toEqual(['drain mq1', 'restart mq1'])
-      expect([...cluster.globalParameters.keys()]).toEqual([rival])
+      expect([...cluster.globalParameters.keys()]).toEqual([otherRun])
     })
 
     it('that a policymaker has forged does not stop this one', async () => {
       cluster.users.clear()
       cluster.globalParameters.set('rmqctl-restarting-x', {a: 1})
-      afterRestartOf('mq1', () => cluster.globalParameters.set(rival, rivalJournal()))
+      afterRestartOf('mq1', () => cluster.globalParameters.set(otherRun, otherJournal()))
       expect(await restartAll()).toMatchObject({exitCode: 0})
       expect([cluster.events, cluster.users.size]).toEqual([allRestarts, 0])
     })
 
     it('whose journal a policymaker has deleted and writes again does not stop this one', async () => {
-      afterRestartOf('mq1', () => cluster.globalParameters.set(rival, rivalJournal()))
+      afterRestartOf('mq1', () => cluster.globalParameters.set(otherRun, otherJournal()))
       expect(await restartAll()).toMatchObject({exitCode: 0})
       expect([cluster.events, cluster.users.size]).toEqual([allRestarts, 0])
     })

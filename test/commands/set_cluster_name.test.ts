@@ -22,12 +22,12 @@ describe('set_cluster_name', () => {
     })
   }
 
-  for (const [words, text] of [
+  for (const [argv, text] of [
     [[], 'not enough'],
     [['a', 'b'], 'too many'],
   ] as const) {
     it(`refuses ${text} arguments`, async () => {
-      const {exitCode, stdout, stderr} = await run('set_cluster_name', ...words)
+      const {exitCode, stdout, stderr} = await run('set_cluster_name', ...argv)
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toContain(`Error: ${text} arguments.\n`)
     })

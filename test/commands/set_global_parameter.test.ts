@@ -5,11 +5,11 @@ import {management, specialChars} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const put = () => management().put('/api/global-parameters/region', {value: 'eu'})
-const words = ['set_global_parameter', 'region', '"eu"']
+const argv = ['set_global_parameter', 'region', '"eu"']
 
 describe('set_global_parameter', () => {
   testAction({
-    argv: words,
+    argv,
     banner: 'Setting global runtime parameter "region" to ""eu"" ...',
     firstRequest: put,
     arrange: () => put().reply(204),

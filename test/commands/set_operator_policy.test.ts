@@ -7,12 +7,12 @@ import {run} from '../helpers/run.js'
 
 const put = (vhost = 'orders', name = 'ceiling') => management().put(`/api/operator-policies/${vhost}/${name}`)
 const list = () => management().get('/api/operator-policies/orders')
-const words = ['set_operator_policy', '-p', 'orders', 'ceiling', '^q', '{"max-length":5}']
+const argv = ['set_operator_policy', '-p', 'orders', 'ceiling', '^q', '{"max-length":5}']
 const banner =
   'Setting operator policy override "ceiling" for pattern "^q" to "{"max-length":5}" with priority "0" for vhost "orders" ...\n'
 
 describe('set_operator_policy', () => {
-  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => put(), arrange: () => put().reply(204)})
+  testAction({argv, banner: banner.trimEnd(), firstRequest: () => put(), arrange: () => put().reply(204)})
 
   it('stores pattern, definition, priority and what it applies to', async () => {
     management()
@@ -24,7 +24,7 @@ describe('set_operator_policy', () => {
       })
       .reply(201)
     const options = ['--priority', '-7', '--apply-to', 'quorum_queues']
-    expect(await run(...words, ...options, '-q')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await run(...argv, ...options, '-q')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   it('encodes special characters in names', async () => {
@@ -47,12 +47,12 @@ describe('set_operator_policy', () => {
     const reason = 'Validation failed\n\n[{&lt;&lt;"bogus"&gt;&gt;,1}] are not recognised policy settings\n'
     put().reply(400, {error: 'bad_request', reason})
     const stderr = 'Error:\nValidation failed\n\n[{<<"bogus">>,1}] are not recognised policy settings\n\n'
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
   it('reports that the administrator has disabled such changes', async () => {
     put().reply(405, {error: 'method_not_allowed', reason: 'Broker settings disallow editing of operator policies.'})
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(69)
     expect(stderr).toContain('Error: the broker configuration forbids changes to operator policies')
   })
@@ -63,14 +63,14 @@ describe('set_operator_policy', () => {
       list().reply(404, notFound)
       mockWhoami(['administrator'])
       const stderr = "Virtual host 'orders' does not exist\n"
-      expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 65, stdout: banner, stderr})
     })
   }
 
   it('fails if the API fails, although the vhost exists', async () => {
     put().reply(500, {error: 'Internal Server Error', reason: 'crash'})
     list().reply(200, [])
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(69)
     expect(stderr).toContain('returned 500')
   })

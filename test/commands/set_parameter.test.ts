@@ -5,12 +5,12 @@ import {management, mockWhoami, notFound, specialChars} from '../helpers/managem
 import {run, runAs} from '../helpers/run.js'
 
 const put = () => management().put('/api/parameters/federation-upstream/orders/eu', {value: {uri: 'amqp://'}})
-const words = ['set_parameter', '-p', 'orders', 'federation-upstream', 'eu', '{"uri":"amqp://"}']
+const argv = ['set_parameter', '-p', 'orders', 'federation-upstream', 'eu', '{"uri":"amqp://"}']
 const banner =
   'Setting runtime parameter "eu" for component "federation-upstream" to "{"uri":"amqp://"}" in vhost "orders" ...\n'
 
 describe('set_parameter', () => {
-  testAction({argv: words, banner: banner.trimEnd(), firstRequest: put, arrange: () => put().reply(204)})
+  testAction({argv, banner: banner.trimEnd(), firstRequest: put, arrange: () => put().reply(204)})
 
   for (const value of ['5', '-0.5', '1.0', '9007199254740993', '"ä"', 'true', 'null', '[]', '{"a":[1.0,{"b":null}]}']) {
     it(`sends the value ${value} unchanged`, async () => {
@@ -42,13 +42,13 @@ describe('set_parameter', () => {
     const reason = 'Validation failed\n\nUnrecognised terms [{&lt;&lt;"x"&gt;&gt;,1}] in eu\n'
     put().reply(400, {error: 'bad_request', reason})
     const stderr = 'Error:\nValidation failed\n\nUnrecognised terms [{<<"x">>,1}] in eu\n\n'
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
   it('fails for an unknown vhost', async () => {
     put().reply(404, {error: 'not_found', reason: 'vhost_not_found'})
     mockWhoami(['administrator'])
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 65,
       stdout: banner,
       stderr: "Virtual host 'orders' does not exist\n",
@@ -58,11 +58,11 @@ describe('set_parameter', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     put().reply(404, notFound)
     mockWhoami(['policymaker'])
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    expect(await run(...argv)).toMatchObject({exitCode: 77})
   })
 
   it('fails if the broker crashes on the value', async () => {
     put().reply(500, '')
-    expect(await run(...words)).toMatchObject({exitCode: 69, stdout: banner})
+    expect(await run(...argv)).toMatchObject({exitCode: 69, stdout: banner})
   })
 })

@@ -7,12 +7,12 @@ import {run} from '../helpers/run.js'
 const put = (vhost: string, username: string) => management().put(`/api/permissions/${vhost}/${username}`)
 const missing = {error: 'bad_request', reason: 'vhost_or_user_not_found'}
 const banner = 'Setting permissions for user "alice" in vhost "orders" ...\n'
-const words = ['set_permissions', '-p', 'orders', 'alice', '^o', '.*', '']
+const argv = ['set_permissions', '-p', 'orders', 'alice', '^o', '.*', '']
 
 describe('set_permissions', () => {
   testAction({
     coversBaseClass: true,
-    argv: words,
+    argv,
     banner: 'Setting permissions for user "alice" in vhost "orders" ...',
     firstRequest: () => put('orders', 'alice'),
     arrange: () => put('orders', 'alice').reply(204),
@@ -49,7 +49,7 @@ describe('set_permissions', () => {
       put('orders', 'alice').reply(400, missing)
       management().get('/api/users/alice').reply(404, notFound)
       const stderr = 'Error:\nUser alice does not exist\n'
-      expect(await run(...words)).toEqual({exitCode: 67, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 67, stdout: banner, stderr})
     })
 
     it('names the unknown vhost if the user exists', async () => {
@@ -58,7 +58,7 @@ describe('set_permissions', () => {
       management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
       mockWhoami(['administrator'])
       const stderr = 'Error:\nVirtual host orders does not exist\n'
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
 
     it('prints the error as a JSON object on stderr, with the same exit code', async () => {
@@ -66,7 +66,7 @@ describe('set_permissions', () => {
       management().get('/api/users/alice').reply(404, notFound)
       mockOverview()
       const stderr = '{"message":"User alice does not exist","node":"rabbit@one","result":"error"}\n'
-      expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
+      expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
     })
 
     it('prints the response of the broker if both exist', async () => {
@@ -74,12 +74,12 @@ describe('set_permissions', () => {
       management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
       management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
       const stderr = 'Error: http://localhost:15672 returned 400 for PUT /api/permissions/orders/alice: no such luck.\n'
-      expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 65, stdout: banner, stderr})
     })
   })
 
   const codes = (text: string) => [...Buffer.from(text)]
-  for (const [release, pattern, problem, shown] of [
+  for (const [version, pattern, problem, shown] of [
     ['3.10.8', codes('['), [codes('missing ]'), 1], "'[', {'missing ]', 1}"],
     ['3.10.8', codes("(\\d'"), [codes('missing )'), 4], String.raw`'(\\d\'', {'missing )', 4}`],
     ['3.10.8', codes('(é'), [codes('missing )'), 3], "[40, 195, 169], {'missing )', 3}"],
@@ -88,11 +88,11 @@ describe('set_permissions', () => {
     ['4.0.5', '[', ['missing ]', 1], '~c"[", {~c"missing ]", 1}'],
     ['4.3.6', '(\\d"', ['missing )', 4], String.raw`~c"(\\d\"", {~c"missing )", 4}`],
   ] as const) {
-    it(`prints the error in a pattern as ${release} does: ${shown}`, async () => {
+    it(`prints the error in a pattern as ${version} does: ${shown}`, async () => {
       put('orders', 'alice').reply(400, {error: 'bad_request', reason: ['invalid_regexp', pattern, problem]})
-      mockOverview(release)
+      mockOverview(version)
       const stderr = `Error:\n{:invalid_regexp, ${shown}}\n`
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
   }
 })

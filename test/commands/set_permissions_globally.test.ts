@@ -12,13 +12,13 @@ const vhosts = (...names: string[]) =>
   )
 const patterns = {configure: '^c', write: '', read: '.*'}
 const put = (vhost: string) => management().put(`/api/permissions/${vhost}/alice`, patterns)
-const words = ['set_permissions_globally', 'alice', '^c', '', '.*']
+const argv = ['set_permissions_globally', 'alice', '^c', '', '.*']
 const banner = 'Setting permissions for user "alice" in all virtual hosts ...\n'
 const refusal = {error: 'bad_request', reason: 'No'}
 
 describe('set_permissions_globally', () => {
   testAction({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: getVhosts,
     arrange: () => {
@@ -40,7 +40,7 @@ describe('set_permissions_globally', () => {
     put('%2F').reply(400, {error: 'bad_request', reason: 'vhost_or_user_not_found'})
     management().get('/api/users/alice').reply(404, notFound)
     const stderr = 'Error:\nUser alice does not exist\n'
-    expect(await run(...words)).toEqual({exitCode: 67, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 67, stdout: banner, stderr})
   })
 
   it('prints the result as JSON', async () => {
@@ -49,13 +49,13 @@ describe('set_permissions_globally', () => {
     management().get('/api/users/alice').reply(404, notFound)
     mockOverview()
     const stderr = '{"message":"User alice does not exist","node":"rabbit@one","result":"error"}\n'
-    expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
+    expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
   })
 
   it('fails for an unknown user if there are no vhosts', async () => {
     vhosts()
     management().get('/api/users/alice').reply(404, notFound)
-    expect(await run(...words)).toMatchObject({exitCode: 67})
+    expect(await run(...argv)).toMatchObject({exitCode: 67})
   })
 
   it('prints the error in a pattern', async () => {
@@ -63,7 +63,7 @@ describe('set_permissions_globally', () => {
     put('%2F').reply(400, {error: 'bad_request', reason: ['invalid_regexp', '^c', ['missing )', 1]]})
     mockOverview()
     const stderr = 'Error:\n{:invalid_regexp, ~c"^c", {~c"missing )", 1}}\n'
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
   it('reports which vhosts are done if one fails, and exits with 3', async () => {
@@ -71,7 +71,7 @@ describe('set_permissions_globally', () => {
     put('a').reply(204)
     put('b').reply(204)
     put('c').reply(500, refusal)
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 3,
       stdout: banner,
       stderr:
@@ -83,7 +83,7 @@ describe('set_permissions_globally', () => {
     vhosts('a', '..', 'b')
     put('a').reply(204)
     put('b').reply(204)
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(3)
     expect(stderr).toMatch(
       /^Error: the permissions of user 'alice' were set in 'a', 'b', but not in '\.\.': "\.\." cannot be addressed/,
@@ -97,6 +97,6 @@ describe('set_permissions_globally', () => {
     management().get('/api/vhosts/a').query({disable_stats: 'true'}).reply(404, notFound)
     mockWhoami(['administrator'])
     put('b').reply(204)
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 })

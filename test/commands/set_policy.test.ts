@@ -7,13 +7,13 @@ import {run} from '../helpers/run.js'
 
 const put = (vhost = 'orders', name = 'limit') => management().put(`/api/policies/${vhost}/${name}`)
 const list = () => management().get('/api/policies/orders')
-const words = ['set_policy', '-p', 'orders', 'limit', '^q', '{"max-length":5}']
+const argv = ['set_policy', '-p', 'orders', 'limit', '^q', '{"max-length":5}']
 const banner =
   'Setting policy "limit" for pattern "^q" to "{"max-length":5}" with priority "0" for vhost "orders" ...\n'
 
 describe('set_policy', () => {
   testAction({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => put(),
     arrange: () => put().reply(204),
@@ -53,23 +53,23 @@ describe('set_policy', () => {
     expect(outcome).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
-  for (const [typed, shown] of [
+  for (const [input, shown] of [
     ['99999999999999999999', '99999999999999999999'],
     ['+3', '3'],
     ['007', '7'],
     ['-0', '0'],
   ]) {
-    it(`accepts ${typed} as a priority`, async () => {
-      const {exitCode, stdout} = await run(...words, `--priority=${typed}`, '--dry-run')
+    it(`accepts ${input} as a priority`, async () => {
+      const {exitCode, stdout} = await run(...argv, `--priority=${input}`, '--dry-run')
       expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: banner.replace('"0"', `"${shown}"`)})
     })
   }
 
-  for (const typed of ['abc', '1.5', '', '1e3', '0x1']) {
-    it(`refuses '${typed}' as a priority`, async () => {
-      const {exitCode, stdout, stderr} = await run(...words, `--priority=${typed}`)
+  for (const input of ['abc', '1.5', '', '1e3', '0x1']) {
+    it(`refuses '${input}' as a priority`, async () => {
+      const {exitCode, stdout, stderr} = await run(...argv, `--priority=${input}`)
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
-      const reason = typed ? `invalid value for --priority: ${typed}` : '--priority needs a value'
+      const reason = input ? `invalid value for --priority: ${input}` : '--priority needs a value'
       expect(stderr).toContain(`Error: ${reason}\n`)
     })
   }
@@ -111,7 +111,7 @@ describe('set_policy', () => {
     it(`prints the broker's error: ${shown.slice(19, 50)}`, async () => {
       for (const options of [[], ['--formatter', 'json']]) {
         put().reply(400, {error: 'bad_request', reason})
-        const {exitCode, stderr} = await run(...words, ...options)
+        const {exitCode, stderr} = await run(...argv, ...options)
         expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: `Error:\n${shown}\n`})
       }
     })
@@ -122,7 +122,7 @@ describe('set_policy', () => {
     list().reply(404, notFound)
     mockWhoami(['administrator'])
     const stderr = "Virtual host 'orders' does not exist\n"
-    expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 65, stdout: banner, stderr})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
@@ -130,6 +130,6 @@ describe('set_policy', () => {
     list().reply(404, notFound)
     mockWhoami(['policymaker'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 })

@@ -7,11 +7,11 @@ import {run} from '../helpers/run.js'
 const put = (vhost = 'orders', username = 'alice') => management().put(`/api/topic-permissions/${vhost}/${username}`)
 const missing = {error: 'bad_request', reason: 'vhost_or_user_not_found'}
 const banner = 'Setting topic permissions on "amq.topic" for user "alice" in vhost "orders" ...\n'
-const words = ['set_topic_permissions', '-p', 'orders', 'alice', 'amq.topic', '^o', '.*']
+const argv = ['set_topic_permissions', '-p', 'orders', 'alice', 'amq.topic', '^o', '.*']
 const json = ['--formatter', 'json']
 
 describe('set_topic_permissions', () => {
-  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => put(), arrange: () => put().reply(204)})
+  testAction({argv, banner: banner.trimEnd(), firstRequest: () => put(), arrange: () => put().reply(204)})
 
   it('stores the patterns for the exchange, the user and the vhost', async () => {
     management().put('/api/topic-permissions/%2F/alice', {exchange: '', write: '', read: 'ä'}).reply(201)
@@ -55,27 +55,27 @@ describe('set_topic_permissions', () => {
   ] as const) {
     it(`fails with ${exitCode}: ${message}`, async () => {
       arrange()
-      expect(await run(...words)).toEqual({exitCode, stdout: banner, stderr: `Error:\n${message}\n`})
+      expect(await run(...argv)).toEqual({exitCode, stdout: banner, stderr: `Error:\n${message}\n`})
     })
 
     it(`prints the error as JSON: ${message}`, async () => {
       arrange()
       mockOverview()
       const stderr = `${JSON.stringify({message, node: 'rabbit@one', result: 'error'})}\n`
-      expect(await run(...words, ...json)).toEqual({exitCode, stdout: '', stderr})
+      expect(await run(...argv, ...json)).toEqual({exitCode, stdout: '', stderr})
     })
   }
 
   it('prints the error in a pattern', async () => {
     const reason = ['invalid_regexp', '("', [[...'missing )'].map((char) => char.charCodeAt(0)), 2]]
-    for (const [release, problem] of [
+    for (const [version, problem] of [
       ['3.10.8', "'missing )'"],
       ['4.3.6', '~c"missing )"'],
     ]) {
       put().reply(400, {error: 'bad_request', reason})
-      mockOverview(release)
+      mockOverview(version)
       const stderr = `Error:\n{:invalid_regexp, "(\\"", {${problem}, 2}}\n`
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
     }
   })
 
@@ -84,6 +84,6 @@ describe('set_topic_permissions', () => {
     management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
     management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
     mockWhoami(['management'])
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    expect(await run(...argv)).toMatchObject({exitCode: 77})
   })
 })

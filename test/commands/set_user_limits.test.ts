@@ -9,12 +9,12 @@ const put = (limit: string, value: unknown, username = 'alice') =>
   management().put(`/api/user-limits/${username}/${limit}`, {value} as never)
 const set = (definition: string) => run('-q', 'set_user_limits', 'alice', definition)
 const banner = 'Setting user limits to "{"max-channels":5}" for user "alice" ...\n'
-const words = ['set_user_limits', 'alice', '{"max-channels":5}']
+const argv = ['set_user_limits', 'alice', '{"max-channels":5}']
 const bad = (reason: unknown) => ({error: 'bad_request', reason})
 
 describe('set_user_limits', () => {
   testAction({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => put('max-channels', 5),
     arrange: () => put('max-channels', 5).reply(204),
@@ -64,7 +64,7 @@ describe('set_user_limits', () => {
   for (const options of [[], ['--formatter', 'json']]) {
     it(`fails for an unknown user with ${options.join(' ') || 'no option'}`, async () => {
       put('max-channels', 5).reply(400, bad(['no_such_user', 'alice']))
-      const {exitCode, stderr} = await run(...words, ...options)
+      const {exitCode, stderr} = await run(...argv, ...options)
       expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error:\n{:no_such_user, "alice"}\n'})
     })
   }

@@ -23,12 +23,12 @@ describe('set_user_tags', () => {
     },
   })
 
-  for (const [release, former, sent] of [
+  for (const [version, former, sent] of [
     ['3.8', 'administrator', 'a,b'],
     ['3.8, where it has none', '', 'a,b'],
     ['3.9', ['administrator'], ['a', 'b']],
   ] as const) {
-    it(`sends back the hash of the password, and the tags in the format of ${release}`, async () => {
+    it(`sends back the hash of the password, and the tags in the format of ${version}`, async () => {
       user(specialChars.segment).reply(200, {name: specialChars.name, ...hash, tags: former})
       management()
         .put(`/api/users/${specialChars.segment}`, {...hash, tags: sent})
@@ -37,17 +37,17 @@ describe('set_user_tags', () => {
     })
   }
 
-  for (const [words, tags, shown] of [
+  for (const [argv, tags, shown] of [
     [[], [], '[]'],
     [['a,b', 'c d'], ['a,b', 'c d'], '[a,b, c d]'],
   ] as const) {
-    it(`stores the tags ${JSON.stringify(words)}`, async () => {
+    it(`stores the tags ${JSON.stringify(argv)}`, async () => {
       user().reply(200, {name: 'alice', ...hash, tags: ['administrator']})
       management()
         .put('/api/users/alice', {...hash, tags})
         .reply(204)
       const stdout = `Setting tags for user "alice" to ${shown} ...\n`
-      expect(await run('set_user_tags', 'alice', ...words)).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run('set_user_tags', 'alice', ...argv)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 

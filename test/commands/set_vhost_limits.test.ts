@@ -7,11 +7,11 @@ import {run} from '../helpers/run.js'
 
 const put = (vhost = 'orders', value: unknown = {'max-queues': 5}) =>
   management().put(`/api/parameters/vhost-limits/${vhost}/limits`, {value} as never)
-const words = ['set_vhost_limits', '-p', 'orders', '{"max-queues":5}']
+const argv = ['set_vhost_limits', '-p', 'orders', '{"max-queues":5}']
 const banner = 'Setting vhost limits to "{"max-queues":5}" for vhost "orders" ...\n'
 
 describe('set_vhost_limits', () => {
-  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => put(), arrange: () => put().reply(204)})
+  testAction({argv, banner: banner.trimEnd(), firstRequest: () => put(), arrange: () => put().reply(204)})
 
   it('sends all limits in one request, which replaces the old ones', async () => {
     put('%2F', {'max-queues': 0, 'max-connections': -1}).reply(201)
@@ -46,19 +46,19 @@ describe('set_vhost_limits', () => {
     const reason = 'Validation failed\n\nUnrecognised terms [{&lt;&lt;"bogus"&gt;&gt;,10}] in limits\n'
     put().reply(400, {error: 'bad_request', reason})
     const stderr = 'Error:\nValidation failed\n\nUnrecognised terms [{<<"bogus">>,10}] in limits\n\n'
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
   it('fails for an unknown vhost', async () => {
     put().reply(404, {error: 'not_found', reason: 'vhost_not_found'})
     mockWhoami(['administrator'])
     const stderr = "Virtual host 'orders' does not exist\n"
-    expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 65, stdout: banner, stderr})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     put().reply(404, notFound)
     mockWhoami(['policymaker'])
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    expect(await run(...argv)).toMatchObject({exitCode: 77})
   })
 })

@@ -8,12 +8,12 @@ const getVhost = (vhost = 'orders') =>
   management().get(`/api/vhosts/${vhost}`).query({columns: 'metadata,description,tags', disable_stats: 'true'})
 const put = (body: object, vhost = 'orders') => management().put(`/api/vhosts/${vhost}`, body as never)
 const metadata = {description: 'kept', tags: ['old'], default_queue_type: 'quorum', protected_from_deletion: true}
-const words = ['set_vhost_tags', 'orders', 'a', 'b,c']
+const argv = ['set_vhost_tags', 'orders', 'a', 'b,c']
 const banner = 'Setting tags for virtual host "orders" to [a, b,c] ...\n'
 
 describe('set_vhost_tags', () => {
   testAction({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => getVhost(),
     arrange: () => {
@@ -22,23 +22,23 @@ describe('set_vhost_tags', () => {
     },
   })
 
-  for (const [was, body] of [
+  for (const [current, body] of [
     [{metadata: {description: 'kept', tags: []}, description: 'kept', tags: []}, {description: 'kept'}],
     [{metadata: {...metadata, default_queue_type: 'undefined'}}, {description: 'kept'}],
     [{metadata: {}, description: 'undefined', tags: ['x']}, {description: ''}],
     [{description: 'kept', tags: 'x,y'}, {description: 'kept'}],
   ] as const) {
-    it(`preserves the existing settings: ${JSON.stringify(was)}`, async () => {
-      getVhost().reply(200, was)
+    it(`preserves the existing settings: ${JSON.stringify(current)}`, async () => {
+      getVhost().reply(200, current)
       put({...body, tags: ['a', 'b,c']}).reply(204)
-      expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+      expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
     })
   }
 
   it.each(['3.7.28', '3.8.19'])('sends nothing to %s, which would ignore the tags', async (version) => {
     mockOverview(version)
     const stderr = `Error: RabbitMQ ${version} does not have editable virtual host descriptions and tags, added in 3.8.22.\n`
-    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
   it('clears the tags if none are given', async () => {
@@ -77,7 +77,7 @@ describe('set_vhost_tags', () => {
     getVhost().reply(404, notFound)
     mockWhoami(['administrator'])
     const stderr = 'Error:\nVirtual host "orders" does not exist\n'
-    expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 65, stdout: banner, stderr})
   })
 
   it('prints the error as JSON, with the same exit code', async () => {
@@ -86,7 +86,7 @@ describe('set_vhost_tags', () => {
     mockOverview()
     const message = 'Virtual host "orders" does not exists'
     const stderr = `${JSON.stringify({message, node: 'rabbit@one', result: 'error'})}\n`
-    expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 65, stdout: '', stderr})
+    expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
   it('reports that the vhost was deleted meanwhile', async () => {
@@ -94,6 +94,6 @@ describe('set_vhost_tags', () => {
     put({description: 'kept', tags: ['a', 'b,c'], default_queue_type: 'quorum'}).reply(201)
     const stderr =
       "Error: another client deleted virtual host 'orders' at the same time: it exists again, but it is empty.\n"
-    expect(await run(...words)).toEqual({exitCode: 70, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 70, stdout: banner, stderr})
   })
 })

@@ -56,8 +56,8 @@ function allowVhosts(granted: string[], all: string[] = ['/']) {
     )
 }
 
-function arrange(shovels: object[], release = '4.3.6') {
-  mockOverview(release)
+function arrange(shovels: object[], version = '4.3.6') {
+  mockOverview(version)
   get().reply(200, shovels)
   allowVhosts(['/'])
 }
@@ -119,12 +119,12 @@ describe('shovel_status', () => {
     expect([first?.[at], second?.[at]]).toEqual(['starting', 'running'])
   })
 
-  for (const [release, rows] of [
+  for (const [version, rows] of [
     ['3.10.8', startingRow],
     ['4.3.6', staticRow + startingRow],
   ] as const) {
-    it(`lists the shovels that ${release} reports`, async () => {
-      arrange([terminated, starting], release)
+    it(`lists the shovels that ${version} reports`, async () => {
+      arrange([terminated, starting], version)
       expect(await run('-s', 'shovel_status')).toEqual({exitCode: 0, stdout: rows, stderr: ''})
     })
   }

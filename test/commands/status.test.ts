@@ -25,18 +25,18 @@ const listener = (node: string, protocol: string, port: number, ip_address = '::
   ip_address,
   port,
 })
-const cluster = (release: string, more: object = {}) => ({
+const cluster = (version: string, extra: object = {}) => ({
   node: one,
-  rabbitmq_version: release,
+  rabbitmq_version: version,
   product_name: 'RabbitMQ',
-  product_version: release,
+  product_version: version,
   erlang_full_version: 'Erlang/OTP 25',
   object_totals: {queues: 4},
   listeners: [listener(one, 'amqp', 5672), listener(one, 'http', 15672, '127.0.0.1'), listener(two, 'amqp', 5673)],
-  ...more,
+  ...extra,
 })
 const application = (name: string) => ({name, version: '3.10.8', description: `It is ${name}`})
-const node = (more: object = {}) => ({
+const node = (extra: object = {}) => ({
   name: one,
   type: 'disc',
   running: true,
@@ -67,9 +67,9 @@ const node = (more: object = {}) => ({
   sockets_used: 3,
   sockets_total: 17_910,
   applications: ['rabbit', 'rabbitmq_management_agent', 'cowlib', 'ranch'].map(application),
-  ...more,
+  ...extra,
 })
-const connection = (more: object = {}) => ({node: one, protocol: 'AMQP 0-9-1', type: 'network', ...more})
+const connection = (extra: object = {}) => ({node: one, protocol: 'AMQP 0-9-1', type: 'network', ...extra})
 const connections = [
   connection(),
   connection({protocol: 'stream', type: undefined}),
@@ -95,9 +95,9 @@ function arrange(overview = cluster('3.10.8'), member: {name: string} = node(), 
   mockConnections('node,protocol,type').reply(200, connections)
   mockAlarms([member])
   if (member.name !== one) return
-  const asked = management().get('/api/config/effective')
-  if (typeof effective === 'number') asked.reply(effective, notFound)
-  else asked.reply(200, effective, {'content-type': 'text/plain'})
+  const interceptor = management().get('/api/config/effective')
+  if (typeof effective === 'number') interceptor.reply(effective, notFound)
+  else interceptor.reply(200, effective, {'content-type': 'text/plain'})
 }
 
 const banner = `Status of node ${one} ...\n`
@@ -260,13 +260,13 @@ describe('status', () => {
   }
 
   const all = 'bytes, mb, mib, gb, gib, tb, tib'
-  for (const [what, arrangeRelease, units] of [
+  for (const [description, arrangeVersion, units] of [
     ['3.10.8', () => mockOverview('3.10.8'), 'bytes, mb, gb'],
     ['4.0.5', () => mockOverview('4.0.5'), all],
     ['a broker that refuses', () => management().get('/api/overview').query(true).reply(401, notFound), all],
   ] as const) {
-    it(`refuses an unknown unit, with the error message for ${what}`, async () => {
-      arrangeRelease()
+    it(`refuses an unknown unit, with the error message for ${description}`, async () => {
+      arrangeVersion()
       const {exitCode, stdout, stderr} = await run('status', '--unit', 'bogus')
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr.split('\n').slice(0, 2)).toEqual([

@@ -13,14 +13,14 @@ const queue = (state: string, synchronised: string[], slaves = ['rabbit@two', 'r
   slave_nodes: slaves,
   synchronised_slave_nodes: synchronised,
 })
-const words = ['sync_queue', '-p', 'orders', 'invoices']
+const argv = ['sync_queue', '-p', 'orders', 'invoices']
 const banner = "Synchronising queue 'invoices' in vhost 'orders' ...\n"
 
 afterEach(() => void vi.useRealTimers())
 
 describe('sync_queue', () => {
   testAction({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => get(),
     arrange() {
@@ -36,7 +36,7 @@ describe('sync_queue', () => {
     get().reply(200, queue('running', ['rabbit@two']))
     get().reply(200, queue('syncing', ['rabbit@two']))
     get().reply(200, queue('running', ['rabbit@two', 'rabbit@three']))
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
   it('ignores a stale state from before the synchronisation', async () => {
@@ -45,14 +45,14 @@ describe('sync_queue', () => {
     get().reply(200, queue('syncing', []))
     get().reply(200, queue('running', []))
     get().reply(200, queue('running', ['rabbit@two', 'rabbit@three']))
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
   it('does not wait if no mirror runs', async () => {
     get().reply(200, queue('running', [], []))
     post().reply(204)
     get().reply(200, queue('running', [], []))
-    expect(await run(...words)).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run(...argv)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   for (const state of ['running', 'syncing']) {
@@ -68,7 +68,7 @@ describe('sync_queue', () => {
       get().reply(200, later('running'))
       if (state === 'syncing') get().reply(200, later('running'))
       const stderr = "Error: the broker stopped before the mirrors of queue 'invoices' were synchronised: try again.\n"
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
   }
 
@@ -80,20 +80,20 @@ describe('sync_queue', () => {
     expect(await run('sync_queue', '-p', specialChars.name, specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  for (const [what, status, body, reason] of [
+  for (const [description, status, body, reason] of [
     ['does not exist', 404, notFound, 'not_found'],
     ['is not mirrored', 200, {type: 'classic', state: 'running'}, 'not_mirrored'],
     ['is a quorum queue', 200, {type: 'quorum', state: 'running'}, 'quorum_queue_not_supported'],
     ['is a stream', 200, {type: 'stream', state: 'running'}, 'stream_queue_not_supported'],
   ] as const) {
-    it(`fails without synchronising if the queue ${what}, also as JSON`, async () => {
+    it(`fails without synchronising if the queue ${description}, also as JSON`, async () => {
       for (const [options, stdout] of [
         [[], banner],
         [['--formatter', 'json'], ''],
       ] as const) {
         get().reply(status, body)
         mockOverview('3.10.8')
-        const outcome = await run(...words, ...options)
+        const outcome = await run(...argv, ...options)
         expect(outcome).toEqual({exitCode: 69, stdout, stderr: `Error:\n${reason}\n`})
       }
     })
@@ -109,14 +109,14 @@ describe('sync_queue', () => {
       mockOverview('4.0.5')
       const stderr =
         'Error: RabbitMQ 4.0.5 cannot mirror classic queues (3.13 was the last version with mirroring): use quorum queues instead.\n'
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
   }
 
   it('exits with 77 if only an administrator may do it', async () => {
     get().reply(200, queue('running', []))
     post().reply(401, {error: 'not_authorised', reason: 'Not administrator user'})
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(77)
     expect(stderr).toContain('Not administrator user')
   })

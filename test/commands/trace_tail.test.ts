@@ -66,8 +66,8 @@ describe('trace_tail on a broker', () => {
     ['x-consistent-hash', {}, 'of type x-consistent-hash'],
     ['topic', {arguments: {'alternate-exchange': 'rest'}}, 'has an alternate exchange'],
     ['topic', {auto_delete: true}, 'is auto-delete'],
-  ])('binds no queue that would affect an exchange of type %s with %j', async (type, more, reason) => {
-    broker.addExchange('events', type, more)
+  ])('binds no queue that would affect an exchange of type %s with %j', async (type, extra, reason) => {
+    broker.addExchange('events', type, extra)
     expect(await run('trace_tail', '--exchange', 'events')).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining(reason),

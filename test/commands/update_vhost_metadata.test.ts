@@ -9,18 +9,18 @@ const getVhost = (vhost = 'orders') =>
 const put = (body: object, vhost = 'orders') => management().put(`/api/vhosts/${vhost}`, body as never)
 const protection = '/api/vhosts/orders/deletion/protection'
 const kept = {description: 'kept', tags: ['old'], default_queue_type: 'quorum'}
-const answerVhost = () => getVhost().reply(200, {metadata: kept})
-const words = ['update_vhost_metadata', 'orders', '--description', 'new']
+const mockVhost = () => getVhost().reply(200, {metadata: kept})
+const argv = ['update_vhost_metadata', 'orders', '--description', 'new']
 const banner = 'Updating metadata of vhost "orders" ...\n'
 const done = {exitCode: 0, stdout: banner, stderr: ''}
 
 describe('update_vhost_metadata', () => {
   testAction({
-    argv: words,
+    argv,
     banner: banner.trimEnd(),
     firstRequest: () => getVhost(),
     arrange: () => {
-      answerVhost()
+      mockVhost()
       put({...kept, description: 'new'}).reply(204)
     },
   })
@@ -32,7 +32,7 @@ describe('update_vhost_metadata', () => {
     [['--description=d', '--tags=t'], {description: 'd', tags: ['t']}],
   ] as const) {
     it(`changes the given settings and preserves the rest: ${options.join(' ')}`, async () => {
-      answerVhost()
+      mockVhost()
       put({...kept, ...change}).reply(204)
       expect(await run('update_vhost_metadata', 'orders', ...options)).toEqual(done)
     })
@@ -44,20 +44,20 @@ describe('update_vhost_metadata', () => {
     expect(await run('update_vhost_metadata', specialChars.name, '-d', 'new')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  for (const release of ['3.11.17', '3.12.0', '4.0.5-rc.1', '10.0.0']) {
-    it(`changes the default queue type on ${release}`, async () => {
-      answerVhost()
-      mockOverview(release)
+  for (const version of ['3.11.17', '3.12.0', '4.0.5-rc.1', '10.0.0']) {
+    it(`changes the default queue type on ${version}`, async () => {
+      mockVhost()
+      mockOverview(version)
       put({...kept, default_queue_type: 'stream'}).reply(204)
       expect(await run('update_vhost_metadata', 'orders', '--default-queue-type', 'stream')).toEqual(done)
     })
   }
 
-  for (const release of ['3.8.22', '3.10.8', '3.11.9']) {
-    it(`changes nothing if ${release} would ignore the default queue type`, async () => {
-      mockOverview(release)
-      const stderr = `Error: RabbitMQ ${release} does not have support for changing the default queue type, added in 3.11.17.\n`
-      const outcome = await run(...words, '--default-queue-type', 'stream')
+  for (const version of ['3.8.22', '3.10.8', '3.11.9']) {
+    it(`changes nothing if ${version} would ignore the default queue type`, async () => {
+      mockOverview(version)
+      const stderr = `Error: RabbitMQ ${version} does not have support for changing the default queue type, added in 3.11.17.\n`
+      const outcome = await run(...argv, '--default-queue-type', 'stream')
       expect(outcome).toEqual({exitCode: 69, stdout: banner, stderr})
     })
   }
@@ -75,15 +75,15 @@ describe('update_vhost_metadata', () => {
 
     it(`changes the protection first with ${option}, then the rest`, async () => {
       management()[method](protection).reply(204)
-      answerVhost()
+      mockVhost()
       put({...kept, description: 'new'}).reply(204)
-      expect(await run(...words, option)).toEqual(done)
+      expect(await run(...argv, option)).toEqual(done)
     })
 
     it(`changes nothing if the version has no protection, with ${option}`, async () => {
       mockOverview('4.0.5')
       const stderr = 'Error: RabbitMQ 4.0.5 does not have deletion protection of virtual hosts, added in 4.0.6.\n'
-      expect(await run(...words, option)).toEqual({exitCode: 69, stdout: banner, stderr})
+      expect(await run(...argv, option)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
   }
 
@@ -93,9 +93,9 @@ describe('update_vhost_metadata', () => {
   ] as const) {
     it(`reports that the rest failed after ${option}, and exits with 3`, async () => {
       management()[method](protection).reply(204)
-      answerVhost()
+      mockVhost()
       put({...kept, description: 'new'}).reply(500, {error: 'error', reason: 'No'})
-      expect(await run(...words, option)).toEqual({
+      expect(await run(...argv, option)).toEqual({
         exitCode: 3,
         stdout: banner,
         stderr: `Error: virtual host 'orders' is ${state} from deletion, but the rest was not changed: http://localhost:15672 returned 500 for PUT /api/vhosts/orders: No.\n`,
@@ -107,7 +107,7 @@ describe('update_vhost_metadata', () => {
     getVhost().reply(404, notFound)
     mockWhoami(['administrator'])
     const stderr = "Virtual host 'orders' does not exist\n"
-    expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 65, stdout: banner, stderr})
   })
 
   it('requires at least one change', async () => {
@@ -117,7 +117,7 @@ describe('update_vhost_metadata', () => {
   })
 
   it('refuses an unknown default queue type before any request', async () => {
-    const {exitCode, stdout, stderr} = await run(...words, '--default-queue-type', 'bogus')
+    const {exitCode, stdout, stderr} = await run(...argv, '--default-queue-type', 'bogus')
     expect({exitCode, stdout}).toEqual({exitCode: 65, stdout: ''})
     expect(stderr).toMatch(
       /^Error: Bad argument: Default queue type must be one of: quorum, stream, classic\. Provided: bogus\n/,

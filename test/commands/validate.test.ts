@@ -5,21 +5,21 @@ import {afterAll, describe, expect, it} from 'vitest'
 
 import {run} from '../helpers/run.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'validate-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'validate-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 const write = (name: string, text: string) => {
-  writeFileSync(join(folder, name), text)
-  return join(folder, name)
+  writeFileSync(join(directory, name), text)
+  return join(directory, name)
 }
 
 describe('validate', () => {
   it('counts the objects of JSON, of YAML with several documents, and of a directory', async () => {
-    mkdirSync(join(folder, 'all'))
+    mkdirSync(join(directory, 'all'))
     write('all/b.json', '{"queues": [{"name": "a", "vhost": "/"}]}')
     write('all/a.yaml', 'queues: [{name: b}]\n---\nqueues: [{name: c}]\n')
     write('all/notes.txt', 'queues: [{name: d}]')
-    expect(await run('validate', join(folder, 'all'))).toEqual({
+    expect(await run('validate', join(directory, 'all'))).toEqual({
       exitCode: 0,
       stdout: 'The files are valid: 3 objects.\n',
       stderr: '',
@@ -129,8 +129,8 @@ describe('validate', () => {
   it('takes a file with --override for the same virtual host, and merges its objects with those of other files', async () => {
     const base = write('base.yaml', 'rmqctl: {vhost: orders}\nqueues: [{name: a, type: quorum}]')
     const production = write('production.yaml', 'queues: [{name: a, type: classic}]')
-    const people = write('people.yaml', 'users: [{name: alice}]')
-    expect(await run('validate', base, people, '--override', production)).toMatchObject({
+    const usersFile = write('people.yaml', 'users: [{name: alice}]')
+    expect(await run('validate', base, usersFile, '--override', production)).toMatchObject({
       exitCode: 0,
       stdout: 'The files are valid: 2 objects.\n',
     })
@@ -178,9 +178,9 @@ describe('validate', () => {
   })
 
   it('exits with 65 for a missing file', async () => {
-    expect(await run('validate', join(folder, 'none'))).toMatchObject({
+    expect(await run('validate', join(directory, 'none'))).toMatchObject({
       exitCode: 65,
-      stderr: `Error: ${join(folder, 'none')}: there is no such file.\n`,
+      stderr: `Error: ${join(directory, 'none')}: there is no such file.\n`,
     })
   })
 
@@ -235,9 +235,9 @@ bindings:
   })
 
   it.skipIf(process.platform === 'win32')('exits with 65 for a directory that contains itself', async () => {
-    mkdirSync(join(folder, 'endless'))
-    symlinkSync('.', join(folder, 'endless', 'again'))
-    const {exitCode, stderr} = await run('validate', join(folder, 'endless'))
+    mkdirSync(join(directory, 'endless'))
+    symlinkSync('.', join(directory, 'endless', 'again'))
+    const {exitCode, stderr} = await run('validate', join(directory, 'endless'))
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringMatching(/endless: the directory .*\.\n$/)})
   })
 

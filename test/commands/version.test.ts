@@ -6,37 +6,37 @@ import {management, mockOverview} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const {version} = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'))
-const release = '4.3.6'
+const brokerVersion = '4.3.6'
 
 describe('version', () => {
-  for (const words of [['version'], ['-q', 'version'], ['-s', 'version'], ['--version'], ['diagnostics', 'version']]) {
-    it(`prints both versions, as ${words.join(' ')}`, async () => {
+  for (const argv of [['version'], ['-q', 'version'], ['-s', 'version'], ['--version'], ['diagnostics', 'version']]) {
+    it(`prints both versions, as ${argv.join(' ')}`, async () => {
       mockOverview()
-      const stdout = `rmqctl ${version}\nRabbitMQ ${release}\n`
-      expect(await run(...words)).toEqual({exitCode: 0, stdout, stderr: ''})
+      const stdout = `rmqctl ${version}\nRabbitMQ ${brokerVersion}\n`
+      expect(await run(...argv)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   for (const tool of ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins']) {
     it(`prints the version of the broker as ${tool}`, async () => {
       mockOverview()
-      expect(await runAs(tool, {}, 'version')).toEqual({exitCode: 0, stdout: `${release}\n`, stderr: ''})
+      expect(await runAs(tool, {}, 'version')).toEqual({exitCode: 0, stdout: `${brokerVersion}\n`, stderr: ''})
     })
   }
 
   it('prints an object as JSON', async () => {
     mockOverview()
     const {stdout} = await runAs('rabbitmqctl', {}, 'version', '--formatter', 'json')
-    expect(stdout).toBe(`{"node":"rabbit@one","result":"ok","value":{"version":"${release}"}}\n`)
+    expect(stdout).toBe(`{"node":"rabbit@one","result":"ok","value":{"version":"${brokerVersion}"}}\n`)
     mockOverview()
     expect(JSON.parse((await run('version', '--formatter', 'json')).stdout)).toMatchObject({
-      value: {rmqctl: version, version: release},
+      value: {rmqctl: version, version: brokerVersion},
     })
   })
 
   it('prints a row as CSV', async () => {
     mockOverview()
-    const stdout = `"version"\n"${release}"\n`
+    const stdout = `"version"\n"${brokerVersion}"\n`
     expect(await runAs('rabbitmqctl', {}, 'version', '--formatter', 'csv')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 

@@ -9,7 +9,7 @@ import {consume, messageIds} from './fixture.js'
 import type {State} from './states.js'
 
 /** What a case can use. */
-export interface Scene {
+export interface CaseContext {
   broker: Broker
   vhost: string
   state: State
@@ -42,13 +42,13 @@ export interface Case {
   /** Restricts the case to some states. */
   when?: (state: State) => boolean
   /** Runs if the version supports the case. */
-  setUp?: Request[] | ((scene: Scene) => Promise<unknown>)
+  setUp?: Request[] | ((context: CaseContext) => Promise<unknown>)
   /** Runs on every version. */
-  always?: (scene: Scene) => Promise<unknown>
+  always?: (context: CaseContext) => Promise<unknown>
   /** The exit code of a correct result, if it is not 0. */
-  exitCode?: number | ((scene: Scene) => number)
+  exitCode?: number | ((context: CaseContext) => number)
   /** What stdout and stderr together must match. */
-  shows?: RegExp | ((scene: Scene) => RegExp)
+  shows?: RegExp | ((context: CaseContext) => RegExp)
   /** What the API must return for a path afterwards; `null` for 404. */
   leaves?: [path: string, expected: object | null]
   /** The messages in each queue afterwards. By default they are all still in `source`. */
@@ -89,7 +89,7 @@ async function awaitListed(broker: Broker, path: string, field: string, value: s
 }
 
 /** What `doctor` and `check_upgrade` must say about the incident of a state. */
-function describeIncident({state, lastNode}: Scene): string {
+function describeIncident({state, lastNode}: CaseContext): string {
   if (state.statisticsSetting) return state.statisticsSetting
   const texts = {
     stopped: `${lastNode}"? is down`,
@@ -422,7 +422,7 @@ const clients: Record<string, Case | Case[]> = {
   'diagnostics:reset_node_auth_attempt_metrics': {since: '3.8.10'},
 }
 
-async function connectClient({broker, vhost}: Scene): Promise<void> {
+async function connectClient({broker, vhost}: CaseContext): Promise<void> {
   const connection = await consume(broker, vhost, 'target', vhost)
   onTestFinished(() => connection.close().catch(() => {}))
   await awaitListed(broker, '/connections?disable_stats=true', 'vhost', vhost)
@@ -445,7 +445,7 @@ const diagnostics: Record<string, Case | Case[]> = {
       when: ({user}) => user !== 'monitoring',
       // Without statistics, a queue without consumers goes unnoticed, and the finding about that is a warning.
       exitCode: ({state}) => (state.statisticsSetting ? 0 : 69),
-      shows: (scene) => new RegExp(describeIncident(scene) || '"orders" in vhost "shop" has 10 messages'),
+      shows: (context) => new RegExp(describeIncident(context) || '"orders" in vhost "shop" has 10 messages'),
     },
     {
       when: ({user}) => user === 'monitoring',
@@ -468,7 +468,7 @@ const diagnostics: Record<string, Case | Case[]> = {
   check_upgrade: {
     exitCode: ({state}) =>
       /^3\.[68]\./.test(state.version) || (isCluster(state) && state.incident !== 'upgraded') ? 69 : 0,
-    shows: (scene) => new RegExp(describeIncident(scene) || `RabbitMQ ${scene.broker.release}`),
+    shows: (context) => new RegExp(describeIncident(context) || `RabbitMQ ${context.broker.release}`),
   },
   await_online_nodes: {args: '1'},
   wait: {args: '--timeout 20 /nonexistent/pid', shows: /are running on node/},
@@ -579,9 +579,9 @@ const definitions: Record<string, Case | Case[]> = {
       ...replacement,
       since: '3.10.8',
       when: ({version, statisticsSetting}) => version !== '3.6.15' && !statisticsSetting,
-      async always(scene) {
-        await connectClient(scene)
-        await waitForConsumers(scene.broker, scene.vhost, ['target'])
+      async always(context) {
+        await connectClient(context)
+        await waitForConsumers(context.broker, context.vhost, ['target'])
       },
       leaves: [
         '/user-limits/{vhost}',

@@ -10,7 +10,7 @@ import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {root} from '../helpers/paths.js'
-import {type Case, cases, hasDownNode, type Scene} from './cases.js'
+import {type Case, type CaseContext, cases, hasDownNode} from './cases.js'
 import {createScratchVhost, drainVhost, type Fixture, messageIds, sharedVhost, startFixture} from './fixture.js'
 import {targetVersion} from './states.js'
 
@@ -107,7 +107,7 @@ async function useScratchVhost(): Promise<string> {
 async function runCase({id, flags, writes}: Command, testCase: Case): Promise<void> {
   const {broker, directory, env, last} = fixture
   const vhost = writes ? await useScratchVhost() : sharedVhost
-  const scene: Scene = {broker, vhost, state, lastNode: last.node}
+  const context: CaseContext = {broker, vhost, state, lastNode: last.node}
   const values = {vhost, node: broker.node, port: broker.amqpPort, file: join(directory, 'definitions.json')}
   const fill = (text: string) =>
     text.replace(/\{(vhost|node|port|file)\}/g, (_, name: keyof typeof values) => `${values[name]}`)
@@ -115,12 +115,12 @@ async function runCase({id, flags, writes}: Command, testCase: Case): Promise<vo
   const causes = listCauses(testCase)
   if (file) writeFileSync(values.file, fill(JSON.stringify(file)))
   if (listCauses({...testCase, needs: []}).length === 0) {
-    if (!Array.isArray(setUp)) await setUp(scene)
+    if (!Array.isArray(setUp)) await setUp(context)
     else
       for (const [method, path, body] of setUp)
         await sendRequest(broker, method, fill(path), body && JSON.parse(fill(JSON.stringify(body))))
   }
-  await testCase.always?.(scene)
+  await testCase.always?.(context)
   const definitionsBefore = writes && (await sendRequest(broker, 'GET', '/definitions'))
 
   const vhostArgs = flags.vhost && !testCase.isGlobal ? ['-p', vhost] : []
@@ -133,8 +133,8 @@ async function runCase({id, flags, writes}: Command, testCase: Case): Promise<vo
     return expect(Object.values(await drainVhost(broker, vhost))).toEqual([messageIds])
   }
   const output = outcome.stdout + outcome.stderr
-  expect(outcome.exitCode, output).toBe(typeof exitCode === 'number' ? exitCode : exitCode(scene))
-  expect(output).toMatch(shows instanceof RegExp ? shows : shows(scene))
+  expect(outcome.exitCode, output).toBe(typeof exitCode === 'number' ? exitCode : exitCode(context))
+  expect(output).toMatch(shows instanceof RegExp ? shows : shows(context))
   if (leaves) {
     const {status, body} = await callApi(broker, 'GET', fill(leaves[0]))
     expect({body: status === 404 ? null : body}).toMatchObject({body: leaves[1]})
@@ -155,9 +155,9 @@ describe('a command', () => {
   for (const command of commands) {
     const {id, args} = command
     if (id.startsWith('migrate:') && id.slice('migrate:'.length) in migrationSteps) continue
-    const ownCases = cases[id] ?? (Object.values(args).some(({required}) => required) ? undefined : {})
-    if (!ownCases) it(`${id}, as in its first example`, () => runExample(command))
-    for (const testCase of [ownCases ?? []].flat().filter(({when}) => when?.(state) ?? true))
+    const commandCases = cases[id] ?? (Object.values(args).some(({required}) => required) ? undefined : {})
+    if (!commandCases) it(`${id}, as in its first example`, () => runExample(command))
+    for (const testCase of [commandCases ?? []].flat().filter(({when}) => when?.(state) ?? true))
       it(`${id} ${testCase.args ?? ''}`, () => runCase(command, testCase))
   }
 })

@@ -52,13 +52,13 @@ function hashWithMd5(password: string): string {
 it(`moves a whole cluster to ${targetVersion} with every message, and its users can log in`, async () => {
   const put = (path: string, body: object) => sendRequest(source, 'PUT', path, body)
   await put('/users/shop', {password: 's3cret', tags: 'management,policymaker'})
-  const veteran = {
+  const legacyUser = {
     name: 'veteran',
     password_hash: hashWithMd5('hunter2'),
     hashing_algorithm: 'rabbit_password_hashing_md5',
     tags: 'monitoring',
   }
-  await sendRequest(source, 'POST', '/definitions', {users: [veteran]})
+  await sendRequest(source, 'POST', '/definitions', {users: [legacyUser]})
   await createVhost(source, 'shop', ['guest', 'shop'])
   await put('/policies/shop/mirrored', {
     pattern: '',

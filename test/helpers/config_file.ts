@@ -11,11 +11,11 @@ const withoutTrace = {RMQCTL_TRACE_HTTP: ''}
 
 /** Manages a config file in a temporary directory, and runs `rmqctl config` with it. */
 export function useConfigFile() {
-  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-config-'))
-  const file = join(folder, 'config.toml')
-  afterAll(() => rmSync(folder, {recursive: true}))
+  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-config-'))
+  const file = join(directory, 'config.toml')
+  afterAll(() => rmSync(directory, {recursive: true}))
   return {
-    folder,
+    directory,
     file,
     write(text: string, mode = 0o600) {
       writeFileSync(file, text)
@@ -26,8 +26,8 @@ export function useConfigFile() {
     remove: () => rmSync(file, {force: true}),
     exists: () => existsSync(file),
     run: (...argv: string[]) =>
-      runAs('rmqctl', {...withoutTrace, HOME: folder, RMQCTL_CONFIG: file}, 'config', ...argv),
+      runAs('rmqctl', {...withoutTrace, HOME: directory, RMQCTL_CONFIG: file}, 'config', ...argv),
     runWith: (env: NodeJS.ProcessEnv, ...argv: string[]) =>
-      runAs('rmqctl', {...withoutTrace, HOME: folder, ...env}, 'config', ...argv),
+      runAs('rmqctl', {...withoutTrace, HOME: directory, ...env}, 'config', ...argv),
   }
 }

@@ -6,7 +6,7 @@ import {program} from './paths.js'
 
 /** The arguments, stdin and environment that the program of `--via` received. */
 export interface RecordedInvocation {
-  words: string[]
+  argv: string[]
   stdin: string
   env: string[]
 }
@@ -19,7 +19,7 @@ export function writeRecorder(directory: string): string {
     `#!${process.execPath}
 import {readFileSync} from 'node:fs'
 const env = Object.keys(process.env).filter((name) => /^RMQCTL_|^KEPT$/.test(name))
-process.stdout.write(JSON.stringify({words: process.argv.slice(2), stdin: readFileSync(0, 'utf8'), env}))
+process.stdout.write(JSON.stringify({argv: process.argv.slice(2), stdin: readFileSync(0, 'utf8'), env}))
 `,
   )
   chmodSync(path, 0o755)

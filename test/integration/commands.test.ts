@@ -26,7 +26,7 @@ const vhost = `${prefix}/1`
 const v = encodeURIComponent(vhost)
 const inVhost = ['-p', vhost]
 const {node} = broker
-const folder = mkdtempSync(join(tmpdir(), 'commands-'))
+const directory = mkdtempSync(join(tmpdir(), 'commands-'))
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const get = (path: string) => send('GET', path)
@@ -68,7 +68,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await callApi(broker, 'DELETE', `/vhosts/${v}`)
-  rmSync(folder, {recursive: true})
+  rmSync(directory, {recursive: true})
 })
 
 /** Runs the command under test with these arguments, expects exit code 0, and returns stdout. */
@@ -711,7 +711,7 @@ const cluster: Record<string, Test> = {
 const withConfig =
   (test: (run: Run, file: string) => Promise<unknown>): Test =>
   (run) => {
-    const file = join(folder, 'config.toml')
+    const file = join(directory, 'config.toml')
     writeFileSync(file, `[test]\nurl = "${broker.url}"\n`, {mode: 0o600})
     return test((...args) => run('--config', file, ...args), file)
   }
@@ -836,7 +836,7 @@ describe.each(Object.entries(groups))('%s', (_, tests) => {
   for (const [id, test] of Object.entries(tests)) {
     const command = id.split(':')
     const args = unsupported[id]
-    if (args === undefined) it(id, () => test((...more) => succeed(...command, ...more)))
+    if (args === undefined) it(id, () => test((...extra) => succeed(...command, ...extra)))
     else
       it(`${id} reports that this version lacks it`, async () => {
         expect(await runRmqctl(broker, [...command, ...args], asRmqctl)).toMatchObject({

@@ -10,7 +10,7 @@ import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const vhost = 'messages/1'
 const v = encodeURIComponent(vhost)
-const folder = mkdtempSync(join(tmpdir(), 'messages-'))
+const directory = mkdtempSync(join(tmpdir(), 'messages-'))
 
 beforeAll(async () => {
   await callApi(broker, 'PUT', `/vhosts/${v}`, {})
@@ -18,7 +18,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await callApi(broker, 'DELETE', `/vhosts/${v}`)
-  rmSync(folder, {recursive: true})
+  rmSync(directory, {recursive: true})
 })
 
 const rmqctl = (args: string[], stdin?: string) =>
@@ -31,7 +31,7 @@ const linesOf = (text: string) =>
     .map((line) => JSON.parse(line))
 
 /** Messages with every property and with payloads of all bytes. */
-const variety = Array.from({length: 200}, (_, at) => {
+const sampleMessages = Array.from({length: 200}, (_, at) => {
   const bytes = Buffer.from(Array.from({length: at % 40}, (_, i) => (at * 7 + i * 31) % 256))
   return {
     exchange: '',
@@ -66,7 +66,7 @@ const variety = Array.from({length: 200}, (_, at) => {
 describe('publish_message and get_messages', () => {
   it('transfer 200 messages between queues unchanged', async () => {
     await Promise.all([declare('first'), declare('second')])
-    const all = variety.map((message) => JSON.stringify(message)).join('\n')
+    const all = sampleMessages.map((message) => JSON.stringify(message)).join('\n')
     expect(await rmqctl(['publish_message', '--from', '-'], all)).toMatchObject({
       exitCode: 0,
       stdout: '200 messages published\n',
@@ -80,7 +80,7 @@ describe('publish_message and get_messages', () => {
     expect(other?.map((message) => ({...message, routing_key: 'first', queue: 'first'}))).toEqual(one)
     const bytes = ({payload, payload_encoding}: {payload: string; payload_encoding: string}) =>
       Buffer.from(payload, payload_encoding === 'base64' ? 'base64' : 'utf8').toString('base64')
-    expect(one?.map(bytes)).toEqual(variety.map(({payload}) => payload))
+    expect(one?.map(bytes)).toEqual(sampleMessages.map(({payload}) => payload))
   })
 
   it('keep the messages where they are, unless they are to be removed', async () => {
@@ -124,8 +124,8 @@ describe('publish_message and get_messages', () => {
     await declare('cut')
     await rmqctl(['publish_message', 'long text', '--routing-key', 'cut'])
     const {stdout} = await rmqctl(['get_messages', '--truncate', '3', '--formatter', 'json_stream', 'cut'])
-    writeFileSync(join(folder, 'cut.jsonl'), stdout)
-    expect(await rmqctl(['publish_message', '--from', join(folder, 'cut.jsonl')])).toMatchObject({
+    writeFileSync(join(directory, 'cut.jsonl'), stdout)
+    expect(await rmqctl(['publish_message', '--from', join(directory, 'cut.jsonl')])).toMatchObject({
       exitCode: 65,
       stderr: 'Error: line 1 of --from has a truncated payload: get it again without --truncate.\n',
     })
@@ -135,7 +135,7 @@ describe('publish_message and get_messages', () => {
     await declare('looked at', 'quorum')
     await rmqctl(['publish_message', 'precious', '--routing-key', 'looked at'])
     const warnings: string[] = []
-    for (let look = 0; look < 20; look++) {
+    for (let attempt = 0; attempt < 20; attempt++) {
       const {stdout, stderr} = await rmqctl(['get_messages', '--raw', 'looked at'])
       expect(stdout).toBe('precious')
       warnings.push(stderr)

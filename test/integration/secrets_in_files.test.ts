@@ -9,8 +9,8 @@ import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'secrets-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'secrets-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 
@@ -30,23 +30,23 @@ const env = {
 }
 
 /** Runs a command with a file. The harness searches all output for `s3cret`. */
-function run(text: string, ...words: string[]) {
-  const file = join(folder, 'wanted.yaml')
+function run(text: string, ...argv: string[]) {
+  const file = join(directory, 'wanted.yaml')
   writeFileSync(file, text)
-  return runRmqctl(broker, [...words, file], {...asRmqctl, env})
+  return runRmqctl(broker, [...argv, file], {...asRmqctl, env})
 }
 
 const upstream = (value: string) =>
   `rmqctl: {vhost: secrets}\nparameters: [{component: federation-upstream, name: a, value: ${value}}]`
 
 describe('an error of apply never quotes', () => {
-  for (const [what, text, reason] of [
+  for (const [description, text, reason] of [
     ['a URI without a scheme', upstream('{uri: "u:s3cret@mq.example"}'), 'not a valid URI'],
     ['a passphrase in a URI', upstream('{uri: "amqps://u:pw@mq.example?password=s3cret&port=1"}'), 'not a valid URI'],
     ['a reference to a text with quotes', upstream('{uri: "amqp://h", expires: "${env:TEST_QUOTE}"}'), 'number'],
     ['a reference to a long text', upstream('{uri: "amqp://h", expires: "${env:TEST_LONG}"}'), 'number'],
   ] as const) {
-    it(what, async () => {
+    it(description, async () => {
       const {exitCode, stdout} = await run(text, 'apply')
       expect({exitCode, stdout}).toEqual({exitCode: 2, stdout: expect.stringContaining(reason)})
     })
@@ -56,7 +56,7 @@ describe('an error of apply never quotes', () => {
 it.each(['s3cret/x', 's3cret?x', 's3cret#x', '1/x/s3cret'])(
   'set_parameter quotes no part of the password %s',
   async (password) => {
-    const file = join(folder, 'upstream.json')
+    const file = join(directory, 'upstream.json')
     writeFileSync(file, JSON.stringify({uri: `amqp://u:${password}@localhost`}))
     const outcome = await runRmqctl(broker, ['set_parameter', '-p', 'secrets', 'federation-upstream', 'a', `@${file}`])
     expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining('percent-encode')})
@@ -71,12 +71,12 @@ bindings: [{source: 'e-\${env:TEST_KEY}', destination: 'q \${env:TEST_KEY}', rou
 global_parameters: [{name: secret_map, value: {key: '\${env:TEST_QUOTE}'}}]`
 
 describe('an interpolated value is shown as its reference', () => {
-  for (const words of [
+  for (const argv of [
     ...['string', 'json', 'csv', 'yaml', 'erlang'].map((formatter) => ['diff', '--formatter', formatter]),
     ['apply', '--dry-run'],
   ])
-    it(`by ${words.join(' ')}, also in names and routing keys`, async () => {
-      const {exitCode, stdout} = await run(named, ...words)
+    it(`by ${argv.join(' ')}, also in names and routing keys`, async () => {
+      const {exitCode, stdout} = await run(named, ...argv)
       expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('q ${env:TEST_KEY}')})
     })
 })
@@ -86,13 +86,13 @@ describe('dump', () => {
     // Not `s3cret`: other files run `report`, which prints this URI, and the harness would take that for a leak.
     const uri = 'amqps://u:private-1@mq.example?keyfile=/k.pem&password=private-2'
     await send('PUT', '/parameters/federation-upstream/secrets/up', {value: {uri}})
-    const file = join(folder, 'dump.yaml')
+    const file = join(directory, 'dump.yaml')
     const dumped = await runRmqctl(broker, ['dump', '-p', 'secrets', '--force', file, '--trace-http'], asRmqctl)
     expect(dumped.exitCode).toBe(0)
     const text = readFileSync(file, 'utf8')
     const [first = '', second = ''] = text.match(/DEFINITIONS_UP_URI_PASSWORD_\w+/g) ?? []
-    const more = {[first]: 'private-1', [second]: 'private-2'}
-    const {stdout, stderr} = await runRmqctl(broker, ['diff', file, '--trace-http'], {...asRmqctl, env: more})
+    const extra = {[first]: 'private-1', [second]: 'private-2'}
+    const {stdout, stderr} = await runRmqctl(broker, ['diff', file, '--trace-http'], {...asRmqctl, env: extra})
     expect(stdout).toMatch(/^There is nothing to change/)
     expect([text, dumped.stdout, dumped.stderr, stdout, stderr].join()).not.toContain('private-')
   })

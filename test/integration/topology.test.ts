@@ -81,8 +81,8 @@ describe('declare_binding and delete_binding', () => {
     await rmqctl('declare_exchange', '--type', 'headers', name)
     await rmqctl('declare_queue', '--type', 'quorum', '--argument', 'x-max-length=5', '--argument', 'x-note="6"', name)
     const key = ['--routing-key', 'x/%2f#']
-    for (const more of [key, [...key, '--argument', 'n=1'], [...key, '--argument', 'n=1.0']])
-      expect((await rmqctl('declare_binding', name, name, ...more)).stdout).toBe('The binding was created\n')
+    for (const extra of [key, [...key, '--argument', 'n=1'], [...key, '--argument', 'n=1.0']])
+      expect((await rmqctl('declare_binding', name, name, ...extra)).stdout).toBe('The binding was created\n')
     expect((await rmqctl('declare_binding', name, name, ...key)).stdout).toBe('The binding already exists\n')
     const {exitCode, stderr} = await rmqctl('delete_binding', name, name)
     expect({exitCode, stderr}).toEqual({
@@ -91,7 +91,7 @@ describe('declare_binding and delete_binding', () => {
     })
     expect(await keysBetween()).toHaveLength(3)
     expect((await rmqctl('delete_binding', name, name, ...key, '--argument', 'n=1')).exitCode).toBe(0)
-    expect((await keysBetween()).map(([, more]: [string, object]) => JSON.stringify(more)).sort()).toEqual([
+    expect((await keysBetween()).map(([, extra]: [string, object]) => JSON.stringify(extra)).sort()).toEqual([
       '{"n":1}',
       '{}',
     ])

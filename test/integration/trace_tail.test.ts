@@ -36,8 +36,9 @@ async function tail(args: string[], act: () => Promise<unknown>, signal?: NodeJS
   onTestFinished(() => void child.kill())
   const bindings = async () => (await callApi(broker, 'GET', `/bindings/${v}`)).body
   await expect.poll(queueNames).toHaveLength(before + 1)
-  const isOurs = ({source, destination}: Record<string, string>) => source !== '' && destination?.startsWith('rmqctl-')
-  await expect.poll(async () => (await bindings()).some(isOurs)).toBe(true)
+  const isTraceBinding = ({source, destination}: Record<string, string>) =>
+    source !== '' && destination?.startsWith('rmqctl-')
+  await expect.poll(async () => (await bindings()).some(isTraceBinding)).toBe(true)
   await act()
   if (signal) {
     await expect.poll(() => stdout).not.toBe('')

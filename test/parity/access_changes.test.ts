@@ -16,8 +16,8 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 const hasProtection = isVersionAtLeast('4.0.6')
 const {create, prepare, state, clear} = createAccessFixture(broker)
 
@@ -25,7 +25,7 @@ beforeAll(create)
 afterAll(clear)
 
 const set = (...patterns: string[]) => ['set_topic_permissions', ...vhostArgs, user, ...patterns]
-const clearTopics = (...words: string[]) => ['clear_topic_permissions', ...vhostArgs, ...words]
+const clearTopics = (...argv: string[]) => ['clear_topic_permissions', ...vhostArgs, ...argv]
 
 const topics: ParityCase[] = [
   {args: set('amq.topic', '^ä\\d', '')},
@@ -59,8 +59,8 @@ const topics: ParityCase[] = [
   {args: ['clear_topic_permissions', '-p', unknownVhost, user, '']},
 ]
 
-const limitVhost = (...words: string[]) => ['set_vhost_limits', ...vhostArgs, ...words]
-const limitUser = (...words: string[]) => ['set_user_limits', user, ...words]
+const limitVhost = (...argv: string[]) => ['set_vhost_limits', ...vhostArgs, ...argv]
+const limitUser = (...argv: string[]) => ['set_user_limits', user, ...argv]
 
 const limits: ParityCase[] = [
   {args: limitVhost('{"max-connections":10}')},
@@ -141,7 +141,7 @@ const vhosts: ParityCase[] = [
   {args: ['restart_vhost', '-p', unknownVhost, ...jsonArgs]},
 ]
 
-const update = (...words: string[]) => ['update_vhost_metadata', ...words]
+const update = (...argv: string[]) => ['update_vhost_metadata', ...argv]
 const newer: ParityCase[] = [
   {args: ['set_vhost_tags', vhost, 'ä']},
   {args: ['set_permissions_globally', user, '^c', '', '.*']},

@@ -36,12 +36,12 @@ describe('lists of permissions and limits', () => {
   ]
   compareRows(
     broker,
-    lists.flatMap((words) => variations.map((options): ParityCase => ({args: [...words, ...options]}))),
+    lists.flatMap((argv) => variations.map((options): ParityCase => ({args: [...argv, ...options]}))),
   )
-  const ofUsers = variations.filter((options) => !options.includes('csv') || canPrintListsAsCsv)
+  const userVariations = variations.filter((options) => !options.includes('csv') || canPrintListsAsCsv)
   compareRows(
     broker,
-    ofUsers.map((options): ParityCase => ({args: ['list_users', ...options]})),
+    userVariations.map((options): ParityCase => ({args: ['list_users', ...options]})),
   )
 
   const empty = [
@@ -51,20 +51,20 @@ describe('lists of permissions and limits', () => {
   ]
   compareOutcomes(
     broker,
-    empty.flatMap((words) => [[], ...formats].map((options): ParityCase => ({args: [...words, ...options]}))),
+    empty.flatMap((argv) => [[], ...formats].map((options): ParityCase => ({args: [...argv, ...options]}))),
   )
 })
 
 describe('limits of one user or virtual host', () => {
-  const ones = [
+  const singleObjectCommands = [
     ['list_vhost_limits', ...vhostArgs],
     ['list_user_limits', '--user', user],
   ]
   compareOutcomes(
     broker,
-    ones.flatMap((words) =>
+    singleObjectCommands.flatMap((argv) =>
       [[], ['-s'], ['--formatter', 'json'], ['--formatter', 'erlang']].map(
-        (options): ParityCase => ({args: [...words, ...options]}),
+        (options): ParityCase => ({args: [...argv, ...options]}),
       ),
     ),
   )

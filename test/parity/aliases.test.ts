@@ -7,8 +7,8 @@ import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
 // The RabbitMQ CLI tools may run in a chroot, which has this directory too.
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-aliases-'))
-const file = join(folder, 'aliases')
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-aliases-'))
+const file = join(directory, 'aliases')
 writeFileSync(
   file,
   String.raw`lv = list_vhosts name
@@ -37,9 +37,9 @@ equals = list_queues -p a=b name
 # comment = list_vhosts
 `,
 )
-afterAll(() => rmSync(folder, {recursive: true}))
+afterAll(() => rmSync(directory, {recursive: true}))
 
-const theirOptions: KnownDifference = {
+const optionsDifference: KnownDifference = {
   reason: 'rmqctl has additional options and commands',
   stdout: /^--aliases-file\n[\s\S]*--url\n/,
 }
@@ -55,8 +55,8 @@ describe('aliases', () => {
   ]
   compareOutcomes(
     broker,
-    [...lines.map((line) => line.split(' ')), ['# comment']].map((words) => ({
-      args: ['--aliases-file', file, ...words],
+    [...lines.map((line) => line.split(' ')), ['# comment']].map((argv) => ({
+      args: ['--aliases-file', file, ...argv],
       normalize: sorted,
     })),
   )
@@ -77,7 +77,7 @@ describe('autocomplete', () => {
     {args: ['autocomplete', 'set_user_t', '--formatter', 'table']},
     {args: ['autocomplete', 'set_user_t', '-s']},
     {args: ['autocomplete', '--', '--no']},
-    {args: ['autocomplete', ''], differs: theirOptions},
+    {args: ['autocomplete', ''], differs: optionsDifference},
     {tool: 'rabbitmq-diagnostics', args: ['autocomplete', 'cluster_st']},
     {args: ['--auto-complete']},
     {args: ['--auto-complete', 'set_user_t']},

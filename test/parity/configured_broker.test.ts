@@ -44,9 +44,9 @@ const unknownRule: KnownDifference = {
 const userFirst = 'the API cannot validate a password without setting it, so rmqctl checks the user first'
 
 const settingPassword = (password: string): ParityCase[] => [
-  ...[[password], [password, '-q'], [password, ...json], ['']].flatMap((words) => [
-    {args: ['add_user', 'new', ...words], differs: unknownRule},
-    {args: ['change_password', 'guest', ...words], differs: unknownRule},
+  ...[[password], [password, '-q'], [password, ...json], ['']].flatMap((argv) => [
+    {args: ['add_user', 'new', ...argv], differs: unknownRule},
+    {args: ['change_password', 'guest', ...argv], differs: unknownRule},
   ]),
   {args: ['add_user', 'guest', password], differs: {reason: userFirst, exitCode: 70, stderr: /already exists/}},
   {args: ['change_password', 'nobody', password], differs: {reason: userFirst, exitCode: 67, stderr: /does not exist/}},

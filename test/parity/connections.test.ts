@@ -94,11 +94,11 @@ describe('side by side: close_connection', () => {
   async function closed(explanation: string, ...options: string[]) {
     const [one, other] = [await Client.open(), await Client.open()]
     const pid = await pidOf(other.name)
-    const original = await runRabbitmqctl(broker, ['close_connection', pid, explanation, ...options])
-    const own = await runRmqctl(broker, ['close_connection', one.name, explanation, ...options], asRmqctl)
-    expect(own.exitCode).toBe(original.exitCode)
-    expect(own.stdout.replaceAll(one.name, pid)).toBe(original.stdout)
-    return {own: await one.state(), original: await other.state(), stderr: own.stderr}
+    const expected = await runRabbitmqctl(broker, ['close_connection', pid, explanation, ...options])
+    const actual = await runRmqctl(broker, ['close_connection', one.name, explanation, ...options], asRmqctl)
+    expect(actual.exitCode).toBe(expected.exitCode)
+    expect(actual.stdout.replaceAll(one.name, pid)).toBe(expected.stdout)
+    return {actual: await one.state(), expected: await other.state(), stderr: actual.stderr}
   }
 
   for (const [explanation, ...options] of [
@@ -111,9 +111,9 @@ describe('side by side: close_connection', () => {
     ['x'.repeat(300), '-s'],
   ] as const) {
     it(`sends the client the reason ${JSON.stringify([explanation.slice(0, 30), ...options])}`, async () => {
-      const {own, original, stderr} = await closed(explanation, ...options)
-      expect(own).toMatch(/CONNECTION_FORCED/)
-      expect(own).toBe(original)
+      const {actual, expected, stderr} = await closed(explanation, ...options)
+      expect(actual).toMatch(/CONNECTION_FORCED/)
+      expect(actual).toBe(expected)
       expect(stderr).toBe('')
     })
   }
@@ -126,10 +126,10 @@ describe('side by side: close_connection', () => {
     async () => {
       recordDifference('rabbitmqctl 3.13.7 fails if the reason is not Latin-1')
       const [one, other] = [await Client.open(), await Client.open()]
-      const original = await runRabbitmqctl(broker, ['close_connection', await pidOf(other.name), 'schön ключ 🐰'])
-      expect(original.exitCode).toBe(69)
-      const own = await runRmqctl(broker, ['close_connection', one.name, 'schön ключ 🐰'], asRmqctl)
-      expect(own).toMatchObject({exitCode: 0, stderr: warning})
+      const expected = await runRabbitmqctl(broker, ['close_connection', await pidOf(other.name), 'schön ключ 🐰'])
+      expect(expected.exitCode).toBe(69)
+      const actual = await runRmqctl(broker, ['close_connection', one.name, 'schön ключ 🐰'], asRmqctl)
+      expect(actual).toMatchObject({exitCode: 0, stderr: warning})
       expect(await one.state()).toMatch(/CONNECTION_FORCED - sch.n \?{4} \?/)
     },
   )
@@ -137,20 +137,20 @@ describe('side by side: close_connection', () => {
   it.skipIf(failsBeyondLatin1)(
     'sends the client all characters on 3.10.8, and only Latin-1 on later versions',
     async () => {
-      const {own, original, stderr} = await closed('schön ключ 🐰')
-      expect(original).toContain('schön ключ 🐰')
-      if (isOld) expect(own).toBe(original)
+      const {actual, expected, stderr} = await closed('schön ключ 🐰')
+      expect(expected).toContain('schön ключ 🐰')
+      if (isOld) expect(actual).toBe(expected)
       else {
-        expect(own).toBe(original?.replace('ключ 🐰', '???? ?'))
+        expect(actual).toBe(expected?.replace('ключ 🐰', '???? ?'))
         expect(stderr).toBe(warning)
       }
     },
   )
 
   it('sends the client the reason in one line', async () => {
-    const {own, original, stderr} = await closed('one\ntwo ')
-    expect(original).toContain('one\ntwo ')
-    expect(own).toBe(original?.replace('one\ntwo ', 'one two'))
+    const {actual, expected, stderr} = await closed('one\ntwo ')
+    expect(expected).toContain('one\ntwo ')
+    expect(actual).toBe(expected?.replace('one\ntwo ', 'one two'))
     expect(stderr).toContain('clients receive "one two".')
   })
 
@@ -161,29 +161,29 @@ describe('side by side: close_connection', () => {
   })
 
   it('closes only the connections of the current user without the administrator tag', async () => {
-    const [mine, other] = [await Client.open(`/${v}`, user, 's3cret'), await Client.open()]
+    const [userClient, other] = [await Client.open(`/${v}`, user, 's3cret'), await Client.open()]
     const env = {RMQCTL_USERNAME: user, RMQCTL_PASSWORD: 's3cret'}
     const known = async () => (await callApi(broker, 'GET', `/connections/${encodeURIComponent(other.name)}`)).status
     await expect.poll(known, {timeout: 30_000}).toBe(200)
     const refused = await runRmqctl(broker, ['close_connection', other.name, 'why'], {env})
     expect(refused, refused.stderr).toMatchObject({exitCode: 77})
-    expect(await runRmqctl(broker, ['close_connection', mine.name, 'why'], {env})).toMatchObject({
+    expect(await runRmqctl(broker, ['close_connection', userClient.name, 'why'], {env})).toMatchObject({
       exitCode: 0,
       stderr: '',
     })
-    expect([await mine.state(), await other.state()]).toEqual([expect.stringContaining('why'), 'open'])
+    expect([await userClient.state(), await other.state()]).toEqual([expect.stringContaining('why'), 'open'])
   })
 
   it('closes a connection by the pid that list_connections prints', async () => {
     const clients = [await Client.open(`/${v}`), await Client.open(`/${v}`), await Client.open()]
-    const wordOf = ({name}: Client) => name.replaceAll(' ', '')
+    const compactNameOf = ({name}: Client) => name.replaceAll(' ', '')
     const list = async (...columns: string[]) => (await runRmqctl(broker, ['-s', ...columns])).stdout.split('\n')
     const isListed = async () =>
       (await list('list_connections', 'pid', 'vhost')).filter((row) => row.endsWith(vhost)).length
     await expect.poll(isListed, {timeout: 30_000}).toBe(2)
     const rows = (await list('list_connections', 'pid', 'vhost')).filter((row) => row.endsWith(vhost))
     const pids = rows.map((row) => row.split(/\s/, 1)[0] ?? '')
-    expect(pids.sort()).toEqual(clients.slice(0, 2).map(wordOf).sort())
+    expect(pids.sort()).toEqual(clients.slice(0, 2).map(compactNameOf).sort())
     for (const pid of pids)
       expect(await runRmqctl(broker, ['close_connection', pid, 'bye'])).toMatchObject({exitCode: 0})
     const states = await Promise.all(clients.map((client) => client.state()))
@@ -193,13 +193,13 @@ describe('side by side: close_connection', () => {
   it('closes the connection of a channel', async () => {
     const client = await Client.open()
     await client.openChannel()
-    const own = client.name.replaceAll(' ', '')
+    const compactName = client.name.replaceAll(' ', '')
     const listed = async () => {
       const {stdout} = await runRmqctl(broker, ['list_channels', 'connection', 'number', '--formatter', 'json'])
       return JSON.parse(stdout).map(({connection}: {connection: string}) => connection)
     }
-    await expect.poll(listed, {timeout: 30_000}).toContain(own)
-    expect(await runRmqctl(broker, ['-q', 'close_connection', own, 'bye'])).toEqual({
+    await expect.poll(listed, {timeout: 30_000}).toContain(compactName)
+    expect(await runRmqctl(broker, ['-q', 'close_connection', compactName, 'bye'])).toEqual({
       exitCode: 0,
       stdout: '',
       stderr: '',
@@ -229,10 +229,13 @@ describe('side by side: close_connection', () => {
     ['close_connection', 'x', 'y', 'z'],
   ]) {
     it(args.join(' '), async () => {
-      const [own, original] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
-      expect({...own, stderr: normalizeStderr(own.stderr).replace('<connection name>', '<connection pid>')}).toEqual({
-        ...original,
-        stderr: normalizeStderr(original.stderr),
+      const [actual, expected] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
+      expect({
+        ...actual,
+        stderr: normalizeStderr(actual.stderr).replace('<connection name>', '<connection pid>'),
+      }).toEqual({
+        ...expected,
+        stderr: normalizeStderr(expected.stderr),
       })
     })
   }

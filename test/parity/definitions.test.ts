@@ -11,20 +11,20 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {omitUndefinedQueueTypes} from '../helpers/live/state.js'
 import {createToolLink, normalizeStderr, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 /** Up to 4.0 rabbitmqctl writes pairs instead of maps, and omits internal exchanges. */
-const isLossy = isOld || release === '4.0.5'
+const isLossy = isOld || version === '4.0.5'
 
-const folder = mkdtempSync(join(tmpdir(), 'definitions-'))
-afterAll(() => rmSync(folder, {recursive: true}))
-const file = join(folder, 'defs ä.json')
+const directory = mkdtempSync(join(tmpdir(), 'definitions-'))
+afterAll(() => rmSync(directory, {recursive: true}))
+const file = join(directory, 'defs ä.json')
 
-let own: StartedBroker
+let dedicatedBroker: StartedBroker
 beforeAll(async () => {
-  own = await startBroker({version: release})
+  dedicatedBroker = await startBroker({version})
 })
-afterAll(() => own?.stop())
+afterAll(() => dedicatedBroker?.stop())
 
 const vhost = 'def a/ä "b"'
 const segment = encodeURIComponent(vhost)
@@ -33,7 +33,7 @@ const user = 'def ü'
 /** Creates one object of every kind. */
 async function populate() {
   const put = async (path: string, body: unknown) => {
-    const {status} = await callApi(own, path.startsWith('/bindings') ? 'POST' : 'PUT', path, body)
+    const {status} = await callApi(dedicatedBroker, path.startsWith('/bindings') ? 'POST' : 'PUT', path, body)
     expect(`${path} ${status}`).toMatch(/ 20[14]$/)
   }
   const type = {default_queue_type: 'quorum', defaultqueuetype: 'quorum'}
@@ -60,17 +60,18 @@ async function populate() {
 
 /** Creates what rabbitmqctl loses up to 4.0. Later the API does not export internal exchanges either. */
 async function populateMore() {
-  await callApi(own, 'PUT', '/global-parameters/def_map', {value: {b: {c: [1, 'ä']}, a: {}}})
+  await callApi(dedicatedBroker, 'PUT', '/global-parameters/def_map', {value: {b: {c: [1, 'ä']}, a: {}}})
   if (!isLossy) return
-  await callApi(own, 'PUT', `/exchanges/${segment}/inner`, {type: 'fanout', internal: true})
-  await callApi(own, 'POST', `/bindings/${segment}/e/e1/e/inner`, {routing_key: 'z'})
+  await callApi(dedicatedBroker, 'PUT', `/exchanges/${segment}/inner`, {type: 'fanout', internal: true})
+  await callApi(dedicatedBroker, 'POST', `/bindings/${segment}/e/e1/e/inner`, {routing_key: 'z'})
 }
 
 async function wipe() {
   for (const name of [vhost, 'def-plain', 'def-new'])
-    await callApi(own, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
-  for (const name of [user, 'def-none']) await callApi(own, 'DELETE', `/users/${encodeURIComponent(name)}`)
-  for (const name of ['def_list', 'def_map', 'def_null']) await callApi(own, 'DELETE', `/global-parameters/${name}`)
+    await callApi(dedicatedBroker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  for (const name of [user, 'def-none']) await callApi(dedicatedBroker, 'DELETE', `/users/${encodeURIComponent(name)}`)
+  for (const name of ['def_list', 'def_map', 'def_null'])
+    await callApi(dedicatedBroker, 'DELETE', `/global-parameters/${name}`)
 }
 
 const byText = (a: unknown, b: unknown) => (textOf(a) < textOf(b) ? -1 : 1)
@@ -82,8 +83,8 @@ const textOf = (value: unknown) =>
   )
 
 async function state() {
-  const {body: definitions} = await callApi(own, 'GET', '/definitions')
-  const vhosts = omitUndefinedQueueTypes((await callApi(own, 'GET', '/vhosts')).body)
+  const {body: definitions} = await callApi(dedicatedBroker, 'GET', '/definitions')
+  const vhosts = omitUndefinedQueueTypes((await callApi(dedicatedBroker, 'GET', '/vhosts')).body)
   const categories = Object.entries(definitions).filter(([name, items]) => name !== 'vhosts' && Array.isArray(items))
   return {
     ...Object.fromEntries(categories.map(([name, items]) => [name, (items as unknown[]).sort(byText)])),
@@ -92,19 +93,22 @@ async function state() {
 }
 
 /** Both tools import the same file. From a pipe, rabbitmqctl 4.0.5 would read forever. */
-function imported(tool: typeof runRmqctl, definitions: object, ...more: string[]) {
+function imported(tool: typeof runRmqctl, definitions: object, ...extra: string[]) {
   writeFileSync(file, JSON.stringify(definitions))
-  return tool(own, ['import_definitions', file, ...more])
+  return tool(dedicatedBroker, ['import_definitions', file, ...extra])
 }
 
-const tools = {ours: runRmqctl, theirs: runRabbitmqctl}
+const tools = {rmqctl: runRmqctl, rabbitmqctl: runRabbitmqctl}
 type Tool = keyof typeof tools
 
 async function moveDefinitions(exporter: Tool, importer: Tool) {
   rmSync(file, {force: true})
-  expect(await tools[exporter](own, ['export_definitions', '-q', file])).toMatchObject({exitCode: 0, stdout: ''})
+  expect(await tools[exporter](dedicatedBroker, ['export_definitions', '-q', file])).toMatchObject({
+    exitCode: 0,
+    stdout: '',
+  })
   await wipe()
-  const outcome = await tools[importer](own, ['import_definitions', file])
+  const outcome = await tools[importer](dedicatedBroker, ['import_definitions', file])
   expect(outcome).toMatchObject({
     exitCode: 0,
     stdout: expect.stringContaining('Successfully started definition import'),
@@ -118,9 +122,9 @@ describe('definitions', () => {
   })
 
   for (const [exporter, importer] of [
-    ['ours', 'theirs'],
-    ['theirs', 'ours'],
-    ['ours', 'ours'],
+    ['rmqctl', 'rabbitmqctl'],
+    ['rabbitmqctl', 'rmqctl'],
+    ['rmqctl', 'rmqctl'],
   ] as const) {
     it(`keep all objects, exported by ${exporter} and imported by ${importer}`, async () => {
       const before = await state()
@@ -130,33 +134,33 @@ describe('definitions', () => {
     })
   }
 
-  for (const importer of ['ours', 'theirs'] as const) {
+  for (const importer of ['rmqctl', 'rabbitmqctl'] as const) {
     it(`keep what rabbitmqctl loses, exported by rmqctl and imported by ${importer}`, async () => {
       await populateMore()
       // rabbitmqctl reads null as the word "null".
-      if (importer === 'ours') await callApi(own, 'PUT', '/global-parameters/def_null', {value: [null]})
+      if (importer === 'rmqctl') await callApi(dedicatedBroker, 'PUT', '/global-parameters/def_null', {value: [null]})
       const before = await state()
-      await moveDefinitions('ours', importer)
+      await moveDefinitions('rmqctl', importer)
       expect(await state()).toEqual(before)
     })
   }
 
   it('are exported in the format of rabbitmqctl', async () => {
-    const [one, other] = [
-      await runRmqctl(own, ['export_definitions', '-']),
-      await runRabbitmqctl(own, ['export_definitions', '-']),
+    const [rmqctlOutcome, rabbitmqctlOutcome] = [
+      await runRmqctl(dedicatedBroker, ['export_definitions', '-']),
+      await runRabbitmqctl(dedicatedBroker, ['export_definitions', '-']),
     ].map(({stdout}) => JSON.parse(stdout) as Record<string, Record<string, unknown>[]>) as [Defs, Defs]
-    expect(Object.keys(one).sort()).toEqual(Object.keys(other).sort())
+    expect(Object.keys(rmqctlOutcome).sort()).toEqual(Object.keys(rabbitmqctlOutcome).sort())
     if (isLossy) recordDifference('rabbitmqctl exports limits and operator policies as lists of pairs')
-    if (release === '4.2.5') {
+    if (version === '4.2.5') {
       recordDifference('rabbitmqctl 4.2 exports the built-in exchange amq.rabbitmq.log')
-      const exchanges = other.exchanges as {name: string}[]
-      other.exchanges = exchanges.filter(({name}) => name !== 'amq.rabbitmq.log')
-      expect(other.exchanges).toHaveLength(exchanges.length - 1)
+      const exchanges = rabbitmqctlOutcome.exchanges as {name: string}[]
+      rabbitmqctlOutcome.exchanges = exchanges.filter(({name}) => name !== 'amq.rabbitmq.log')
+      expect(rabbitmqctlOutcome.exchanges).toHaveLength(exchanges.length - 1)
     }
-    for (const category of Object.keys(one)) {
-      const [mine, its] = [one, other].map((each) => comparable(each[category], category))
-      expect(mine).toEqual(omitUndefinedQueueTypes(its))
+    for (const category of Object.keys(rmqctlOutcome)) {
+      const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map((each) => comparable(each[category], category))
+      expect(actual).toEqual(omitUndefinedQueueTypes(expected))
     }
   })
 
@@ -179,25 +183,27 @@ describe('definitions', () => {
     definition: Array.isArray(definition) ? Object.fromEntries(definition) : definition,
   })
 
-  for (const importer of ['ours', 'theirs'] as const) {
+  for (const importer of ['rmqctl', 'rabbitmqctl'] as const) {
     it(`of one virtual host, exported with -p, can be imported by ${importer}`, async () => {
       const before: Record<string, unknown> = await state()
-      const everything = await runRmqctl(own, ['export_definitions', '-'])
-      await runRmqctl(own, ['export_definitions', '-q', '-p', vhost, file])
+      const everything = await runRmqctl(dedicatedBroker, ['export_definitions', '-'])
+      await runRmqctl(dedicatedBroker, ['export_definitions', '-q', '-p', vhost, file])
       recordDifference('rabbitmqctl exports everything, including password hashes')
       expect(
-        JSON.parse((await runRabbitmqctl(own, ['export_definitions', '-p', vhost, '-'])).stdout).users,
+        JSON.parse((await runRabbitmqctl(dedicatedBroker, ['export_definitions', '-p', vhost, '-'])).stdout).users,
       ).not.toEqual([])
       expect(readFileSync(file, 'utf8')).not.toContain('password_hash')
-      await callApi(own, 'DELETE', `/vhosts/${segment}`)
-      await tools[importer](own, ['import_definitions', file])
+      await callApi(dedicatedBroker, 'DELETE', `/vhosts/${segment}`)
+      await tools[importer](dedicatedBroker, ['import_definitions', file])
       const after: Record<string, unknown> = await state()
       for (const category of ['queues', 'exchanges', 'bindings', 'policies', 'parameters', 'vhosts', 'users'] as const)
         expect(after[category]).toEqual(before[category])
       // Import the same virtual host from a file with all of them.
-      await callApi(own, 'DELETE', `/vhosts/${segment}`)
+      await callApi(dedicatedBroker, 'DELETE', `/vhosts/${segment}`)
       writeFileSync(file, everything.stdout)
-      expect(await runRmqctl(own, ['import_definitions', '-q', '-p', vhost, file])).toMatchObject({exitCode: 0})
+      expect(await runRmqctl(dedicatedBroker, ['import_definitions', '-q', '-p', vhost, file])).toMatchObject({
+        exitCode: 0,
+      })
       expect(await state()).toEqual(after)
     })
   }
@@ -206,18 +212,18 @@ describe('definitions', () => {
     writeFileSync(file, 'old')
     chmodSync(file, 0o640)
     const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, createToolLink('rabbitmqctl')]
-    const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: own.url}
+    const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: dedicatedBroker.url}
     const {status, stderr} = spawnSync('sh', [...limited, 'export_definitions', '-q', file], {env, encoding: 'utf8'})
     expect({status, stderr}).toEqual({status: 65, stderr: `Error:\nCould not write to file ${file}: efbig\n`})
     expect([readFileSync(file, 'utf8'), statSync(file).mode & 0o777]).toEqual(['old', 0o640])
-    expect(readdirSync(folder).filter((name) => name.startsWith('.'))).toEqual([])
+    expect(readdirSync(directory).filter((name) => name.startsWith('.'))).toEqual([])
   })
 
   it('are byte-identical if nothing has changed, in a file that keeps its mode', async () => {
-    const {stdout} = await runRmqctl(own, ['export_definitions', '-'])
+    const {stdout} = await runRmqctl(dedicatedBroker, ['export_definitions', '-'])
     writeFileSync(file, 'old')
     chmodSync(file, 0o640)
-    expect(await runRmqctl(own, ['export_definitions', file])).toEqual({
+    expect(await runRmqctl(dedicatedBroker, ['export_definitions', file])).toEqual({
       exitCode: 0,
       stdout: `Exporting definitions in JSON to a file at "${file}" ...\n`,
       stderr: '',
@@ -225,66 +231,72 @@ describe('definitions', () => {
     expect(readFileSync(file, 'utf8')).toBe(stdout)
     expect(statSync(file).mode & 0o777).toBe(0o640)
     rmSync(file)
-    await runRmqctl(own, ['export_definitions', file])
+    await runRmqctl(dedicatedBroker, ['export_definitions', file])
     expect(statSync(file).mode & 0o777).toBe(0o600)
   })
 
   it('are read from standard input', async () => {
-    const {stdout: stdin} = await runRmqctl(own, ['export_definitions', '-'])
+    const {stdout: stdin} = await runRmqctl(dedicatedBroker, ['export_definitions', '-'])
     const before = await state()
     await wipe()
-    const one = await runRmqctl(own, ['import_definitions'], {stdin})
+    const rmqctlOutcome = await runRmqctl(dedicatedBroker, ['import_definitions'], {stdin})
     expect(await state()).toEqual(before)
-    expect(one).toMatchObject({exitCode: 0, stderr: ''})
-    expect(one.stdout).toMatch(/^Importing definitions in JSON from standard input \.\.\.\nSuccessfully started/)
-    if (isOld) expect(one).toEqual(await runRabbitmqctl(own, ['import_definitions'], {stdin}))
+    expect(rmqctlOutcome).toMatchObject({exitCode: 0, stderr: ''})
+    expect(rmqctlOutcome.stdout).toMatch(
+      /^Importing definitions in JSON from standard input \.\.\.\nSuccessfully started/,
+    )
+    if (isOld) expect(rmqctlOutcome).toEqual(await runRabbitmqctl(dedicatedBroker, ['import_definitions'], {stdin}))
   })
 
   it('are skipped if the broker has them, which rabbitmqctl never does', async () => {
-    await runRmqctl(own, ['export_definitions', file])
+    await runRmqctl(dedicatedBroker, ['export_definitions', file])
     const skip = ['import_definitions', '--skip-if-unchanged', file]
     const banner = `Importing definitions in JSON from a file at "${file}" ...\n`
-    expect(await runRmqctl(own, skip)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
-    const unchanged = await runRmqctl(own, skip, {link: createToolLink('rmqctl')})
+    expect(await runRmqctl(dedicatedBroker, skip)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    const unchanged = await runRmqctl(dedicatedBroker, skip, {link: createToolLink('rmqctl')})
     expect(unchanged).toMatchObject({exitCode: 0, stdout: banner})
     expect(unchanged.stderr).toContain('nothing was imported')
-    await callApi(own, 'DELETE', `/queues/${segment}/q1`)
-    const changed = await runRmqctl(own, skip)
+    await callApi(dedicatedBroker, 'DELETE', `/queues/${segment}/q1`)
+    const changed = await runRmqctl(dedicatedBroker, skip)
     expect(changed).toMatchObject({exitCode: 0, stderr: '', stdout: expect.stringContaining('Successfully')})
-    expect((await callApi(own, 'GET', `/queues/${segment}/q1`)).status).toBe(200)
+    expect((await callApi(dedicatedBroker, 'GET', `/queues/${segment}/q1`)).status).toBe(200)
     recordDifference('rabbitmqctl ignores the option and always imports')
-    expect((await runRabbitmqctl(own, skip)).stdout).toContain('Successfully')
+    expect((await runRabbitmqctl(dedicatedBroker, skip)).stdout).toContain('Successfully')
   })
 
   it('give the importer no permissions on new virtual hosts', async () => {
     for (const tool of [runRabbitmqctl, runRmqctl]) {
       expect(await imported(tool, {vhosts: [{name: 'def-new'}]}, '-q')).toMatchObject({exitCode: 0, stdout: ''})
-      expect((await callApi(own, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
-      await callApi(own, 'DELETE', '/vhosts/def-new')
+      expect((await callApi(dedicatedBroker, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
+      await callApi(dedicatedBroker, 'DELETE', '/vhosts/def-new')
     }
   })
 
-  const ofNoVhost = {queues: [{name: 'x', vhost: 'def none', durable: true, auto_delete: false}]}
+  const withMissingVhost = {queues: [{name: 'x', vhost: 'def none', durable: true, auto_delete: false}]}
 
   it('are partly imported if one fails, and the error says so', async () => {
     const bad = {name: 'x', vhost: '/', pattern: '(', definition: {'max-length': 1}}
     const partly = 'Some of the definitions may have been imported.\n'
     recordDifference('rmqctl warns about a partial import')
-    for (const definitions of [{vhosts: [{name: 'def-new'}], policies: [bad]}, ...(isOld ? [] : [ofNoVhost])]) {
-      const one = await imported(runRmqctl, definitions)
-      if ('vhosts' in definitions) expect((await callApi(own, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
-      const other = await imported(runRabbitmqctl, definitions)
-      expect(one.stderr.endsWith(`\n${partly}`)).toBe(true)
+    for (const definitions of [{vhosts: [{name: 'def-new'}], policies: [bad]}, ...(isOld ? [] : [withMissingVhost])]) {
+      const rmqctlOutcome = await imported(runRmqctl, definitions)
+      if ('vhosts' in definitions)
+        expect((await callApi(dedicatedBroker, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
+      const rabbitmqctlOutcome = await imported(runRabbitmqctl, definitions)
+      expect(rmqctlOutcome.stderr.endsWith(`\n${partly}`)).toBe(true)
       // 4.0.5 prints the reason as an Erlang term.
-      const stderr = normalizeStderr(other.stderr).replace(/<<(".*")>>/, (_, text) => JSON.parse(text))
-      expect({...one, stderr: one.stderr.replace(partly, '')}).toEqual({...other, stderr})
+      const stderr = normalizeStderr(rabbitmqctlOutcome.stderr).replace(/<<(".*")>>/, (_, text) => JSON.parse(text))
+      expect({...rmqctlOutcome, stderr: rmqctlOutcome.stderr.replace(partly, '')}).toEqual({
+        ...rabbitmqctlOutcome,
+        stderr,
+      })
     }
   })
 
   it.runIf(isOld)('cause an error that names a missing virtual host', async () => {
-    const one = await imported(runRmqctl, ofNoVhost)
-    const other = await imported(runRabbitmqctl, ofNoVhost)
-    expect(one).toEqual({...other, stderr: normalizeStderr(other.stderr)})
+    const rmqctlOutcome = await imported(runRmqctl, withMissingVhost)
+    const rabbitmqctlOutcome = await imported(runRabbitmqctl, withMissingVhost)
+    expect(rmqctlOutcome).toEqual({...rabbitmqctlOutcome, stderr: normalizeStderr(rabbitmqctlOutcome.stderr)})
   })
 
   it('print the result of an import and of an export as JSON', async () => {
@@ -294,21 +306,21 @@ describe('definitions', () => {
       ['import_definitions', file, '-s'],
       ['import_definitions', file, '--format', 'JSON'],
     ]) {
-      expect(await runRmqctl(own, args)).toEqual(await runRabbitmqctl(own, args))
+      expect(await runRmqctl(dedicatedBroker, args)).toEqual(await runRabbitmqctl(dedicatedBroker, args))
     }
-    const {stdout} = await runRmqctl(own, ['export_definitions', '-', '--formatter', 'json'])
-    const other = await runRabbitmqctl(own, ['export_definitions', '-', '--formatter', 'json'])
+    const {stdout} = await runRmqctl(dedicatedBroker, ['export_definitions', '-', '--formatter', 'json'])
+    const rabbitmqctlOutcome = await runRabbitmqctl(dedicatedBroker, ['export_definitions', '-', '--formatter', 'json'])
     const users = (text: string) => JSON.parse(JSON.parse(text).message).users.sort(byText)
-    expect(users(stdout)).toEqual(users(other.stdout))
-    expect(stdout.endsWith('}')).toBe(other.stdout.endsWith('}'))
+    expect(users(stdout)).toEqual(users(rabbitmqctlOutcome.stdout))
+    expect(stdout.endsWith('}')).toBe(rabbitmqctlOutcome.stdout.endsWith('}'))
   })
 })
 
 describe('files that cannot be used', () => {
-  const missing = join(folder, 'none', 'x.json')
-  const broken = join(folder, 'broken.json')
-  const empty = join(folder, 'empty.json')
-  const list = join(folder, 'list.json')
+  const missing = join(directory, 'none', 'x.json')
+  const broken = join(directory, 'broken.json')
+  const empty = join(directory, 'empty.json')
+  const list = join(directory, 'list.json')
   writeFileSync(broken, '{"users": [{bad')
   writeFileSync(empty, '')
   writeFileSync(list, '[]')
@@ -318,9 +330,9 @@ describe('files that cannot be used', () => {
   }
   compareOutcomes(broker, [
     {args: ['export_definitions', missing]},
-    {args: ['export_definitions', folder]},
-    {args: ['export_definitions', `${folder}/`]},
-    {args: ['export_definitions', join(folder, 'none/')]},
+    {args: ['export_definitions', directory]},
+    {args: ['export_definitions', `${directory}/`]},
+    {args: ['export_definitions', join(directory, 'none/')]},
     {args: ['export_definitions', '']},
     {args: ['export_definitions', '', '--formatter', 'json']},
     {args: ['export_definitions', `${broken}/x`]},
@@ -331,17 +343,17 @@ describe('files that cannot be used', () => {
     {args: ['export_definitions']},
     {args: ['export_definitions', 'a', 'b']},
     {args: ['export_definitions', file, '--dry-run']},
-    {args: ['import_definitions', folder]},
+    {args: ['import_definitions', directory]},
     {args: ['import_definitions', empty]},
     {args: ['import_definitions', broken], differs: parser},
   ])
 
   // The usage line is that of the newest version.
-  const unread = [[missing], [file, '--format', 'bogus'], ['-'], ['a', 'b']].map((words) => [
+  const unread = [[missing], [file, '--format', 'bogus'], ['-'], ['a', 'b']].map((argv) => [
     'import_definitions',
-    ...words,
+    ...argv,
   ])
-  if (release === '4.3')
+  if (version === '4.3')
     compareOutcomes(
       broker,
       unread.map((args) => ({args})),
@@ -356,7 +368,7 @@ describe('files that cannot be used', () => {
   })
 
   it('are not exported with --format erlang', async () => {
-    const target = join(folder, 'x.erl')
+    const target = join(directory, 'x.erl')
     for (const args of [
       ['export_definitions', target],
       ['import_definitions', list],

@@ -11,11 +11,11 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const release = inject('release')
+const version = inject('release')
 const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-q'], ['-s'], ['--formatter', 'json'], ['--formatter', 'table']]
 
-const isOld = release === '3.10.8'
+const isOld = version === '3.10.8'
 const lacksChecks = !isVersionAtLeast('4.2')
 
 /** On 4.x the tools print extra text between the results. */
@@ -58,8 +58,8 @@ const commands = [
 ]
 
 describe('diagnostics of a healthy node', () => {
-  const cases = commands.flatMap((words) =>
-    variations.map((options): ParityCase => ({tool, args: [...words, ...options], normalize: sortJsonKeys})),
+  const cases = commands.flatMap((argv) =>
+    variations.map((options): ParityCase => ({tool, args: [...argv, ...options], normalize: sortJsonKeys})),
   )
   compareOutcomes(broker, cases)
 
@@ -116,18 +116,18 @@ describe('diagnostics of a healthy node', () => {
     ['check_for_quorum_queues_without_an_elected_leader', '^diag ä/b "c"', '--across-all-vhosts'],
   ]
   if (lacksChecks) {
-    for (const words of recent) {
-      it(`reports that ${release} lacks ${words[0]}`, async () => {
-        expect(await runRmqctl(broker, [...words, '-q'], {link: createToolLink(tool)})).toEqual({
+    for (const argv of recent) {
+      it(`reports that ${version} lacks ${argv[0]}`, async () => {
+        expect(await runRmqctl(broker, [...argv, '-q'], {link: createToolLink(tool)})).toEqual({
           exitCode: 69,
           stdout: '',
-          stderr: expect.stringMatching(`^Error: RabbitMQ ${release} does not have a health check .*, added in `),
+          stderr: expect.stringMatching(`^Error: RabbitMQ ${version} does not have a health check .*, added in `),
         })
       })
     }
   } else {
-    const each = (words: string[]) =>
-      variations.map((options) => ({tool, args: [...words, ...options], normalize: sortJsonKeys}))
+    const each = (argv: string[]) =>
+      variations.map((options) => ({tool, args: [...argv, ...options], normalize: sortJsonKeys}))
     compareOutcomes(broker, recent.flatMap(each))
   }
 

@@ -71,8 +71,8 @@ const types = ['classic', 'quorum', 'stream']
 const nameOf = (type: string) => `${type}ä`
 
 const put = async (path: string, body: object) => {
-  const {status, body: answer} = await callApi(broker, 'PUT', path, body)
-  expect(`${path} ${status} ${status < 300 ? '' : JSON.stringify(answer)}`).toMatch(/ 20\d $/)
+  const {status, body: responseBody} = await callApi(broker, 'PUT', path, body)
+  expect(`${path} ${status} ${status < 300 ? '' : JSON.stringify(responseBody)}`).toMatch(/ 20\d $/)
 }
 
 const vhostOf = (table: string) => encodeURIComponent(`effective ${table}`)
@@ -102,13 +102,13 @@ describe('the effective policy is that of the broker', () => {
       const v = vhostOf(table)
       const {body: policies} = await callApi(broker, 'GET', `/policies/${v}`)
       const {body: operatorPolicies} = await callApi(broker, 'GET', `/operator-policies/${v}`)
-      const {rabbitmq_version: release} = (await callApi(broker, 'GET', '/overview')).body
+      const {rabbitmq_version: version} = (await callApi(broker, 'GET', '/overview')).body
       const computed = types.map((type) => {
         const target = {queue: nameOf(type), type}
         const {policy, operatorPolicy, definition} = resolveEffectivePolicy(target, {
           policies,
           operatorPolicies,
-          version: release,
+          version,
         })
         return [type, policy?.name ?? null, operatorPolicy?.name ?? null, definition]
       })

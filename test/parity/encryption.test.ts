@@ -22,13 +22,13 @@ import {
 import {isVersionAtLeast} from '../helpers/live/version.js'
 import {mainBundle} from '../helpers/paths.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 /** 4.0 added commands for rabbitmq.conf, and changed the banners and errors of the others. */
 const hasConfValues = isVersionAtLeast('4.0')
 
 /** Runs many command lines in one process of rmqctl, with all algorithms that OpenSSL calls legacy. */
-async function oursLegacy(lines: string[][]): Promise<string[]> {
+async function runWithLegacyProvider(lines: string[][]): Promise<string[]> {
   const script = `const {main} = await import(${JSON.stringify(mainBundle)})
     for (const line of JSON.parse(process.argv[1])) process.stdout.write('\\0' + (await main(line, 'rabbitmqctl')) + '\\0')`
   const args = ['--openssl-legacy-provider', '--input-type=module', '-e', script, JSON.stringify(lines)]
@@ -40,51 +40,53 @@ async function oursLegacy(lines: string[][]): Promise<string[]> {
 const namesIn = (list: string) => (parseTerm(list) as Atom[]).map(({name}) => name)
 
 async function listedByBoth(command: string) {
-  const [mine] = (await oursLegacy([['-q', command]])) as [string]
+  const [output] = (await runWithLegacyProvider([['-q', command]])) as [string]
   const all = namesIn((await runRabbitmqctl(broker, ['-q', command])).stdout)
-  const own = namesIn(mine.replace(/0$/, ''))
-  return {all, own}
+  const supported = namesIn(output.replace(/0$/, ''))
+  return {all, supported}
 }
 
 /** Expects that each tool can decrypt what the other has encrypted. */
 async function expectExchange(cases: ReadonlyArray<readonly [value: string, options: string[]]>) {
-  const theirValues: string[] = []
+  const rabbitmqctlValues: string[] = []
   for (const [value, options] of cases) {
     const {stdout} = await runRabbitmqctl(broker, ['-q', 'encode', value, 'pä hunter2', ...options])
-    theirValues.push(stdout.trim())
+    rabbitmqctlValues.push(stdout.trim())
   }
-  const wanted = cases.map(([value, options]) => `${[value, ...options].join(' ')}`)
+  const expected = cases.map(([value, options]) => `${[value, ...options].join(' ')}`)
   const decoding = cases.map(([, options], index) => [
     '-q',
     'decode',
-    theirValues[index] ?? '',
+    rabbitmqctlValues[index] ?? '',
     'pä hunter2',
     ...options,
   ])
   const encoding = cases.map(([value, options]) => ['-q', 'encode', value, 'pä hunter2', ...options])
-  const outcomes = await oursLegacy([...decoding, ...encoding])
+  const outcomes = await runWithLegacyProvider([...decoding, ...encoding])
   const decoded = outcomes.slice(0, cases.length)
-  expect(cases.map(([, options], index) => [decoded[index]?.replace(/\n0$/, ''), ...options].join(' '))).toEqual(wanted)
+  expect(cases.map(([, options], index) => [decoded[index]?.replace(/\n0$/, ''), ...options].join(' '))).toEqual(
+    expected,
+  )
   const back: string[] = []
   for (const [index, [, options]] of cases.entries()) {
     const encrypted = outcomes[cases.length + index]?.replace(/\n0$/, '') ?? ''
     const {stdout} = await runRabbitmqctl(broker, ['-q', 'decode', encrypted, 'pä hunter2', ...options])
     back.push([stdout.trim(), ...options].join(' '))
   }
-  expect(back).toEqual(wanted)
+  expect(back).toEqual(expected)
 }
 
 describe('each tool decrypts what the other has encrypted', {timeout: 300_000}, () => {
   it('for each cipher that both list', async () => {
-    const {all, own} = await listedByBoth('list_ciphers')
-    const both = all.filter((name) => own.includes(name))
+    const {all, supported} = await listedByBoth('list_ciphers')
+    const both = all.filter((name) => supported.includes(name))
     expect(both, 'all of the original').toEqual(all)
     await expectExchange(both.map((cipher) => ['<<"bunny">>', ['--cipher', cipher]]))
   })
 
   it('for each hash that both list, except those without a fixed length', async () => {
-    const {all, own} = await listedByBoth('list_hashes')
-    const both = all.filter((name) => own.includes(name))
+    const {all, supported} = await listedByBoth('list_hashes')
+    const both = all.filter((name) => supported.includes(name))
     expect(both, 'all of the original').toEqual(all)
     const usable = both.filter((name) => !name.startsWith('shake'))
     const options = (hash: string) => ['--hash', hash, '--cipher', 'aes_256_cbc', '--iterations', '3']
@@ -101,32 +103,32 @@ describe('each tool decrypts what the other has encrypted', {timeout: 300_000}, 
   })
 
   it.runIf(hasConfValues)('for values of rabbitmq.conf', async () => {
-    const {stdout: other} = await runRabbitmqctl(broker, ['-q', 'encrypt_conf_value', '"bunny"', 'pw'])
-    expect(other).toMatch(/^encrypted:[\w+/=]+\n$/)
-    for (const value of [other.trim(), JSON.stringify(other.trim())])
+    const {stdout: rabbitmqctlOutcome} = await runRabbitmqctl(broker, ['-q', 'encrypt_conf_value', '"bunny"', 'pw'])
+    expect(rabbitmqctlOutcome).toMatch(/^encrypted:[\w+/=]+\n$/)
+    for (const value of [rabbitmqctlOutcome.trim(), JSON.stringify(rabbitmqctlOutcome.trim())])
       expect(await runRmqctl(broker, ['-q', 'decrypt_conf_value', value, 'pw'])).toMatchObject({stdout: '"bunny"\n'})
-    const {stdout: own} = await runRmqctl(broker, ['-q', 'encrypt_conf_value', '"bunny"', 'pw'])
-    const back = await runRabbitmqctl(broker, ['-q', 'decrypt_conf_value', JSON.stringify(own.trim()), 'pw'])
+    const {stdout: supported} = await runRmqctl(broker, ['-q', 'encrypt_conf_value', '"bunny"', 'pw'])
+    const back = await runRabbitmqctl(broker, ['-q', 'decrypt_conf_value', JSON.stringify(supported.trim()), 'pw'])
     expect(back).toMatchObject({stdout: '"bunny"\n', exitCode: 0})
   })
 })
 
 describe('lists', () => {
   // The list of ciphers is complete from 4.x on, that of hashes from a later version on.
-  const hasSame = {list_ciphers: isVersionAtLeast('4.0'), list_hashes: release === '4.3'}
+  const hasSame = {list_ciphers: isVersionAtLeast('4.0'), list_hashes: version === '4.3'}
   for (const [command, isSame] of Object.entries(hasSame).filter(([command]) => !isOld || command === 'list_hashes')) {
     it(`${command} prints the names of the newest version`, async () => {
-      const [mine] = (await oursLegacy([[command]])) as [string]
+      const [output] = (await runWithLegacyProvider([[command]])) as [string]
       // The order is different in an Erlang runtime that has run other commands.
-      const other = await runRabbitmqctl(broker, [command], {stdin: ''})
-      if (isSame) return expect(mine).toBe(`${other.stdout}0`)
+      const rabbitmqctlOutcome = await runRabbitmqctl(broker, [command], {stdin: ''})
+      if (isSame) return expect(output).toBe(`${rabbitmqctlOutcome.stdout}0`)
       recordDifference('ciphers and hashes follow the latest version')
-      const [banner, ...list] = other.stdout.split('\n')
-      expect(mine.startsWith(`${banner}\n`)).toBe(true)
+      const [banner, ...list] = rabbitmqctlOutcome.stdout.split('\n')
+      expect(output.startsWith(`${banner}\n`)).toBe(true)
       const all = namesIn(list.join('\n'))
-      const own = namesIn(mine.replace(/^.*\n/, '').replace(/0$/, ''))
-      expect(own.filter((name) => all.includes(name))).toEqual(all)
-      expect(own).not.toEqual(all)
+      const supported = namesIn(output.replace(/^.*\n/, '').replace(/0$/, ''))
+      expect(supported.filter((name) => all.includes(name))).toEqual(all)
+      expect(supported).not.toEqual(all)
     })
   }
 })
@@ -165,9 +167,13 @@ function describeTraces() {
     it(`${command} prints no stack trace for a value that it cannot process`, async () => {
       recordDifference('rabbitmqctl prints a stack trace on stdout')
       for (const args of each) {
-        const [one, other] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
-        expect(other.stdout, args.join(' ')).toMatch(/\{RabbitMQCtl, :maybe_run_command, 3,/)
-        expect(one, args.join(' ')).toEqual({...other, stdout: '', stderr: normalizeStderr(other.stderr)})
+        const [rmqctlOutcome, rabbitmqctlOutcome] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
+        expect(rabbitmqctlOutcome.stdout, args.join(' ')).toMatch(/\{RabbitMQCtl, :maybe_run_command, 3,/)
+        expect(rmqctlOutcome, args.join(' ')).toEqual({
+          ...rabbitmqctlOutcome,
+          stdout: '',
+          stderr: normalizeStderr(rabbitmqctlOutcome.stderr),
+        })
       }
     })
   }
@@ -188,12 +194,18 @@ function describeMasks() {
   for (const command of ['encode', 'decode']) {
     it(`${command} prints neither value nor passphrase in errors`, async () => {
       recordDifference('rmqctl omits secrets from errors')
-      for (const args of [[command, 'foo', 'pw', 'c'], ...badOptions.map((more) => [command, 'foo', 'pw', ...more])]) {
-        const [one, other] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
+      for (const args of [
+        [command, 'foo', 'pw', 'c'],
+        ...badOptions.map((extra) => [command, 'foo', 'pw', ...extra]),
+      ]) {
+        const [rmqctlOutcome, rabbitmqctlOutcome] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
         const given = `Arguments given:\n\t${args.join(' ')}\n`
-        expect(normalizeStderr(other.stderr)).toContain(given)
+        expect(normalizeStderr(rabbitmqctlOutcome.stderr)).toContain(given)
         const shown = given.replace(/(?<=\s)(foo|pw|c)(?=\s)/g, '****')
-        expect(one, args.join(' ')).toEqual({...other, stderr: normalizeStderr(other.stderr).replace(given, shown)})
+        expect(rmqctlOutcome, args.join(' ')).toEqual({
+          ...rabbitmqctlOutcome,
+          stderr: normalizeStderr(rabbitmqctlOutcome.stderr).replace(given, shown),
+        })
       }
     })
   }
@@ -264,12 +276,12 @@ describe('erlang_cookie_sources', () => {
 
   async function fromBoth(format: string[]) {
     const args = ['erlang_cookie_sources', ...format]
-    const other = await runRabbitmqctl(broker, args, {tool: 'rabbitmq-diagnostics', env})
-    const own = await runRmqctl(broker, args, {link: createToolLink('rabbitmq-diagnostics'), env})
-    return [own, other].map((outcome) => ({...outcome, stdout: normalizeKeyOrder(outcome.stdout)})) as [
-      CommandOutcome,
-      CommandOutcome,
-    ]
+    const rabbitmqctlOutcome = await runRabbitmqctl(broker, args, {tool: 'rabbitmq-diagnostics', env})
+    const supported = await runRmqctl(broker, args, {link: createToolLink('rabbitmq-diagnostics'), env})
+    return [supported, rabbitmqctlOutcome].map((outcome) => ({
+      ...outcome,
+      stdout: normalizeKeyOrder(outcome.stdout),
+    })) as [CommandOutcome, CommandOutcome]
   }
 
   const [texts, json] = [
@@ -278,21 +290,21 @@ describe('erlang_cookie_sources', () => {
   ]
   for (const format of isOld ? [json] : [...texts, json]) {
     it(['erlang_cookie_sources', ...format].join(' '), async () => {
-      const [own, other] = await fromBoth(format)
-      expect(own).toEqual(other)
+      const [supported, rabbitmqctlOutcome] = await fromBoth(format)
+      expect(supported).toEqual(rabbitmqctlOutcome)
     })
   }
 
   it.runIf(isOld)('prints headings as 4.x does', async () => {
     recordDifference('headings follow 4.x')
     for (const format of texts) {
-      const [own, other] = await fromBoth(format)
-      const plain = stripVTControlCharacters(other.stdout).replace(
+      const [supported, rabbitmqctlOutcome] = await fromBoth(format)
+      const plain = stripVTControlCharacters(rabbitmqctlOutcome.stdout).replace(
         /^(Cookie File|Cookie CLI Switch|Env .*)\n\n/gm,
         '$1\n',
       )
-      expect(plain).not.toBe(other.stdout)
-      expect(own).toEqual({...other, stdout: plain})
+      expect(plain).not.toBe(rabbitmqctlOutcome.stdout)
+      expect(supported).toEqual({...rabbitmqctlOutcome, stdout: plain})
     }
   })
 })

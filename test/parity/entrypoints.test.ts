@@ -33,9 +33,9 @@ it('wait rejects a file without a PID', async () => {
 
 it('wait times out on a stopped node, and returns when a starting node can be provisioned', async () => {
   await broker.rabbitmqctl('stop', pidFile)
-  const impatient = ['wait', '--timeout', '1', pidFile]
-  const {exitCode, stdout} = await runRabbitmqctl(broker, impatient)
-  expect(await runRmqctl(broker, impatient)).toMatchObject({exitCode, stdout})
+  const shortTimeoutArgv = ['wait', '--timeout', '1', pidFile]
+  const {exitCode, stdout} = await runRabbitmqctl(broker, shortTimeoutArgv)
+  expect(await runRmqctl(broker, shortTimeoutArgv)).toMatchObject({exitCode, stdout})
 
   const args = ['wait', '--timeout', '200', pidFile]
   const waiting = runRmqctl(broker, args)

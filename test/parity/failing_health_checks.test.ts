@@ -10,8 +10,8 @@ import {waitForBroker} from '../helpers/live/clients.js'
 import {compareOn, compareOnce, type ParityCase, sortJsonKeys} from '../helpers/live/compare.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-q'], ['-s'], ['--formatter', 'json']]
 
@@ -20,9 +20,9 @@ describe('an unhealthy node', () => {
   let broker: StartedBroker
   const compare = (each: ParityCase) => compareOn(broker, each)
 
-  const inAll = async (words: string[], more: Partial<ParityCase> = {}) => {
+  const inAll = async (argv: string[], extra: Partial<ParityCase> = {}) => {
     for (const options of variations)
-      await compare({tool, args: [...words, ...options], normalize: sortJsonKeys, ...more})
+      await compare({tool, args: [...argv, ...options], normalize: sortJsonKeys, ...extra})
   }
 
   const check = (path: string) => callApi(broker, 'GET', `/health/checks/${path}`)
@@ -31,7 +31,7 @@ describe('an unhealthy node', () => {
     const [ports] = await findFreePorts(1)
     const {cert, key} = ca.sign('server', 'DNS:localhost', 20)
     broker = await startBroker({
-      version: release,
+      version,
       config: [
         `listeners.ssl.default = 127.0.0.1:${ports?.amqp}`,
         `ssl_options.cacertfile = ${ca.cert}`,
@@ -75,7 +75,7 @@ describe('an unhealthy node', () => {
     })
 
     // The API of 3.10.8 and 4.0.5 crashes at such a file.
-    it.runIf(release === '4.3')('fails if a file is missing or not a certificate', async () => {
+    it.runIf(version === '4.3')('fails if a file is missing or not a certificate', async () => {
       const file = `${ca.directory}/server.pem`
       writeFileSync(file, 'nothing')
       for (const options of [[], json]) await compare({tool, args: [...expire, ...options], normalize: steady})
@@ -107,12 +107,12 @@ describe('an unhealthy node', () => {
   it('reports alarms', async () => {
     await broker.rabbitmqctl('set_vm_memory_high_watermark', '0.00000001')
     await waitForBroker('run out of memory', async () => (await check('alarms')).body.alarms?.length === 1)
-    for (const words of [['check_alarms'], ['check_local_alarms']]) await inAll(words)
+    for (const argv of [['check_alarms'], ['check_local_alarms']]) await inAll(argv)
     await broker.rabbitmqctl('set_disk_free_limit', '100000GB')
     await waitForBroker('run out of disk', async () => (await check('alarms')).body.alarms?.length === 2)
-    for (const words of [['alarms'], ['check_alarms'], ['check_local_alarms'], ['node_health_check']])
+    for (const argv of [['alarms'], ['check_alarms'], ['check_local_alarms'], ['node_health_check']])
       for (const options of [[], ['--formatter', 'json']])
-        await compare({tool, args: [...words, ...options], normalize: sortJsonKeys})
+        await compare({tool, args: [...argv, ...options], normalize: sortJsonKeys})
     await broker.rabbitmqctl('set_vm_memory_high_watermark', '0.5')
     await broker.rabbitmqctl('set_disk_free_limit', '1MB')
     await waitForBroker('recover', async () => (await check('alarms')).status === 200)
@@ -135,14 +135,14 @@ describe('an unhealthy node', () => {
       normalize: sortJsonKeys,
     })
     await callApi({...broker, username: 'stranger'}, 'GET', '/whoami')
-    const strangers = async () => {
+    const fetchAttempts = async () => {
       const {body} = await callApi(broker, 'GET', `/auth/attempts/${broker.node}/source`)
       return (body as {username: string}[]).filter(({username}) => username.startsWith('stranger'))
     }
-    expect(await strangers()).toHaveLength(1)
+    expect(await fetchAttempts()).toHaveLength(1)
     const reset = ['reset_node_auth_attempt_metrics']
     expect(await runRmqctl(broker, reset, {link: createToolLink(tool)})).toMatchObject({exitCode: 0, stderr: ''})
-    expect(await strangers()).toEqual([])
+    expect(await fetchAttempts()).toEqual([])
   })
 
   it.skipIf(isOld)('reports ports that cannot be reached on an address', async () => {

@@ -16,8 +16,8 @@ import {
 } from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 const hasOptIn = isVersionAtLeast('4.0')
 
 const json = ['--formatter', 'json']
@@ -34,9 +34,9 @@ describe('feature flags', () => {
   compareRows(broker, [{tool: 'rabbitmq-diagnostics', args: ['list_feature_flags', 'state']}])
   compareOutcomes(broker, [
     {args: ['list_feature_flags', 'bogus']},
-    ...[[], ['-q'], json, ['--dry-run']].map((more) => ({args: ['enable_feature_flag', 'all', ...more]})),
-    ...[[], ['-q'], json, ['--formatter', 'erlang']].map((more) => ({
-      args: ['enable_feature_flag', 'quorum_queue', ...more],
+    ...[[], ['-q'], json, ['--dry-run']].map((extra) => ({args: ['enable_feature_flag', 'all', ...extra]})),
+    ...[[], ['-q'], json, ['--formatter', 'erlang']].map((extra) => ({
+      args: ['enable_feature_flag', 'quorum_queue', ...extra],
     })),
     ...['bogus', 'ä/b "c"', '..', '日本'].map((name) => ({args: ['enable_feature_flag', name]})),
     {args: ['enable_feature_flag', 'bogus', ...json]},
@@ -65,46 +65,51 @@ describe.runIf(isOld)('deprecated features of a version without them', () => {
 })
 
 describe.skipIf(isOld)('a broker with injected feature flags', () => {
-  let own: StartedBroker
+  let broker: StartedBroker
   const tool = 'rabbitmq-diagnostics'
 
   beforeAll(async () => {
-    own = await startBroker({version: release})
+    broker = await startBroker({version})
   })
-  afterAll(() => own?.stop())
+  afterAll(() => broker?.stop())
 
-  async function expectAlike(args: string[], tool = 'rabbitmqctl', isSame = true) {
-    const other = await runRabbitmqctl(own, args, {tool})
-    const one = await runRmqctl(own, args, {link: createToolLink(tool)})
+  async function expectParity(args: string[], tool = 'rabbitmqctl', isSame = true) {
+    const rabbitmqctlOutcome = await runRabbitmqctl(broker, args, {tool})
+    const rmqctlOutcome = await runRmqctl(broker, args, {link: createToolLink(tool)})
     if (isSame)
-      expect({...one, stderr: normalizeStderr(one.stderr)}).toEqual({...other, stderr: normalizeStderr(other.stderr)})
-    return one
+      expect({...rmqctlOutcome, stderr: normalizeStderr(rmqctlOutcome.stderr)}).toEqual({
+        ...rabbitmqctlOutcome,
+        stderr: normalizeStderr(rabbitmqctlOutcome.stderr),
+      })
+    return rmqctlOutcome
   }
 
   /** A new node enables all stable flags, so the test adds flags that no version has. */
   async function inject(name: string, stability: string) {
     const flag = `#{${name} => #{provided_by => rabbit, desc => "A \\"flag\\"", stability => ${stability}}}`
-    const outcome = await own.rabbitmqctl('eval', `rabbit_feature_flags:inject_test_feature_flags(${flag}).`)
+    const outcome = await broker.rabbitmqctl('eval', `rabbit_feature_flags:inject_test_feature_flags(${flag}).`)
     expect(outcome).toMatchObject({exitCode: 0})
   }
   const stateOf = async (name: string) =>
-    (await callApi(own, 'GET', '/feature-flags')).body.find((each: {name: string}) => each.name === name)?.state
+    (await callApi(broker, 'GET', '/feature-flags')).body.find((each: {name: string}) => each.name === name)?.state
 
   it('lists deprecated features as rabbitmqctl does', async () => {
     const columns = ['name', 'deprecation_phase', 'provided_by', 'desc', 'doc_url']
     for (const format of ['table', 'json', 'csv', 'erlang', 'json_stream'])
       for (const names of [[], columns]) {
         const args = ['list_deprecated_features', ...names, '--formatter', format]
-        const [one, other] = [await runRmqctl(own, args), await runRabbitmqctl(own, args)]
-        expect(diffRows(toSortedRows(one.stdout, format), toSortedRows(other.stdout, format))).toEqual(noDifference)
+        const [rmqctlOutcome, rabbitmqctlOutcome] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
+        expect(
+          diffRows(toSortedRows(rmqctlOutcome.stdout, format), toSortedRows(rabbitmqctlOutcome.stdout, format)),
+        ).toEqual(noDifference)
       }
   })
 
   it('reports that no deprecated feature is in use', async () => {
-    for (const more of [[], ['-q'], ['-s'], json]) await expectAlike([check, ...more], tool)
-    await expectAlike([check])
-    await expectAlike(['list_deprecated_features', '--used', ...table])
-    await expectAlike(['list_deprecated_features', '--used', ...json])
+    for (const extra of [[], ['-q'], ['-s'], json]) await expectParity([check, ...extra], tool)
+    await expectParity([check])
+    await expectParity(['list_deprecated_features', '--used', ...table])
+    await expectParity(['list_deprecated_features', '--used', ...json])
   })
 
   /** 3.13 does not detect the use of transient queues. */
@@ -118,45 +123,45 @@ describe.skipIf(isOld)('a broker with injected feature flags', () => {
 
   it('reports that a deprecated feature is in use', async () => {
     // 4.3 refuses to declare such a queue, unless its settings allow it.
-    const {status} = await callApi(own, 'PUT', used.path, used.body)
+    const {status} = await callApi(broker, 'PUT', used.path, used.body)
     expect(status).toBe(201)
-    for (const more of [[], ['-q'], ['-s'], json]) {
-      expect(await expectAlike([check, ...more], tool)).toMatchObject({exitCode: 69})
+    for (const extra of [[], ['-q'], ['-s'], json]) {
+      expect(await expectParity([check, ...extra], tool)).toMatchObject({exitCode: 69})
     }
   })
 
   it('lists the deprecated feature in use', async () => {
     recordDifference('rabbitmqctl calls an undefined function and lists nothing')
-    const {stdout} = await expectAlike(['list_deprecated_features', '--used', '-s', 'name', ...table], tool, false)
+    const {stdout} = await expectParity(['list_deprecated_features', '--used', '-s', 'name', ...table], tool, false)
     expect(stdout).toBe(`${used.name}\n`)
-    await callApi(own, 'DELETE', used.path)
+    await callApi(broker, 'DELETE', used.path)
   })
 
   it('enables a stable flag', async () => {
     await inject('ftr_a', 'stable')
     await inject('ftr_b', 'stable')
-    const other = await runRabbitmqctl(own, ['enable_feature_flag', 'ftr_a'])
+    const rabbitmqctlOutcome = await runRabbitmqctl(broker, ['enable_feature_flag', 'ftr_a'])
     expect(await stateOf('ftr_b')).toBe('disabled')
-    const one = await runRmqctl(own, ['enable_feature_flag', 'ftr_b'])
-    expect({...one, stdout: one.stdout.replace('ftr_b', 'ftr_a')}).toEqual(other)
+    const rmqctlOutcome = await runRmqctl(broker, ['enable_feature_flag', 'ftr_b'])
+    expect({...rmqctlOutcome, stdout: rmqctlOutcome.stdout.replace('ftr_b', 'ftr_a')}).toEqual(rabbitmqctlOutcome)
     expect([await stateOf('ftr_a'), await stateOf('ftr_b')]).toEqual(['enabled', 'enabled'])
   })
 
   it('enables all stable flags, and no others', async () => {
     await inject('ftr_c', 'stable')
     await inject('ftr_new', 'experimental')
-    const other = await runRabbitmqctl(own, ['enable_feature_flag', 'all'])
+    const rabbitmqctlOutcome = await runRabbitmqctl(broker, ['enable_feature_flag', 'all'])
     expect(await stateOf('ftr_c')).toBe('enabled')
     await inject('ftr_d', 'stable')
-    expect(await runRmqctl(own, ['enable_feature_flag', 'all'])).toEqual(other)
+    expect(await runRmqctl(broker, ['enable_feature_flag', 'all'])).toEqual(rabbitmqctlOutcome)
     expect([await stateOf('ftr_d'), await stateOf('ftr_new')]).toEqual(['enabled', 'disabled'])
   })
 
   it('enables an experimental flag with --opt-in', async () => {
-    await expectAlike(['enable_feature_flag', 'ftr_new'])
-    await expectAlike(['enable_feature_flag', 'ftr_new', ...json])
+    await expectParity(['enable_feature_flag', 'ftr_new'])
+    await expectParity(['enable_feature_flag', 'ftr_new', ...json])
     expect(await stateOf('ftr_new')).toBe('disabled')
-    expect(await runRmqctl(own, ['enable_feature_flag', 'ftr_new', '--opt-in'])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['enable_feature_flag', 'ftr_new', '--opt-in'])).toMatchObject({exitCode: 0})
     expect(await stateOf('ftr_new')).toBe('enabled')
   })
 })

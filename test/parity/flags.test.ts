@@ -61,8 +61,8 @@ const one: [tool: string, ...argv: string[]][] = [
 const steady = (text: string) => sortJsonKeys(stripUsage(text))
 
 const withOptions = (lines: typeof one): ParityCase[] =>
-  lines.flatMap(([tool, ...words]) =>
-    options.map((more): ParityCase => ({tool, args: [...words, ...more], normalize: steady})),
+  lines.flatMap(([tool, ...argv]) =>
+    options.map((extra): ParityCase => ({tool, args: [...argv, ...extra], normalize: steady})),
   )
 
 describe('side by side: global options', () => {
@@ -88,24 +88,26 @@ describe('side by side: several options at once', () => {
     ...['users', 'vhosts', 'permissions', 'policies', 'operator_policies', 'parameters', 'global_parameters'],
     ...['exchanges', 'bindings', 'queues', 'consumers', 'topic_permissions', 'feature_flags'],
   ].map((name): [string, ...string[]] => ['rabbitmqctl', `list_${name}`])
-  const more: typeof lists = [
+  const extra: typeof lists = [
     ['rabbitmqctl', 'list_user_permissions', 'guest'],
     ['rabbitmqctl', 'list_user_limits', '--global'],
     ['rabbitmqctl', 'list_vhost_limits', '--global'],
   ]
-  const isFit = ({args}: ParityCase) =>
+  const isComparable = ({args}: ParityCase) =>
     // With -p rmqctl lists the permissions in one virtual host, rabbitmqctl those in all.
     !(args[0] === 'list_user_permissions' && args.includes('-p')) &&
     (canPrintListsAsCsv || !/^list_(users|bindings|consumers),-s,--formatter=csv/.test(`${args}`))
   compareRows(
     broker,
-    [...lists, ...more].flatMap(([tool, ...words]) =>
-      bundles.map((bundle): ParityCase => ({tool, args: [...words, ...bundle], normalize: stripUsage})).filter(isFit),
+    [...lists, ...extra].flatMap(([tool, ...argv]) =>
+      bundles
+        .map((bundle): ParityCase => ({tool, args: [...argv, ...bundle], normalize: stripUsage}))
+        .filter(isComparable),
     ),
   )
   compareOutcomes(
     broker,
-    [...lists, ...more].map(([tool, ...words]) => ({tool, args: ['-q', '--bogus', ...words, '-x', '--formatter']})),
+    [...lists, ...extra].map(([tool, ...argv]) => ({tool, args: ['-q', '--bogus', ...argv, '-x', '--formatter']})),
   )
 })
 

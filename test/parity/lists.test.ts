@@ -10,8 +10,8 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {buildTopology, removeTopology, specialVhost} from '../helpers/live/topology.js'
 
-const release = inject('release')
-const isOld = release.startsWith('3.')
+const version = inject('release')
+const isOld = version.startsWith('3.')
 const newer = matrixVersions.filter((each) => !each.startsWith('3.'))
 let connection: ChannelModel
 
@@ -89,7 +89,7 @@ const variations = [
 
 const hasLists = /\blist_users|^list_queues .* members|^list_vhosts .* tags/
 
-const isFit = (args: string[]) => canPrintListsAsCsv || !args.includes('csv') || !hasLists.test(args.join(' '))
+const isComparable = (args: string[]) => canPrintListsAsCsv || !args.includes('csv') || !hasLists.test(args.join(' '))
 const fit = formatters.filter((name) => canPrintListsAsCsv || name !== 'csv')
 
 describe('side by side: lists', () => {
@@ -97,7 +97,7 @@ describe('side by side: lists', () => {
     const lines = lists.map((args) => [...args, '--formatter', formatter])
     compareRows(
       broker,
-      lines.filter(isFit).map((args) => ({args})),
+      lines.filter(isComparable).map((args) => ({args})),
     )
   }
 
@@ -111,7 +111,7 @@ describe('side by side: lists', () => {
 
   compareRows(
     broker,
-    variations.filter(isFit).map((args) => ({args})),
+    variations.filter(isComparable).map((args) => ({args})),
   )
 
   for (const formatter of fit.filter((name) => name === 'table' || name === 'csv')) {
@@ -134,57 +134,57 @@ describe('side by side: lists', () => {
   })
 })
 
-interface Disagreement {
+interface Difference {
   reason: string
   /** default: every version */
   on?: BrokerVersion[]
   args: string[]
-  theirs: RegExp
-  ours: RegExp
+  rabbitmqctl: RegExp
+  rmqctl: RegExp
   /** the exit code of rabbitmqctl (default: 0) */
   exitCode?: number
 }
 
 /** Data that the API lacks: the reason, the command line, and what each tool prints. */
-const cannotAgree: Disagreement[] = [
+const knownDifferences: Difference[] = [
   {
     reason: 'the API does not expose pids',
     args: ['pid', 'owner_pid'],
-    theirs: /^exclusive\t<[^>]+>\t<[^>]+>$/m,
-    ours: /^exclusive\t<[^>]+@localhost>\t<[^>]+@localhost>$/m,
+    rabbitmqctl: /^exclusive\t<[^>]+>\t<[^>]+>$/m,
+    rmqctl: /^exclusive\t<[^>]+@localhost>\t<[^>]+@localhost>$/m,
   },
   {
     reason: 'statistics lag by several seconds, and some appear only after the first message',
     args: ['disk_reads', 'memory'],
-    theirs: /^tagged\t0\t\d+$/m,
-    ours: /^tagged\t\t\d*$/m,
+    rabbitmqctl: /^tagged\t0\t\d+$/m,
+    rmqctl: /^tagged\t\t\d*$/m,
   },
   {
     reason: 'the API does not preserve numeric types',
     args: ['arguments', '--formatter', 'json'],
-    theirs: /\["x-byte","byte",-5\].*\["x-float","float",0.5\].*\["x-int","signedint",70000\]/,
-    ours: /\["x-byte","long",-5\].*\["x-float","double",0.5\].*\["x-int","long",70000\]/,
+    rabbitmqctl: /\["x-byte","byte",-5\].*\["x-float","float",0.5\].*\["x-int","signedint",70000\]/,
+    rmqctl: /\["x-byte","long",-5\].*\["x-float","double",0.5\].*\["x-int","long",70000\]/,
   },
   {
     reason: 'the API sorts arguments by name',
     on: ['3.10.8'],
     args: ['arguments', '-p', 'sbs_unsorted'],
-    theirs: /^declared\t\[\{"x-z",1\},\{"x-a",2\}\]$/m,
-    ours: /^declared\t\[\{"x-a",2\},\{"x-z",1\}\]$/m,
+    rabbitmqctl: /^declared\t\[\{"x-z",1\},\{"x-a",2\}\]$/m,
+    rmqctl: /^declared\t\[\{"x-a",2\},\{"x-z",1\}\]$/m,
   },
   {
     reason: 'other versions print an object even if it is empty',
     on: ['4.0.5'],
     args: ['effective_policy_definition', '--formatter', 'json'],
-    theirs: /"effective_policy_definition":\[\["message-ttl",60000000\]\]/,
-    ours: /"effective_policy_definition":\{"message-ttl":60000000\}/,
+    rabbitmqctl: /"effective_policy_definition":\[\["message-ttl",60000000\]\]/,
+    rmqctl: /"effective_policy_definition":\{"message-ttl":60000000\}/,
   },
   {
     reason: '4.x has no mirroring columns, which rmqctl keeps for older brokers',
     on: newer,
     args: ['slave_pids'],
-    theirs: /^$/,
-    ours: /^busy\t$/m,
+    rabbitmqctl: /^$/,
+    rmqctl: /^busy\t$/m,
     exitCode: 64,
   },
 ]
@@ -216,21 +216,21 @@ describe('a queue that has just been declared', () => {
 })
 
 describe('known differences', () => {
-  for (const {reason, args, ...expected} of cannotAgree.filter(({on = [release]}) => on.includes(release))) {
+  for (const {reason, args, ...expected} of knownDifferences.filter(({on = [version]}) => on.includes(version))) {
     it(`${args[0]}: ${reason}`, async () => {
       recordDifference(reason)
       const line = ['-q', 'list_queues', ...inVhost, 'name', ...args]
-      const [original, own] = await Promise.all([runRabbitmqctl(broker, line), runRmqctl(broker, line)])
-      expect(original.stdout).toMatch(expected.theirs)
-      expect(own.stdout).toMatch(expected.ours)
-      expect([original.exitCode, own.exitCode]).toEqual([expected.exitCode ?? 0, 0])
+      const [rabbitmqctlResult, actual] = await Promise.all([runRabbitmqctl(broker, line), runRmqctl(broker, line)])
+      expect(rabbitmqctlResult.stdout).toMatch(expected.rabbitmqctl)
+      expect(actual.stdout).toMatch(expected.rmqctl)
+      expect([rabbitmqctlResult.exitCode, actual.exitCode]).toEqual([expected.exitCode ?? 0, 0])
     })
   }
 
   it('pretty_table: prints the same cells, with other lines and separators', async () => {
     recordDifference('rabbitmqctl draws borders with terminal escape sequences, rmqctl with Unicode')
     const args = ['list_users', '--formatter', 'pretty_table']
-    const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
+    const [expected, actual] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
     const cells = (line: string) => line.replace(/^[x│]|[x│]$| [x│] /g, '|').replace(/, |[ ]+/g, '')
     const rows = (text: string) =>
       stripVTControlCharacters(text)
@@ -238,6 +238,6 @@ describe('known differences', () => {
         .filter((line) => !/^([jklmnqtuvw]*|[┌┬┐├┼┤└┴┘─]*)$/.test(line))
         .map(cells)
         .sort()
-    expect(rows(own.stdout)).toEqual(rows(original.stdout))
+    expect(rows(actual.stdout)).toEqual(rows(expected.stdout))
   })
 })

@@ -19,7 +19,7 @@ const put = async (path: string, body: object) =>
 const policy = (name: string, pattern: string, target: string, definition: object, priority = 0) =>
   put(`/policies/${v}/${encodeURIComponent(name)}`, {pattern, definition, priority, 'apply-to': target})
 
-const inForce = async (name: string): Promise<string | undefined> =>
+const fetchEffectivePolicy = async (name: string): Promise<string | undefined> =>
   (await callApi(broker, 'GET', `/queues/${v}/${encodeURIComponent(name)}`)).body.policy
 
 const types = ['classic', 'quorum', 'stream']
@@ -63,17 +63,17 @@ describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   compareRows(
     broker,
     formatters.flatMap((formatter): ParityCase[] => {
-      const ofExchange = ['--object-type', 'exchange', '--formatter', formatter]
+      const exchangeArgs = ['--object-type', 'exchange', '--formatter', formatter]
       const matched = [
         ...types.map((type) => list(`${type} ${queue}`, '--formatter', formatter)),
-        list('ex ä', '-q', ...ofExchange),
-        list('e not there', ...ofExchange),
+        list('ex ä', '-q', ...exchangeArgs),
+        list('e not there', ...exchangeArgs),
       ]
       const unmatched = [
-        list('none', '-s', ...ofExchange),
+        list('none', '-s', ...exchangeArgs),
         list('not there', '--formatter', formatter),
         ['list_policies_that_match', '-p', 'mat none', 'q', '--formatter', formatter],
-        ['list_policies_that_match', '-p', 'mat none', 'e', ...ofExchange],
+        ['list_policies_that_match', '-p', 'mat none', 'e', ...exchangeArgs],
       ]
       return [
         ...(odd.includes(formatter) ? [] : matched).map((args) => ({tool, args})),
@@ -90,7 +90,7 @@ describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   // The policy of a stream comes with its statistics, every few seconds.
   it.each(types)('prints the effective policy first, for a queue of type %s', async (type) => {
     const name = `${type} ${queue}`
-    await waitForBroker('put the policy in force', async () => (await inForce(name)) === type)
+    await waitForBroker('put the policy in force', async () => (await fetchEffectivePolicy(name)) === type)
     const {stdout} = await runRmqctl(broker, list(name, '-s', '--formatter', 'table'), {link: createToolLink(tool)})
     expect(stdout.split('\t')[1]).toBe(type)
   })
@@ -100,14 +100,16 @@ describe('list_policies_that_match', () => {
   it('orders policies of equal priority as the broker does', async () => {
     for (const name of ['tie b', 'tie a', 'tie c']) await policy(name, 'queue', 'all', {'max-length-bytes': 1}, 20)
     const name = `quorum ${queue}`
-    await waitForBroker('apply one of them', async () => Boolean((await inForce(name))?.startsWith('tie ')))
+    await waitForBroker('apply one of them', async () =>
+      Boolean((await fetchEffectivePolicy(name))?.startsWith('tie ')),
+    )
     let first: string | undefined
     let names: (string | undefined)[] = []
     await waitForBroker('stay with one of them while ours asks', async () => {
-      first = await inForce(name)
+      first = await fetchEffectivePolicy(name)
       const {stdout} = await runRmqctl(broker, list(name, '-s', '--formatter', 'table'), {link: createToolLink(tool)})
       names = stdout.split('\n').map((line) => line.split('\t')[1])
-      return first === (await inForce(name))
+      return first === (await fetchEffectivePolicy(name))
     })
     expect(names[0]).toBe(first)
     expect(names.slice(0, 3).sort()).toEqual(['tie a', 'tie b', 'tie c'])

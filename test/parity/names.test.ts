@@ -10,7 +10,7 @@ const segment = encodeURIComponent(vhost)
 
 /** A kind of object, with ways to create, list and delete it. */
 interface Kind {
-  what: string
+  description: string
   count: number
   /** the rmqctl command that creates one; without it, the API does */
   add?: (name: string) => string[]
@@ -27,7 +27,7 @@ interface Kind {
 const kinds: Kind[] = [
   {
     // The broker is slow at creating virtual hosts.
-    what: 'virtual hosts',
+    description: 'virtual hosts',
     count: 60,
     add: (name) => ['add_vhost', '-q', '--', name],
     list: ['list_vhosts', 'name'],
@@ -36,7 +36,7 @@ const kinds: Kind[] = [
     remove: (name) => ['delete_vhost', '-q', '--', name],
   },
   {
-    what: 'users',
+    description: 'users',
     count: 340,
     add: (name) => ['add_user', '-q', '--', name, 's3cret'],
     list: ['list_users'],
@@ -45,7 +45,7 @@ const kinds: Kind[] = [
     remove: (name) => ['delete_user', '-q', '--', name],
   },
   {
-    what: 'policies',
+    description: 'policies',
     count: 300,
     add: (name) => ['set_policy', '-q', '-p', vhost, '--', name, '^none$', '{"max-length":7}'],
     list: ['list_policies', '-p', vhost],
@@ -54,7 +54,7 @@ const kinds: Kind[] = [
     remove: (name) => ['clear_policy', '-q', '-p', vhost, '--', name],
   },
   {
-    what: 'queues',
+    description: 'queues',
     count: 150,
     define: (names) => ({
       queues: names.map((name) => ({vhost, name, durable: true, auto_delete: false, arguments: {}})),
@@ -65,7 +65,7 @@ const kinds: Kind[] = [
     remove: (name) => ['delete_queue', '-q', '-p', vhost, '--', name],
   },
   {
-    what: 'exchanges',
+    description: 'exchanges',
     count: 150,
     define: (names) => ({
       exchanges: names.map((name) => ({
@@ -80,12 +80,13 @@ const kinds: Kind[] = [
 
 /** These names cannot be sent in a path. */
 const refused = ['', '.', '..']
-const hasLineFeed = (name: string) => /[\r\n]/.test(name)
+const hasNewline = (name: string) => /[\r\n]/.test(name)
 
 /** The JSON of 3.10.8 and 4.0.5 reverses the digits in the escape of a control character: U+0001 is `\u1000` there. */
-const asTheirJson = (name: string) => (inject('release') !== '4.3' ? name.replace(/\p{Cc}/gu, turnedRound) : name)
+const toRabbitmqctlJson = (name: string) =>
+  inject('release') !== '4.3' ? name.replace(/\p{Cc}/gu, reverseEscape) : name
 
-function turnedRound(control: string): string {
+function reverseEscape(control: string): string {
   if (control > '\x1f' || '\b\t\n\f\r'.includes(control)) return control
   const digits = control.charCodeAt(0).toString(16).padStart(4, '0')
   return String.fromCharCode(Number.parseInt([...digits].reverse().join(''), 16))
@@ -104,8 +105,8 @@ async function state(): Promise<string[]> {
 
 const succeeded = {exitCode: 0, stderr: ''}
 
-async function change(line: string[], wanted: object = succeeded) {
-  expect(await runRmqctl(broker, line), JSON.stringify(line)).toMatchObject(wanted)
+async function change(line: string[], expected: object = succeeded) {
+  expect(await runRmqctl(broker, line), JSON.stringify(line)).toMatchObject(expected)
 }
 
 describe.each(kinds)('adversarial names of $description', (kind) => {
@@ -141,7 +142,7 @@ describe.each(kinds)('adversarial names of $description', (kind) => {
     const all = [...others, ...names].sort()
     expect((await namesIn(kind)).sort()).toEqual(all)
     const full = await state()
-    expect(diffRows(before, full).ours, 'what was there before').toEqual([])
+    expect(diffRows(before, full).onlyActual, 'what was there before').toEqual([])
     expect(full).toHaveLength(before.length + names.length)
 
     const inJson = async (tool: typeof runRmqctl | typeof runRabbitmqctl): Promise<string[]> => {
@@ -151,20 +152,23 @@ describe.each(kinds)('adversarial names of $description', (kind) => {
         .sort()
     }
     expect(await inJson(runRmqctl)).toEqual(all)
-    expect(await inJson(runRabbitmqctl)).toEqual(all.map(asTheirJson).sort())
-    const [one, other] = [await runRmqctl(broker, ['-q', ...list]), await runRabbitmqctl(broker, ['-q', ...list])]
-    expect(diffRows(toSortedRows(one.stdout), toSortedRows(other.stdout))).toEqual(noDifference)
+    expect(await inJson(runRabbitmqctl)).toEqual(all.map(toRabbitmqctlJson).sort())
+    const [rmqctlOutcome, rabbitmqctlOutcome] = [
+      await runRmqctl(broker, ['-q', ...list]),
+      await runRabbitmqctl(broker, ['-q', ...list]),
+    ]
+    expect(diffRows(toSortedRows(rmqctlOutcome.stdout), toSortedRows(rabbitmqctlOutcome.stdout))).toEqual(noDifference)
 
     const left = new Set(all)
     for (const name of remove ? names : []) {
-      const isRefused = kind.what === 'queues' && hasLineFeed(name)
+      const isRefused = kind.description === 'queues' && hasNewline(name)
       await change((remove as (name: string) => string[])(name), isRefused ? {exitCode: 65} : succeeded)
       if (!isRefused) left.delete(name)
       expect((await namesIn(kind)).sort()).toEqual([...left].sort())
     }
     const rest = diffRows(before, await state())
-    expect(rest.ours).toEqual([])
-    expect(rest.theirs).toHaveLength(left.size - others.length)
+    expect(rest.onlyActual).toEqual([])
+    expect(rest.onlyExpected).toHaveLength(left.size - others.length)
   }, 300_000)
 
   it('are refused if they cannot be sent in a path, and change nothing', async () => {

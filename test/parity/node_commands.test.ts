@@ -10,20 +10,20 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {normalizeInfoKeyOrder} from '../helpers/live/tools.js'
 import {listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.js'
 
-const release = inject('release')
+const version = inject('release')
 
-interface Original {
+interface CatalogueEntry {
   name: string
   tools: string[]
   releases: string[]
 }
 const file = fileURLToPath(new URL('../data/catalogue.json', import.meta.url))
-const catalogue: Original[] = JSON.parse(readFileSync(file, 'utf8'))
+const catalogue: CatalogueEntry[] = JSON.parse(readFileSync(file, 'utf8'))
 
 // rabbitmqctl has the commands of enabled plugins only, and this broker has few.
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-plugins-'))
-afterAll(() => rmSync(folder, {recursive: true}))
-const plugins = join(folder, 'enabled_plugins')
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-plugins-'))
+afterAll(() => rmSync(directory, {recursive: true}))
+const plugins = join(directory, 'enabled_plugins')
 const named = ['auth_backend_cache', 'auth_backend_oauth2', 'consistent_hash_exchange', 'mqtt', 'stream', 'trust_store']
 writeFileSync(plugins, `[${named.map((name) => `rabbitmq_${name}`).join(',')}].\n`)
 
@@ -33,11 +33,11 @@ const differences: Record<string, KnownDifference> = {
   },
 }
 
-function isThere(id: string): boolean {
+function exists(id: string): boolean {
   const [name = '', topic] = id.split(':').reverse()
   const tool = topic ? `rabbitmq-${topic}` : 'rabbitmqctl'
-  const original = catalogue.find((each) => each.name === name && each.tools.includes(tool))
-  return original?.releases.some((each) => each.startsWith(release)) ?? false
+  const entry = catalogue.find((each) => each.name === name && each.tools.includes(tool))
+  return entry?.releases.some((each) => each.startsWith(version)) ?? false
 }
 
 describe('invalid arguments for node commands', () => {
@@ -45,7 +45,7 @@ describe('invalid arguments for node commands', () => {
     const [name = '', topic] = id.split(':').reverse()
     // rabbitmqctl crashes at this line.
     const lines = listInvalidCases(id).filter(([line]) => `${name} ${line}` !== 'eval_file x y')
-    return (isThere(id) ? lines : []).map(([line]) => ({
+    return (exists(id) ? lines : []).map(([line]) => ({
       ...(topic && {tool: `rabbitmq-${topic}`}),
       // No node has this name, so the command fails even if its arguments are accepted.
       args: ['-n', 'nosuch@localhost', '--enabled-plugins-file', plugins, name, ...splitArgs(line)],

@@ -8,24 +8,26 @@ import {createVhost} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {exportWithRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 
 const vhost = 'par a/b "c"'
 const empty = 'par empty'
 const segment = encodeURIComponent(vhost)
 const inVhost = ['-p', vhost]
-const awkward = 'par\'s ä/b "c" (x)\\E*$|#%2F'
+const specialName = 'par\'s ä/b "c" (x)\\E*$|#%2F'
 const json = ['--formatter', 'json']
 const formats = [[], ['-q'], ['-s'], json, ['--formatter', 'csv'], ['--formatter', 'erlang'], ['--no-table-headers']]
 
 const upstream = {uri: 'amqp://localhost', expires: 3_600_000, 'ack-mode': 'on-confirm'}
 const policy = {pattern: '^old', definition: {'max-length': 1, expires: 5000}, priority: 2, 'apply-to': 'queues'}
 
-const own = (name: string) => name.startsWith('par')
+const isTestName = (name: string) => name.startsWith('par')
 const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)
 const globals = async () =>
-  (await callApi(broker, 'GET', '/global-parameters')).body.filter(({name}: {name: string}) => own(name)).sort(byText)
+  (await callApi(broker, 'GET', '/global-parameters')).body
+    .filter(({name}: {name: string}) => isTestName(name))
+    .sort(byText)
 
 async function clearGlobals() {
   for (const {name} of await globals())
@@ -36,26 +38,26 @@ async function clearGlobals() {
 async function prepare() {
   await clearGlobals()
   await emptyVhost(broker, vhost)
-  for (const name of ['old', awkward]) {
-    const own = `${segment}/${encodeURIComponent(name)}`
-    await callApi(broker, 'PUT', `/parameters/federation-upstream/${own}`, {value: upstream})
-    await callApi(broker, 'PUT', `/operator-policies/${own}`, policy)
+  for (const name of ['old', specialName]) {
+    const path = `${segment}/${encodeURIComponent(name)}`
+    await callApi(broker, 'PUT', `/parameters/federation-upstream/${path}`, {value: upstream})
+    await callApi(broker, 'PUT', `/operator-policies/${path}`, policy)
   }
   await callApi(broker, 'PUT', `/vhost-limits/${segment}/max-queues`, {value: 100})
   await callApi(broker, 'PUT', '/global-parameters/par_old', {value: {b: [1, 'ä', null, true], a: {}}})
-  await callApi(broker, 'PUT', `/global-parameters/${encodeURIComponent(awkward)}`, {value: 'ä "b"'})
+  await callApi(broker, 'PUT', `/global-parameters/${encodeURIComponent(specialName)}`, {value: 'ä "b"'})
 }
 
-const ofVhost = async (path: string) =>
+const listInVhost = async (path: string) =>
   (await callApi(broker, 'GET', path)).body.filter((each: {vhost: string}) => each.vhost === vhost).sort(byText)
 
 /** Reads the parameters from the API and from an export of rabbitmqctl. */
 async function state() {
   const {parameters, global_parameters: all} = await exportWithRabbitmqctl(broker)
   return [
-    ...[await ofVhost('/parameters'), await ofVhost('/operator-policies'), await globals()],
+    ...[await listInVhost('/parameters'), await listInVhost('/operator-policies'), await globals()],
     parameters.filter((each: {vhost: string}) => each.vhost === vhost).sort(byText),
-    all.filter(({name}: {name: string}) => own(name)).sort(byText),
+    all.filter(({name}: {name: string}) => isTestName(name)).sort(byText),
   ]
 }
 
@@ -69,23 +71,23 @@ afterAll(async () => {
 
 const path = {reason: 'the name cannot be encoded in a URL path', exitCode: 65, stderr: /cannot be addressed/}
 
-const set = (value: string, ...more: string[]) => [
+const set = (value: string, ...extra: string[]) => [
   'set_parameter',
   ...inVhost,
   'federation-upstream',
   'u',
   value,
-  ...more,
+  ...extra,
 ]
 const good = '{"uri":"amqp://localhost"}'
 
 const parameterCases: ParityCase[] = [
-  ...[[], ['-q'], ['-s'], json, ['--formatter', 'csv'], ['--formatter', 'erlang'], ['--dry-run']].map((more) => ({
-    args: set(good, ...more),
+  ...[[], ['-q'], ['-s'], json, ['--formatter', 'csv'], ['--formatter', 'erlang'], ['--dry-run']].map((extra) => ({
+    args: set(good, ...extra),
   })),
   {args: set(' {"uri" : ["amqp://ä", "amqp://b"],\n "expires": 9007199254740993} ')},
   {args: set('{"uri":"amqp://h","prefetch-count":1.0}')},
-  {args: ['set_parameter', ...inVhost, 'federation-upstream', awkward, good]},
+  {args: ['set_parameter', ...inVhost, 'federation-upstream', specialName, good]},
   {args: ['set_parameter', `--vhost=${vhost}`, '--', 'federation-upstream', '-x', good]},
   {args: ['set_parameter', ...inVhost, 'vhost-limits', 'limits', '{"max-connections":-1}']},
   {
@@ -116,7 +118,7 @@ const parameterCases: ParityCase[] = [
   {args: ['set_parameter', ...inVhost, '', 'u', '{}'], differs: path},
   {args: ['set_parameter', '-p', 'par none', 'federation-upstream', 'u', good]},
   {args: ['clear_parameter', ...inVhost, 'federation-upstream', 'old']},
-  {args: ['clear_parameter', ...inVhost, 'federation-upstream', awkward, ...json]},
+  {args: ['clear_parameter', ...inVhost, 'federation-upstream', specialName, ...json]},
   {args: ['clear_parameter', ...inVhost, 'vhost-limits', 'limits', '-q']},
   {args: ['clear_parameter', ...inVhost, 'operator_policy', 'old']},
   {args: ['clear_parameter', ...inVhost, 'federation-upstream', 'none']},
@@ -130,34 +132,34 @@ const globalCases: ParityCase[] = [
     args: ['set_global_parameter', 'par_new', value],
   })),
   {args: ['set_global_parameter', 'par_old', '1', ...json]},
-  {args: ['set_global_parameter', awkward, '[1]', '-q']},
+  {args: ['set_global_parameter', specialName, '[1]', '-q']},
   {args: ['set_global_parameter', 'par_new', '1', '--dry-run']},
   ...(isOld ? [{args: ['set_global_parameter', 'par_new', 'bad']}] : []),
   {args: ['set_global_parameter', '..', '1', '--dry-run']},
   {args: ['clear_global_parameter', 'par_old']},
-  {args: ['clear_global_parameter', awkward, ...json]},
+  {args: ['clear_global_parameter', specialName, ...json]},
   {args: ['clear_global_parameter', 'par_none']},
   {args: ['clear_global_parameter', 'par_none', '-q', ...json]},
 ]
 
-const operatorSet = (definition: string, ...more: string[]) => [
+const operatorSet = (definition: string, ...extra: string[]) => [
   'set_operator_policy',
   ...inVhost,
   'p',
   '^x',
   definition,
-  ...more,
+  ...extra,
 ]
 const one = '{"max-length":5}'
 
 const operatorCases: ParityCase[] = [
   ...[[], ['-q'], json, ['--dry-run'], ['--priority', '-7', '--apply-to', 'queues'], ['--apply-to', 'bogus']].map(
-    (more) => ({
-      args: operatorSet(one, ...more),
+    (extra) => ({
+      args: operatorSet(one, ...extra),
     }),
   ),
   {args: ['set_operator_policy', ...inVhost, 'old', '^new', '{"expires":1000}']},
-  {args: ['set_operator_policy', ...inVhost, awkward, '^ä\t"\\d"', '{"message-ttl":9007199254740993}']},
+  {args: ['set_operator_policy', ...inVhost, specialName, '^ä\t"\\d"', '{"message-ttl":9007199254740993}']},
   {args: operatorSet('{"dead-letter-exchange":"x"}')},
   {args: operatorSet('{"max-length":-1}')},
   {args: operatorSet('{"max-length":1.0}')},
@@ -166,7 +168,7 @@ const operatorCases: ParityCase[] = [
   {args: ['set_operator_policy', ...inVhost, 'p', '(', one]},
   {args: ['set_operator_policy', '-p', 'par none', 'p', '^x', one]},
   {args: ['clear_operator_policy', ...inVhost, 'old']},
-  {args: ['clear_operator_policy', ...inVhost, awkward, ...json]},
+  {args: ['clear_operator_policy', ...inVhost, specialName, ...json]},
   {args: ['clear_operator_policy', ...inVhost, 'none']},
   {args: ['clear_operator_policy', '-p', 'par none', 'old', '-q']},
 ]
@@ -181,7 +183,7 @@ describe('lists', () => {
     ['list_operator_policies', ...inVhost],
   ]
   compareRows(broker, [
-    ...lists.flatMap((words) => formats.map((format) => ({args: [...words, ...format]}))),
+    ...lists.flatMap((argv) => formats.map((format) => ({args: [...argv, ...format]}))),
     ...lists.map(([name = '']) => ({tool: 'rabbitmq-diagnostics', args: [name, ...inVhost]})),
     ...['list_global_parameters'].flatMap((name) => formats.map((format) => ({args: [name, ...format]}))),
   ])
@@ -198,7 +200,7 @@ describe('lists', () => {
     const seen = await runRmqctl(broker, ['-s', 'list_parameters', ...inVhost], {env})
     const hidden = await runRmqctl(broker, ['-s', 'list_parameters', '-p', empty], {env})
     await callApi(broker, 'DELETE', '/users/par_lesser')
-    expect(seen.stdout).toContain(`federation-upstream\t${awkward}\t`)
+    expect(seen.stdout).toContain(`federation-upstream\t${specialName}\t`)
     expect({seen: seen.exitCode, hidden: hidden.exitCode}).toEqual({seen: 0, hidden: 77})
   })
 })
@@ -207,7 +209,7 @@ describe.runIf(!isOld)('a broker that allows no changes of operator policies', (
   let restricted: StartedBroker
   beforeAll(async () => {
     const config = ['management.restrictions.operator_policy_changes.disabled = true']
-    restricted = await startBroker({version: release, config})
+    restricted = await startBroker({version, config})
   })
   afterAll(() => restricted?.stop())
 

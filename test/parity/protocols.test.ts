@@ -12,12 +12,12 @@ import {encodeMqttConnect} from '../helpers/live/mqtt_client.js'
 import {runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 const [ports] = await findFreePorts(1)
 const [mqtt, stomp] = [ports?.amqp ?? 0, ports?.stream ?? 0]
 const broker = await startBroker({
-  version: release,
+  version,
   plugins: ['rabbitmq_mqtt', 'rabbitmq_stomp'],
   config: [`mqtt.listeners.tcp.1 = 127.0.0.1:${mqtt}`, `stomp.listeners.tcp.1 = 127.0.0.1:${stomp}`],
 })
@@ -78,7 +78,7 @@ describe('side by side: an unknown column', () => {
   compareOutcomes(
     broker,
     ['list_stomp_connections', 'list_mqtt_connections'].flatMap((command) =>
-      [['nosuch'], ['ssl,nosuch', '-V'], ['--dry-run']].map((words) => ({args: [command, ...words]})),
+      [['nosuch'], ['ssl,nosuch', '-V'], ['--dry-run']].map((argv) => ({args: [command, ...argv]})),
     ),
   )
 })
@@ -90,8 +90,8 @@ describe('side by side: list_stomp_connections', () => {
       [
         ['-q', ...columns, 'frame_max', 'auth_login'],
         ['-s', 'peer_addr', 'channels'],
-      ].map((words) => ({
-        args: ['list_stomp_connections', ...omitListColumns(formatter, words), '--formatter', formatter],
+      ].map((argv) => ({
+        args: ['list_stomp_connections', ...omitListColumns(formatter, argv), '--formatter', formatter],
       })),
     ),
   )

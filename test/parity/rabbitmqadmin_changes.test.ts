@@ -69,7 +69,7 @@ async function countMessages() {
 /** Reads everything that a command may have changed. Hashes of passwords have a salt, so their user logs in instead. */
 async function state() {
   const definitions: Record<string, Item[]> = omitUndefinedQueueTypes(await get('/definitions'))
-  const isOwn = (item: Item) => [item.vhost, item.name, item.user].some((name) => String(name).startsWith('adm'))
+  const isTestObject = (item: Item) => [item.vhost, item.name, item.user].some((name) => String(name).startsWith('adm'))
   const kept = Object.entries(definitions).filter(([, items]) => Array.isArray(items))
   const loggedIn = await Promise.all(
     users.map((username) => callApi({...broker, username, password: 'hunter2'}, 'GET', '/whoami')),
@@ -79,12 +79,14 @@ async function state() {
     definitions: Object.fromEntries(
       kept.map(([category, items]) => [
         category,
-        items.filter(isOwn).map(({password_hash: hash, ...item}) => ({...item, ...(hash === '' && {hash})})),
+        items.filter(isTestObject).map(({password_hash: hash, ...item}) => ({...item, ...(hash === '' && {hash})})),
       ]),
     ),
     loggedIn: loggedIn.map(({status}) => status),
     messages: await countMessages(),
-    vhosts: vhosts.filter(isOwn).map(({name, description, tags, tracing}) => ({name, description, tags, tracing})),
+    vhosts: vhosts
+      .filter(isTestObject)
+      .map(({name, description, tags, tracing}) => ({name, description, tags, tracing})),
   }
 }
 
@@ -92,39 +94,47 @@ const file = (name: string, text: string) => {
   writeFileSync(join(workDirectory, name), text)
   return join(workDirectory, name)
 }
-const words = (...args: string[]) => ({args: ['-V', vhost, ...args]})
+const inVhost = (...args: string[]) => ({args: ['-V', vhost, ...args]})
 const definitions = JSON.stringify({queues: [{name: 'imported', durable: true, auto_delete: false, arguments: {}}]})
 
 const cases: RabbitmqadminCase[] = [
-  words('declare', 'queue', 'name=new'),
-  words('declare', 'queue', 'name=ä/b "c"', 'durable=false', 'auto_delete=true'),
-  words('declare', 'queue', 'name=new', 'arguments={"x-max-length":10,"x-note":"ä"}'),
-  words('declare', 'queue', 'name=new', 'queue_type=quorum'),
-  words('declare', 'queue', 'name=new', 'queue_type=quorum', 'arguments={"x-max-length":10}'),
-  words('declare', 'queue', 'name=new', 'queue_type=nonsense'),
-  words('declare', 'queue', 'name=new', 'durable=perhaps'),
-  words('declare', 'queue', 'name=orders'),
-  words('declare', 'queue', 'name=orders', 'durable=false'),
-  words('-q', 'declare', 'queue', 'name=new'),
-  words('declare', 'exchange', 'name=new', 'type=fanout'),
-  words('declare', 'exchange', 'name=new', 'type=direct', 'durable=false', 'auto_delete=true', 'internal=true'),
-  words('declare', 'exchange', 'name=new', 'type=topic', 'arguments={"alternate-exchange":"events"}'),
-  words('declare', 'exchange', 'name=events', 'type=fanout'),
-  words('declare', 'exchange', 'name=new', 'type=nonsense'),
-  words('declare', 'exchange', 'name=amq.new', 'type=topic'),
-  words('declare', 'binding', 'source=events', 'destination=orders'),
-  words('declare', 'binding', 'source=events', 'destination=a/b ä', 'routing_key=a.#', 'arguments={"x":1}'),
-  words('declare', 'binding', 'source=events', 'destination=amq.fanout', 'destination_type=exchange'),
-  words('declare', 'binding', 'source=events', 'destination=nowhere'),
-  words('declare', 'binding', 'source=nowhere', 'destination=orders'),
-  words('declare', 'policy', 'name=new', 'pattern=^a', 'definition={"max-length":3}'),
-  words('declare', 'policy', 'name=new', 'pattern=^a', 'definition={"max-length":3}', 'priority=7', 'apply-to=queues'),
-  words('declare', 'policy', 'name=limit', 'pattern=y', 'definition={"expires":60000}'),
-  words('declare', 'policy', 'name=new', 'pattern=(', 'definition={"max-length":3}'),
-  words('declare', 'policy', 'name=new', 'pattern=a', 'definition={"nonsense":3}'),
-  words('declare', 'operator_policy', 'name=new', 'pattern=^a', 'definition={"max-length":3}', 'priority=1'),
-  words('declare', 'parameter', 'component=federation-upstream', 'name=new', 'value={"uri":"amqp://mq"}'),
-  words('declare', 'parameter', 'component=nonsense', 'name=new', 'value=1'),
+  inVhost('declare', 'queue', 'name=new'),
+  inVhost('declare', 'queue', 'name=ä/b "c"', 'durable=false', 'auto_delete=true'),
+  inVhost('declare', 'queue', 'name=new', 'arguments={"x-max-length":10,"x-note":"ä"}'),
+  inVhost('declare', 'queue', 'name=new', 'queue_type=quorum'),
+  inVhost('declare', 'queue', 'name=new', 'queue_type=quorum', 'arguments={"x-max-length":10}'),
+  inVhost('declare', 'queue', 'name=new', 'queue_type=nonsense'),
+  inVhost('declare', 'queue', 'name=new', 'durable=perhaps'),
+  inVhost('declare', 'queue', 'name=orders'),
+  inVhost('declare', 'queue', 'name=orders', 'durable=false'),
+  inVhost('-q', 'declare', 'queue', 'name=new'),
+  inVhost('declare', 'exchange', 'name=new', 'type=fanout'),
+  inVhost('declare', 'exchange', 'name=new', 'type=direct', 'durable=false', 'auto_delete=true', 'internal=true'),
+  inVhost('declare', 'exchange', 'name=new', 'type=topic', 'arguments={"alternate-exchange":"events"}'),
+  inVhost('declare', 'exchange', 'name=events', 'type=fanout'),
+  inVhost('declare', 'exchange', 'name=new', 'type=nonsense'),
+  inVhost('declare', 'exchange', 'name=amq.new', 'type=topic'),
+  inVhost('declare', 'binding', 'source=events', 'destination=orders'),
+  inVhost('declare', 'binding', 'source=events', 'destination=a/b ä', 'routing_key=a.#', 'arguments={"x":1}'),
+  inVhost('declare', 'binding', 'source=events', 'destination=amq.fanout', 'destination_type=exchange'),
+  inVhost('declare', 'binding', 'source=events', 'destination=nowhere'),
+  inVhost('declare', 'binding', 'source=nowhere', 'destination=orders'),
+  inVhost('declare', 'policy', 'name=new', 'pattern=^a', 'definition={"max-length":3}'),
+  inVhost(
+    'declare',
+    'policy',
+    'name=new',
+    'pattern=^a',
+    'definition={"max-length":3}',
+    'priority=7',
+    'apply-to=queues',
+  ),
+  inVhost('declare', 'policy', 'name=limit', 'pattern=y', 'definition={"expires":60000}'),
+  inVhost('declare', 'policy', 'name=new', 'pattern=(', 'definition={"max-length":3}'),
+  inVhost('declare', 'policy', 'name=new', 'pattern=a', 'definition={"nonsense":3}'),
+  inVhost('declare', 'operator_policy', 'name=new', 'pattern=^a', 'definition={"max-length":3}', 'priority=1'),
+  inVhost('declare', 'parameter', 'component=federation-upstream', 'name=new', 'value={"uri":"amqp://mq"}'),
+  inVhost('declare', 'parameter', 'component=nonsense', 'name=new', 'value=1'),
   {args: ['declare', 'vhost_limit', `vhost=${vhost}`, 'name=max-connections', 'value=5']},
   {args: ['declare', 'vhost_limit', `vhost=${vhost}`, 'name=nonsense', 'value=5']},
   {args: ['declare', 'vhost', 'name=adm-new']},
@@ -142,19 +152,19 @@ const cases: RabbitmqadminCase[] = [
   {args: ['declare', 'permission', `vhost=${vhost}`, 'user=nobody', 'configure=', 'write=.*', 'read=']},
   {args: ['declare', 'permission', 'vhost=nowhere', 'user=guest', 'configure=', 'write=.*', 'read=']},
 
-  words('delete', 'queue', 'name=orders'),
-  words('delete', 'queue', 'name=a/b ä'),
-  words('delete', 'queue', 'name=nowhere'),
-  words('delete', 'exchange', 'name=events'),
-  words('delete', 'exchange', 'name=nowhere'),
-  words('delete', 'exchange', 'name=amq.direct'),
-  words('delete', 'binding', 'source=events', 'destination_type=queue', 'destination=orders', 'properties_key=a.b'),
-  words('delete', 'binding', 'source=events', 'destination_type=queue', 'destination=orders'),
-  words('delete', 'policy', 'name=limit'),
-  words('delete', 'policy', 'name=nowhere'),
-  words('delete', 'operator_policy', 'name=limit'),
-  words('delete', 'parameter', 'component=federation-upstream', 'name=up'),
-  words('delete', 'parameter', 'component=federation-upstream', 'name=nowhere'),
+  inVhost('delete', 'queue', 'name=orders'),
+  inVhost('delete', 'queue', 'name=a/b ä'),
+  inVhost('delete', 'queue', 'name=nowhere'),
+  inVhost('delete', 'exchange', 'name=events'),
+  inVhost('delete', 'exchange', 'name=nowhere'),
+  inVhost('delete', 'exchange', 'name=amq.direct'),
+  inVhost('delete', 'binding', 'source=events', 'destination_type=queue', 'destination=orders', 'properties_key=a.b'),
+  inVhost('delete', 'binding', 'source=events', 'destination_type=queue', 'destination=orders'),
+  inVhost('delete', 'policy', 'name=limit'),
+  inVhost('delete', 'policy', 'name=nowhere'),
+  inVhost('delete', 'operator_policy', 'name=limit'),
+  inVhost('delete', 'parameter', 'component=federation-upstream', 'name=up'),
+  inVhost('delete', 'parameter', 'component=federation-upstream', 'name=nowhere'),
   {args: ['delete', 'vhost_limit', `vhost=${vhost}`, 'name=max-queues']},
   {args: ['delete', 'vhost', 'name=adm-other']},
   {args: ['delete', 'vhost', 'name=adm-new']},
@@ -163,37 +173,37 @@ const cases: RabbitmqadminCase[] = [
   {args: ['delete', 'permission', `vhost=${vhost}`, 'user=adm-user']},
   {args: ['delete', 'permission', `vhost=${vhost}`, 'user=nobody']},
 
-  words('purge', 'queue', 'name=orders'),
-  words('-q', 'purge', 'queue', 'name=a/b ä'),
-  words('purge', 'queue', 'name=nowhere'),
-  words('close', 'connection', 'name=nowhere'),
+  inVhost('purge', 'queue', 'name=orders'),
+  inVhost('-q', 'purge', 'queue', 'name=a/b ä'),
+  inVhost('purge', 'queue', 'name=nowhere'),
+  inVhost('close', 'connection', 'name=nowhere'),
 
-  words('publish', 'routing_key=orders', 'payload=hi'),
-  words(
+  inVhost('publish', 'routing_key=orders', 'payload=hi'),
+  inVhost(
     'publish',
     'exchange=events',
     'routing_key=a.b',
     'payload=ä "b"',
     'properties={"delivery_mode":2,"priority":3}',
   ),
-  words('publish', 'exchange=events', 'routing_key=nowhere', 'payload=hi'),
-  words('publish', 'exchange=nowhere', 'routing_key=orders', 'payload=hi'),
-  words('publish', 'routing_key=orders', 'payload=aGk=', 'payload_encoding=base64'),
-  {...words('publish', 'routing_key=orders'), stdin: 'from\nstdin ä'},
-  {...words('publish', 'routing_key=orders', 'payload='), stdin: 'not read'},
-  words('get', 'queue=orders'),
-  words('get', 'queue=orders', 'count=5'),
-  words('get', 'queue=orders', 'count=2', 'ackmode=ack_requeue_false'),
-  words('-f', 'kvp', 'get', 'queue=orders', 'ackmode=reject_requeue_false'),
-  words('-f', 'tsv', 'get', 'queue=orders', 'ackmode=reject_requeue_true'),
-  words('-f', 'raw_json', 'get', 'queue=orders', 'encoding=base64'),
-  words('-f', 'long', '-d', '2', 'get', 'queue=orders'),
-  words('get', 'queue=a/b ä'),
-  words('-q', 'get', 'queue=a/b ä'),
-  words('get', 'queue=nowhere'),
-  words('get', 'queue=orders', 'count=many'),
+  inVhost('publish', 'exchange=events', 'routing_key=nowhere', 'payload=hi'),
+  inVhost('publish', 'exchange=nowhere', 'routing_key=orders', 'payload=hi'),
+  inVhost('publish', 'routing_key=orders', 'payload=aGk=', 'payload_encoding=base64'),
+  {...inVhost('publish', 'routing_key=orders'), stdin: 'from\nstdin ä'},
+  {...inVhost('publish', 'routing_key=orders', 'payload='), stdin: 'not read'},
+  inVhost('get', 'queue=orders'),
+  inVhost('get', 'queue=orders', 'count=5'),
+  inVhost('get', 'queue=orders', 'count=2', 'ackmode=ack_requeue_false'),
+  inVhost('-f', 'kvp', 'get', 'queue=orders', 'ackmode=reject_requeue_false'),
+  inVhost('-f', 'tsv', 'get', 'queue=orders', 'ackmode=reject_requeue_true'),
+  inVhost('-f', 'raw_json', 'get', 'queue=orders', 'encoding=base64'),
+  inVhost('-f', 'long', '-d', '2', 'get', 'queue=orders'),
+  inVhost('get', 'queue=a/b ä'),
+  inVhost('-q', 'get', 'queue=a/b ä'),
+  inVhost('get', 'queue=nowhere'),
+  inVhost('get', 'queue=orders', 'count=many'),
   {
-    ...words('get', 'queue=orders', 'ackmode=nonsense'),
+    ...inVhost('get', 'queue=orders', 'ackmode=nonsense'),
     differs: {
       reason: 'older versions do not validate ackmode',
       on: ['3.10.8', '4.0.5'],
@@ -201,18 +211,18 @@ const cases: RabbitmqadminCase[] = [
     },
   },
   {
-    ...words('-f', 'nonsense', 'get', 'queue=orders', 'ackmode=ack_requeue_false'),
+    ...inVhost('-f', 'nonsense', 'get', 'queue=orders', 'ackmode=ack_requeue_false'),
     differs: {reason: 'rabbitmqadmin prints a stack trace', stderr: /^\nERROR: Format nonsense not recognised\n/},
   },
   {
-    ...words('get', 'queue=a/b ä', `payload_file=${join(workDirectory, 'none')}`),
+    ...inVhost('get', 'queue=a/b ä', `payload_file=${join(workDirectory, 'none')}`),
     differs: {
       reason: 'rabbitmqadmin prints a stack trace',
       stderr: /^\*\*\* The queue is empty: no file was written\./,
     },
   },
-  words('get', 'queue=orders', `payload_file=${join(workDirectory, 'payload')}`),
-  words('get', 'queue=orders', 'count=2', `payload_file=${join(workDirectory, 'payload')}`),
+  inVhost('get', 'queue=orders', `payload_file=${join(workDirectory, 'payload')}`),
+  inVhost('get', 'queue=orders', 'count=2', `payload_file=${join(workDirectory, 'payload')}`),
   {args: ['-V', vhost, 'import', file('definitions.json', definitions)]},
   {args: ['-V', vhost, '-q', 'import', file('definitions.json', definitions)]},
   {args: ['import', file('refused.json', '{"queues":[{"name":"x"}]}')]},
@@ -238,30 +248,30 @@ describe('rabbitmqadmin changes', () => {
       if (each.args.includes('name=adm-other')) await put('/vhosts/adm-other', {})
     }
     await reset()
-    const [its, left] = [await runRabbitmqadmin(broker, each), await stage.state()]
+    const [expected, left] = [await runRabbitmqadmin(broker, each), await stage.state()]
     await reset()
     const before = await state()
-    const [mine, ours] = [await runRmqctlAsRabbitmqadmin(broker, each), await stage.state()]
-    expectSame(each, mine, its)
-    expect(ours).toEqual(loses.test(title) ? before : left)
+    const [actual, actualState] = [await runRmqctlAsRabbitmqadmin(broker, each), await stage.state()]
+    expectSame(each, actual, expected)
+    expect(actualState).toEqual(loses.test(title) ? before : left)
   })
 
   it('export', async () => {
     await prepare()
     const line = {args: ['-V', vhost, 'export', 'exported.json']}
     const path = join(workDirectory, 'exported.json')
-    const its = await runRabbitmqadmin(broker, line)
-    const wanted = JSON.parse(readFileSync(path, 'utf8'))
+    const expected = await runRabbitmqadmin(broker, line)
+    const expectedResult = JSON.parse(readFileSync(path, 'utf8'))
     rmSync(path)
-    const mine = await runRmqctlAsRabbitmqadmin(broker, {args: ['-V', vhost, 'export', path]})
-    expect(mine).toEqual({...its, stdout: its.stdout.replace('"exported.json"', `"${path}"`)})
-    expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual(wanted)
+    const actual = await runRmqctlAsRabbitmqadmin(broker, {args: ['-V', vhost, 'export', path]})
+    expect(actual).toEqual({...expected, stdout: expected.stdout.replace('"exported.json"', `"${path}"`)})
+    expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual(expectedResult)
   })
 
   it('writes the same payload to a file', async () => {
     const path = join(workDirectory, 'payload')
     await prepare()
-    const line = words('get', 'queue=orders', `payload_file=${path}`)
+    const line = inVhost('get', 'queue=orders', `payload_file=${path}`)
     const read = async (run: typeof runRmqctlAsRabbitmqadmin) => {
       rmSync(path, {force: true})
       await run(broker, line)

@@ -45,7 +45,7 @@ password = 50%
 const v2 = configuration('version2.conf', '[default]\nhostname = "127.0.0.1"\n')
 const invalid = configuration('invalid.conf', 'no section\n')
 const uri = `http://guest:guest@127.0.0.1:${port}`
-const atHome = {env: {HOME: home}}
+const homeOptions = {env: {HOME: home}}
 const list = ['list', 'users', 'name']
 
 const commandLines = [
@@ -115,20 +115,20 @@ const commandLines = [
 ]
 
 const files: RabbitmqadminCase[] = [
-  {args: list, ...atHome},
-  {args: ['-f', 'table', ...list], ...atHome},
-  {args: ['-N', 'quiet', ...list], ...atHome},
-  {args: ['--node=quiet', 'list', 'permissions'], ...atHome},
-  {args: ['-N', 'refused', ...list], ...atHome},
-  {args: ['-N', 'refused', '-u', 'guest', '-p', 'guest', ...list], ...atHome},
-  {args: ['-N', 'nonsense', ...list], ...atHome},
-  {args: ['-N', 'unknown', ...list], ...atHome},
-  {args: ['-N', 'broken', ...list], ...atHome},
+  {args: list, ...homeOptions},
+  {args: ['-f', 'table', ...list], ...homeOptions},
+  {args: ['-N', 'quiet', ...list], ...homeOptions},
+  {args: ['--node=quiet', 'list', 'permissions'], ...homeOptions},
+  {args: ['-N', 'refused', ...list], ...homeOptions},
+  {args: ['-N', 'refused', '-u', 'guest', '-p', 'guest', ...list], ...homeOptions},
+  {args: ['-N', 'nonsense', ...list], ...homeOptions},
+  {args: ['-N', 'unknown', ...list], ...homeOptions},
+  {args: ['-N', 'broken', ...list], ...homeOptions},
   {args: ['-c', invalid, ...list]},
   {args: ['-c', join(home, '.rabbitmqadmin.conf'), '-N', 'quiet', ...list]},
   {
     args: ['-N', 'timed', ...list],
-    ...atHome,
+    ...homeOptions,
     differs: {
       reason: 'rabbitmqadmin cannot read request_timeout from its configuration file',
       exitCode: 0,
@@ -150,20 +150,20 @@ describe('rabbitmqadmin input', () => {
 })
 
 /** Runs the bash completion of a script for the last argument. */
-function complete(script: string, words: string[]) {
+function complete(script: string, argv: string[]) {
   const file = join(workDirectory, 'completion')
   writeFileSync(file, script)
   const line = `source "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _rabbitmqadmin; printf '%s\\n' "\${COMPREPLY[@]}"`
-  const {stdout} = spawnSync('bash', ['-c', line, file, 'rabbitmqadmin', ...words], {encoding: 'utf8'})
+  const {stdout} = spawnSync('bash', ['-c', line, file, 'rabbitmqadmin', ...argv], {encoding: 'utf8'})
   return stdout.split('\n').filter(Boolean)
 }
 
 describe('rabbitmqadmin help', () => {
   it('--bash-completion', async () => {
     const line = {args: ['--bash-completion']}
-    const [mine, its] = [await runRmqctlAsRabbitmqadmin(broker, line), await runRabbitmqadmin(broker, line)]
-    expect(mine).toMatchObject({exitCode: its.exitCode, stderr: ''})
-    for (const words of [
+    const [actual, expected] = [await runRmqctlAsRabbitmqadmin(broker, line), await runRabbitmqadmin(broker, line)]
+    expect(actual).toMatchObject({exitCode: expected.exitCode, stderr: ''})
+    for (const argv of [
       ['list', 'ex'],
       ['declare', 'po'],
       ['delete', ''],
@@ -172,33 +172,33 @@ describe('rabbitmqadmin help', () => {
       ['-f', 'p'],
       ['pu'],
     ]) {
-      const found = complete(its.stdout, words)
-      expect(found, words.join(' ')).not.toEqual([])
-      expect(complete(mine.stdout, words), words.join(' ')).toEqual(
-        expect.arrayContaining(found.filter((word) => !word.startsWith('-'))),
+      const found = complete(expected.stdout, argv)
+      expect(found, argv.join(' ')).not.toEqual([])
+      expect(complete(actual.stdout, argv), argv.join(' ')).toEqual(
+        expect.arrayContaining(found.filter((arg) => !arg.startsWith('-'))),
       )
     }
   })
 
   it('help subcommands', async () => {
     const line = {args: ['help', 'subcommands']}
-    const [mine, its] = [await runRmqctlAsRabbitmqadmin(broker, line), await runRabbitmqadmin(broker, line)]
+    const [actual, expected] = [await runRmqctlAsRabbitmqadmin(broker, line), await runRabbitmqadmin(broker, line)]
     const commandsIn = (text: string) => text.split('\n').filter((each) => /^ +\w.*(=\.\.\.|[\]>])$/.test(each))
-    const wanted = commandsIn(its.stdout).map((each) =>
+    const expectedResult = commandsIn(expected.stdout).map((each) =>
       each.replace('[tracing=...]', '[tracing=... default_queue_type=...]'),
     )
-    expect(wanted.length).toBeGreaterThan(30)
-    expect(commandsIn(mine.stdout)).toEqual(wanted.map((each) => `  ${each.trim()}`))
-    expect(mine.exitCode).toBe(its.exitCode)
+    expect(expectedResult.length).toBeGreaterThan(30)
+    expect(commandsIn(actual.stdout)).toEqual(expectedResult.map((each) => `  ${each.trim()}`))
+    expect(actual.exitCode).toBe(expected.exitCode)
   })
 
-  it.each([['--help'], ['-h'], ['help']])('%s', async (word) => {
-    const [mine, its] = [
-      await runRmqctlAsRabbitmqadmin(broker, {args: [word]}),
-      await runRabbitmqadmin(broker, {args: [word]}),
+  it.each([['--help'], ['-h'], ['help']])('%s', async (arg) => {
+    const [actual, expected] = [
+      await runRmqctlAsRabbitmqadmin(broker, {args: [arg]}),
+      await runRabbitmqadmin(broker, {args: [arg]}),
     ]
     const optionsIn = (text: string) => text.match(/^--[a-z-]+/gm)?.sort()
-    expect(optionsIn(mine.stdout)).toEqual(optionsIn(its.stdout))
-    expect(mine.exitCode).toBe(its.exitCode)
+    expect(optionsIn(actual.stdout)).toEqual(optionsIn(expected.stdout))
+    expect(actual.exitCode).toBe(expected.exitCode)
   })
 })

@@ -7,7 +7,7 @@ import {compareOutcomes, pollComparison} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const release = inject('release')
+const version = inject('release')
 const vhost = 'report ä/b "c"'
 const path = encodeURIComponent(vhost)
 
@@ -39,34 +39,37 @@ describe('report', () => {
 
   it('prints the sections of rabbitmqctl, with the same text where it cannot change', () =>
     pollComparison(async () => {
-      const [one, other] = await Promise.all([
+      const [rmqctlOutcome, rabbitmqctlOutcome] = await Promise.all([
         runRmqctl(broker, ['report'], asRmqctl),
         runRabbitmqctl(broker, ['report']),
       ])
       recordDifference('the API does not expose the command line or environment variables')
-      expect(one.exitCode).toBe(0)
-      expect(one.stdout.split('\n')[0]).toBe(other.stdout.split('\n')[0])
-      const [mine, its] = [one, other].map(({stdout}) => partsOf(stdout)) as [Map<string, string>, Map<string, string>]
-      const missing = [...its.keys()].filter((head) => !mine.has(head))
-      const said = (head: string) => beyond.test(head) || /parameters/.test(head)
-      expect(missing.filter((head) => !said(head))).toEqual([])
+      expect(rmqctlOutcome.exitCode).toBe(0)
+      expect(rmqctlOutcome.stdout.split('\n')[0]).toBe(rabbitmqctlOutcome.stdout.split('\n')[0])
+      const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map(({stdout}) => partsOf(stdout)) as [
+        Map<string, string>,
+        Map<string, string>,
+      ]
+      const missing = [...expected.keys()].filter((head) => !actual.has(head))
+      const isExempt = (head: string) => beyond.test(head) || /parameters/.test(head)
+      expect(missing.filter((head) => !isExempt(head))).toEqual([])
       for (const name of ['command_line_arguments', 'os_env'])
-        expect(one.stderr).toContain(`Warning: the report omits ${name}: `)
+        expect(rmqctlOutcome.stderr).toContain(`Warning: the report omits ${name}: `)
       if (missing.some((head) => /parameters/.test(head)))
-        expect(one.stderr).toContain('the report omits list_parameters')
+        expect(rmqctlOutcome.stderr).toContain('the report omits list_parameters')
 
       const rows = (text = '') => text.split('\n').filter(Boolean).sort()
-      for (const [head, text] of its) {
-        if (!mine.has(head) || /^(Status|Application|Listing (queues|connections|channels))/.test(head)) continue
-        expect([head, ...rows(mine.get(head))]).toEqual([head, ...rows(text)])
+      for (const [head, text] of expected) {
+        if (!actual.has(head) || /^(Status|Application|Listing (queues|connections|channels))/.test(head)) continue
+        expect([head, ...rows(actual.get(head))]).toEqual([head, ...rows(text)])
       }
       const header = (text = '') => text.split('\n')[1]
       const queues = `Listing queues for vhost ${vhost} ...`
       // rabbitmqctl 3.13.7 prints the columns of mirrors twice.
-      const repeated = release === '3.13.7' ? '\tslave_pids\tsynchronised_slave_pids' : ''
-      expect(header(mine.get(queues)) + repeated).toBe(header(its.get(queues)))
-      expect(mine.get(queues)).toMatch(/^a\/b\ttrue\tfalse\t/m)
-      if (release !== '3.10.8') expect([...mine.keys()].join()).toContain('Application environment')
+      const repeated = version === '3.13.7' ? '\tslave_pids\tsynchronised_slave_pids' : ''
+      expect(header(actual.get(queues)) + repeated).toBe(header(expected.get(queues)))
+      expect(actual.get(queues)).toMatch(/^a\/b\ttrue\tfalse\t/m)
+      if (version !== '3.10.8') expect([...actual.keys()].join()).toContain('Application environment')
     }))
 
   it('prints neither banners nor column names with -s', async () => {

@@ -8,7 +8,7 @@ import {isVersionAtLeast} from '../helpers/live/version.js'
 
 // The tests check that the permissions in each command's help are sufficient, and that less is not.
 
-const release = inject('release')
+const version = inject('release')
 const commands = readCommands()
 
 const vhost = 'need ä/"1"'
@@ -43,8 +43,8 @@ beforeAll(async () => {
   await callApi(broker, 'PUT', `/queues/${v}/quorum`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
   await callApi(broker, 'PUT', `/queues/${v}/stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
   await callApi(broker, 'PUT', `/queues/${v}/classic`, {durable: true})
-  const ofSuperStream = {type: 'direct', durable: true, arguments: {'x-super-stream': true}}
-  await callApi(broker, 'PUT', `/exchanges/${v}/old`, ofSuperStream)
+  const superStreamExchange = {type: 'direct', durable: true, arguments: {'x-super-stream': true}}
+  await callApi(broker, 'PUT', `/exchanges/${v}/old`, superStreamExchange)
 })
 afterAll(async () => {
   await callApi(broker, 'DELETE', `/vhosts/${v}`)
@@ -56,7 +56,7 @@ afterAll(async () => {
 const upstream = '{"uri":"amqp://localhost"}'
 const uri = `amqp:///${v}`
 const shovel = JSON.stringify({'src-uri': uri, 'src-queue': 'classic', 'dest-uri': uri, 'dest-queue': 'stream'})
-const there = (...words: string[]) => [words[0] ?? '', ...inVhost, ...words.slice(1)]
+const there = (...argv: string[]) => [argv[0] ?? '', ...inVhost, ...argv.slice(1)]
 
 /** Command lines by the permissions that they need. Those that change something depend on this order. */
 const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
@@ -67,7 +67,7 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
       ['check_if_any_deprecated_features_are_used'],
       ['check_upgrade'],
       ['list_deprecated_features'],
-      ...(release === '3.10.8' ? [] : [['list_feature_flags']]),
+      ...(version === '3.10.8' ? [] : [['list_feature_flags']]),
       ['await_startup'],
       ['wait', '--pid', `${process.pid}`],
       ['has_reached_target_cluster_size'],
@@ -231,13 +231,13 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
 const entryOf = ([topic = '', name = '']: string[]) => commands[topic] ?? commands[`${topic}:${name}`]
 
 /** Other tests would notice these changes, or test them with a user with limited permissions. */
-const apart = [
+const excluded = [
   'close_all_user_connections',
   'close_connection',
   'diagnostics:reset_node_auth_attempt_metrics',
   'import_definitions',
   // On 3.10 it needs another tag.
-  ...(release === '3.10.8' ? ['list_feature_flags'] : []),
+  ...(version === '3.10.8' ? ['list_feature_flags'] : []),
   'report',
   'reset_stats_db',
   'restart_federation_link',
@@ -249,28 +249,28 @@ const apart = [
 
 it('has a command line for each command that needs a tag', () => {
   const known = lines.flatMap(([, , all]) => all.map((args) => entryOf(args)?.id))
-  const asking = Object.values(commands).filter(
+  const commandsWithTag = Object.values(commands).filter(
     ({access = '', isExtension}) => !isExtension && /^the \w+ tag\b/.test(access),
   )
-  expect(asking.map(({id}) => id).filter((id) => !known.includes(id))).toEqual(apart)
+  expect(commandsWithTag.map(({id}) => id).filter((id) => !known.includes(id))).toEqual(excluded)
 })
 
 /** Some versions allow these requests for every user; others do not. */
 const isLenient = (args: string[]) =>
   isVersionAtLeast('3.13') &&
   !isVersionAtLeast('4.3') &&
-  args.some((word) => word === 'quorum_status' || word === 'list_stream_tracking')
+  args.some((arg) => arg === 'quorum_status' || arg === 'list_stream_tracking')
 
 const listShovels = async () => (await callApi(broker, 'GET', '/shovels')).body
 
 const asAdministrator = (args: string[]) => as(nameOf('administrator', 'all'), args)
-const notAtAll = (exitCode: number) => {
+const expectRejected = (exitCode: number) => {
   expect(exitCode, 'it is there').not.toBe(0)
   return exitCode
 }
 
 /** Returns a user who lacks one permission: the grant if there is one, otherwise the tag. */
-const lesserThan = (tag: Tag, grant?: Grant) =>
+const lessPrivilegedUser = (tag: Tag, grant?: Grant) =>
   grant === 'all' ? nameOf(tag, 'none') : tag === 'management' && grant ? nameOf(tag) : nameOf(below[tag] ?? '', grant)
 
 for (const [tag, grant, all] of lines) {
@@ -281,11 +281,11 @@ for (const [tag, grant, all] of lines) {
 
     const guarded = all.filter((args) => !isLenient(args))
     it.each(guarded.map((args) => [args.join(' '), args] as const))('is needed for %s', async (_, args) => {
-      const {exitCode} = await as(lesserThan(tag, grant), args)
+      const {exitCode} = await as(lessPrivilegedUser(tag, grant), args)
       if (exitCode === 77) return
       // If the version lacks the feature, an administrator fails too. A user without a tag cannot read the version, and
       // gets the broker's response to the unknown path instead.
-      const unsupported = notAtAll((await asAdministrator(args)).exitCode)
+      const unsupported = expectRejected((await asAdministrator(args)).exitCode)
       expect(exitCode).toBeOneOf(tag === 'management' ? [unsupported, 65] : [unsupported])
     })
 

@@ -74,9 +74,9 @@ describe('side by side: ping', () => {
   compareOutcomes(broker, [{tool: 'rabbitmq-diagnostics', args: ['ping']}])
 
   it('fails as rabbitmqctl does if nothing responds, and adds the reason', async () => {
-    const own = await runRmqctl(broker, ['ping', '-q'], {env: {RMQCTL_URL: 'http://127.0.0.1:1'}})
-    expect(own).toMatchObject({exitCode: 69, stdout: ''})
-    expect(own.stderr).toMatch(
+    const actual = await runRmqctl(broker, ['ping', '-q'], {env: {RMQCTL_URL: 'http://127.0.0.1:1'}})
+    expect(actual).toMatchObject({exitCode: 69, stdout: ''})
+    expect(actual.stderr).toMatch(
       /^Error:\nFailed to connect and authenticate to http:\/\/127.0.0.1:1 in 60000 ms\n.*refused/,
     )
   })
@@ -84,10 +84,10 @@ describe('side by side: ping', () => {
 
 describe('side by side: cluster_status', () => {
   /** Sets or clears both alarms at once. Changing the limits instead would take several checks. */
-  const alarms = (what: 'set' | 'clear') => {
+  const alarms = (description: 'set' | 'clear') => {
     const calls = ['disk', 'memory'].map((resource) => {
       const alarm = `{resource_limit,${resource},node()}`
-      return `rabbit_alarm:${what}_alarm(${what === 'set' ? `{${alarm},[]}` : alarm})`
+      return `rabbit_alarm:${description}_alarm(${description === 'set' ? `{${alarm},[]}` : alarm})`
     })
     return broker.rabbitmqctl('eval', `${calls.join(',')}.`)
   }
@@ -110,10 +110,10 @@ describe('side by side: cluster_status', () => {
   it('prints the same Erlang terms, except for host names and options of the listeners', async () => {
     recordDifference('the API omits listener host names and some listener options')
     const args = ['-q', 'cluster_status', '--formatter', 'erlang']
-    const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
+    const [expected, actual] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
     const parts = ({stdout}: CommandOutcome) =>
       stdout.replace(/\{listeners,[\s\S]*(?= \{versions,)/, '').replace(/\{versions,[\s\S]*\}\}\]\},/, '')
-    expect(parts(own)).toBe(parts(original))
+    expect(parts(actual)).toBe(parts(expected))
   })
 
   it('prints alarms', async () => {
@@ -138,9 +138,9 @@ describe('side by side: cluster_status', () => {
 
   it('fails as rabbitmqctl does for a node that does not exist', async () => {
     const args = ['-n', 'nosuch@localhost', 'cluster_status']
-    const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
+    const [expected, actual] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
     const start = "Error: unable to perform an operation on node 'nosuch@localhost'"
-    for (const {exitCode, stdout, stderr} of [original, own]) {
+    for (const {exitCode, stdout, stderr} of [expected, actual]) {
       expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
       expect(stderr.startsWith(start)).toBe(true)
     }

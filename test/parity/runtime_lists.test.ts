@@ -106,12 +106,14 @@ describe('side by side: connections and channels', () => {
 
   it('sorts the rows by names and numbers', async () => {
     const {stdout} = await runRmqctl(broker, ['-s', 'list_channels', 'name', 'number'])
-    const ofSecond =
+    const secondItems =
       stdout
         .split('\n')
         .filter((row) => row.includes(' (10)'))[0]
         ?.split(' (')[0] ?? ''
-    const numbers = stdout.split('\n').flatMap((row) => (row.startsWith(ofSecond) ? [Number(row.split('\t')[1])] : []))
+    const numbers = stdout
+      .split('\n')
+      .flatMap((row) => (row.startsWith(secondItems) ? [Number(row.split('\t')[1])] : []))
     expect(numbers).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])
   })
 
@@ -124,9 +126,9 @@ describe('side by side: connections and channels', () => {
   it('sorts client_properties by name', async () => {
     recordDifference('the API sorts the client properties')
     const args = ['-s', 'list_connections', 'client_properties']
-    const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
-    expect(original.stdout).toMatch(/^\[\{"product","amqplib"\}.*\{"capabilities",/m)
-    expect(own.stdout).toMatch(/^\[\{"capabilities",.*\{"product","amqplib"\}/m)
+    const [expected, actual] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
+    expect(expected.stdout).toMatch(/^\[\{"product","amqplib"\}.*\{"capabilities",/m)
+    expect(actual.stdout).toMatch(/^\[\{"capabilities",.*\{"product","amqplib"\}/m)
   })
 
   it('shows a user with limited permissions only their own connections', async () => {

@@ -67,8 +67,8 @@ interface Link {
   type: string
 }
 const links = async () => {
-  const answer = await get('/federation-links')
-  return (Array.isArray(answer) ? answer : []) as Link[]
+  const responseBody = await get('/federation-links')
+  return (Array.isArray(responseBody) ? responseBody : []) as Link[]
 }
 
 beforeAll(async () => {
@@ -87,10 +87,10 @@ const asObjects = (stdout: string) =>
 
 const expectSameObjects = (args: string[]) =>
   pollComparison(async () => {
-    const [own, original] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
-    expect(own.exitCode).toBe(original.exitCode)
-    expect(asObjects(own.stdout)).toEqual(asObjects(original.stdout))
-    return asObjects(own.stdout)
+    const [actual, expected] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
+    expect(actual.exitCode).toBe(expected.exitCode)
+    expect(asObjects(actual.stdout)).toEqual(asObjects(expected.stdout))
+    return asObjects(actual.stdout)
   })
 
 describe('side by side: no links', () => {
@@ -98,7 +98,7 @@ describe('side by side: no links', () => {
     broker,
     ['shovel_status', 'federation_status'].flatMap((command): ParityCase[] =>
       [[], ['-q'], ['-s'], ['--formatter', 'json'], ['--formatter', 'erlang'], ['--formatter', 'csv']].flatMap(
-        (more) => [{args: [command, ...more]}, ...(more.length === 0 ? [{tool, args: [command]}] : [])],
+        (extra) => [{args: [command, ...extra]}, ...(extra.length === 0 ? [{tool, args: [command]}] : [])],
       ),
     ),
   )
@@ -265,11 +265,11 @@ describe('side by side: federation links', () => {
     compareRows(
       broker,
       ['erlang', 'table', 'json', 'json_stream', 'csv', 'string'].flatMap((formatter): ParityCase[] => {
-        const words = ['federation_status', '--formatter', formatter]
-        const one = {args: [...words, '--only-down'], ...membersOf(formatter)}
+        const argv = ['federation_status', '--formatter', formatter]
+        const one = {args: [...argv, '--only-down'], ...membersOf(formatter)}
         // The layout of a map depends on the text before it. From 4.x on the column names can come from any row.
         const isSingle = formatter === 'erlang' || (!isOld && ['table', 'csv'].includes(formatter))
-        return isSingle ? [one] : [one, {args: words, ...membersOf(formatter)}]
+        return isSingle ? [one] : [one, {args: argv, ...membersOf(formatter)}]
       }),
     )
   })
@@ -298,11 +298,11 @@ describe('side by side: federation links', () => {
           .split(/\n (?=#)|\[(?=#)|\]\n$|,\n (?=#)/)
           .map((term) => term.replace(/,$/, ''))
           .sort()
-      const [own, original] = await Promise.all([
+      const [actual, expected] = await Promise.all([
         runRmqctl(broker, ['federation_status']),
         runRabbitmqctl(broker, ['federation_status']),
       ])
-      expect(terms(own)).toEqual(terms(original))
+      expect(terms(actual)).toEqual(terms(expected))
     })
 
     it('restart_federation_link restarts a link', async () => {

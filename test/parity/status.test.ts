@@ -10,8 +10,8 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 const hasTags = isVersionAtLeast('4.0.4')
 
 /** Lines and fields that the API lacks. */
@@ -20,9 +20,9 @@ const beyond = isOld
   : !isVersionAtLeast('4.2')
     ? /^(OS|Crypto library): .*$/
     : /^(OS): .*$/
-const ofObject = ['os', 'vm_memory_high_watermark_setting', 'file_descriptors', 'release_series_support_status']
-const ofOlder = release.startsWith('4.3') ? [] : ['crypto_lib_version']
-const ofOldest = isOld ? ['enabled_plugin_file', 'raft_data_directory'] : []
+const missingFields = ['os', 'vm_memory_high_watermark_setting', 'file_descriptors', 'release_series_support_status']
+const missingInOlder = version.startsWith('4.3') ? [] : ['crypto_lib_version']
+const missingInOldest = isOld ? ['enabled_plugin_file', 'raft_data_directory'] : []
 
 /** Sorts lines that rabbitmqctl prints in no order, and removes values that change or that only one tool has. */
 function steady(text: string): string {
@@ -96,40 +96,53 @@ describe('status', () => {
     it(`${tool} status ${options.join(' ')} prints the same sections, if the API has all their data`, () =>
       pollComparison(async () => {
         const args = ['status', ...options]
-        const [one, other] = await Promise.all([
+        const [rmqctlOutcome, rabbitmqctlOutcome] = await Promise.all([
           runRmqctl(broker, args, {link: createToolLink(tool)}),
           runRabbitmqctl(broker, args, {tool}),
         ])
-        const [mine, its] = [one, other].map(({stdout}) => sectionsOf(steady(stdout))) as [Section[], Section[]]
+        const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map(({stdout}) =>
+          sectionsOf(steady(stdout)),
+        ) as [Section[], Section[]]
         const whole = (sections: Section[]) => sections.filter(([name]) => name === '' || inFull.has(name))
-        expect(whole(mine)).toEqual(whole(its))
-        expect(whole(mine).length).toBeGreaterThan(isOld ? 6 : hasTags ? 9 : 8)
-        expect(mine.map(([name]) => name)).toEqual(its.map(([name]) => name))
-        expect(one.exitCode).toBe(other.exitCode)
+        expect(whole(actual)).toEqual(whole(expected))
+        expect(whole(actual).length).toBeGreaterThan(isOld ? 6 : hasTags ? 9 : 8)
+        expect(actual.map(([name]) => name)).toEqual(expected.map(([name]) => name))
+        expect(rmqctlOutcome.exitCode).toBe(rabbitmqctlOutcome.exitCode)
       }))
   }
 
   it('status --formatter json prints the keys of rabbitmqctl, and the values that the API has', () =>
     pollComparison(async () => {
       const args = ['status', '--formatter', 'json']
-      const [one, other] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
-      const [mine, its] = [one, other].map(({stdout}) => JSON.parse(stdout.split('\n').at(-2) ?? '')) as [
-        Record<string, unknown>,
-        Record<string, unknown>,
+      const [rmqctlOutcome, rabbitmqctlOutcome] = await Promise.all([
+        runRmqctl(broker, args),
+        runRabbitmqctl(broker, args),
+      ])
+      const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map(({stdout}) =>
+        JSON.parse(stdout.split('\n').at(-2) ?? ''),
+      ) as [Record<string, unknown>, Record<string, unknown>]
+      expect(Object.keys(actual)).toEqual(expect.arrayContaining(Object.keys(expected)))
+      const moving = [
+        'memory',
+        'disk_free',
+        'uptime',
+        'run_queue',
+        'processes',
+        ...missingFields,
+        ...missingInOlder,
+        ...missingInOldest,
       ]
-      expect(Object.keys(mine)).toEqual(expect.arrayContaining(Object.keys(its)))
-      const moving = ['memory', 'disk_free', 'uptime', 'run_queue', 'processes', ...ofObject, ...ofOlder, ...ofOldest]
-      for (const [key, value] of Object.entries(its).filter(([key]) => !moving.includes(key))) {
+      for (const [key, value] of Object.entries(expected).filter(([key]) => !moving.includes(key))) {
         const sort = (list: unknown) => (key === 'active_plugins' ? (list as string[]).toSorted() : list)
-        expect([key, sort(mine[key])]).toEqual([key, sort(value)])
+        expect([key, sort(actual[key])]).toEqual([key, sort(value)])
       }
       const kinds = (object: unknown) =>
         Object.fromEntries(Object.entries(object as object).map(([k, v]) => [k, typeof v]))
-      for (const key of ['memory', 'processes']) expect(kinds(mine[key])).toEqual(kinds(its[key]))
+      for (const key of ['memory', 'processes']) expect(kinds(actual[key])).toEqual(kinds(expected[key]))
       if (isOld) {
-        expect(Object.keys(mine)).toEqual(Object.keys(its))
-        const {total_used, ...files} = its.file_descriptors as Record<string, number>
-        expect(mine.file_descriptors).toMatchObject(files)
+        expect(Object.keys(actual)).toEqual(Object.keys(expected))
+        const {total_used, ...files} = expected.file_descriptors as Record<string, number>
+        expect(actual.file_descriptors).toMatchObject(files)
         expect(total_used).toBeTypeOf('number')
       }
     }))
@@ -148,17 +161,20 @@ describe('status', () => {
   it('status --formatter erlang prints the fields that the API has', () =>
     pollComparison(async () => {
       const args = ['status', '-q', '--formatter', 'erlang']
-      const [one, other] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
-      const [mine, its] = [membersOf(one.stdout), membersOf(other.stdout)]
-      const lacking = [...its.keys()].filter((name) => !mine.has(name))
-      expect([...mine.keys()].filter((name) => !its.has(name))).toEqual([])
-      expect(lacking.sort()).toEqual(['crypto_lib_info', 'os', 'vm_memory_high_watermark', ...ofOldest].sort())
+      const [rmqctlOutcome, rabbitmqctlOutcome] = await Promise.all([
+        runRmqctl(broker, args),
+        runRabbitmqctl(broker, args),
+      ])
+      const [actual, expected] = [membersOf(rmqctlOutcome.stdout), membersOf(rabbitmqctlOutcome.stdout)]
+      const lacking = [...expected.keys()].filter((name) => !actual.has(name))
+      expect([...actual.keys()].filter((name) => !expected.has(name))).toEqual([])
+      expect(lacking.sort()).toEqual(['crypto_lib_info', 'os', 'vm_memory_high_watermark', ...missingInOldest].sort())
       const withoutNumbers = (text = '') => text.replace(/\s/g, '').replace(/\d+/g, 'N').split(',')
       const withoutOrder = (text = '') =>
         text
           .replace(/\s+/g, ' ')
           .split(/, ?(?=\{)|[[\],]/)
-          .map((word) => word.trim())
+          .map((arg) => arg.trim())
           .sort()
       const forms: Record<string, (text?: string) => unknown> = {
         ...Object.fromEntries(
@@ -172,31 +188,36 @@ describe('status', () => {
         // The API has no number of files that RabbitMQ itself has opened.
         file_descriptors: (text = '') => text.match(/\{(total_limit|sockets_\w+),\d+\}/g)?.sort(),
       }
-      for (const [name, text] of mine) {
+      for (const [name, text] of actual) {
         const {[name]: form = (text?: string) => text} = forms
-        expect([name, form(text)]).toEqual([name, form(its.get(name))])
+        expect([name, form(text)]).toEqual([name, form(expected.get(name))])
       }
-      expect(mine.size).toBeGreaterThan(20)
+      expect(actual.size).toBeGreaterThan(20)
     }))
 })
 
 describe('a node with alarms', () => {
   it('shows the alarms and the number of connections in status', async () => {
     const alarmed = await startBroker({
-      version: release,
+      version,
       config: ['vm_memory_high_watermark.absolute = 1MB', 'disk_free_limit.absolute = 900000GB'],
     })
     try {
       await expect
         .poll(async () => (await runRmqctl(alarmed, ['-q', 'status'])).stdout, {timeout: 30_000, interval: 500})
         .toMatch(/Alarms\n\nFree disk space alarm on node .*\nMemory alarm on node .*\n\n/)
-      const [one, other] = await Promise.all([runRmqctl(alarmed, ['status']), runRabbitmqctl(alarmed, ['status'])])
+      const [rmqctlOutcome, rabbitmqctlOutcome] = await Promise.all([
+        runRmqctl(alarmed, ['status']),
+        runRabbitmqctl(alarmed, ['status']),
+      ])
       const alarms = ({stdout}: {stdout: string}) =>
         steady(stdout)
           .match(/^.* alarm on node .*$/gm)
           ?.sort()
-      expect(alarms(one)).toEqual(alarms(other))
-      expect(steady(one.stdout).match(/.*computed to.*/)?.[0]).toBe(steady(other.stdout).match(/.*computed to.*/)?.[0])
+      expect(alarms(rmqctlOutcome)).toEqual(alarms(rabbitmqctlOutcome))
+      expect(steady(rmqctlOutcome.stdout).match(/.*computed to.*/)?.[0]).toBe(
+        steady(rabbitmqctlOutcome.stdout).match(/.*computed to.*/)?.[0],
+      )
     } finally {
       await alarmed.stop()
     }
@@ -204,7 +225,7 @@ describe('a node with alarms', () => {
 })
 
 /** The maps of later versions have no order. */
-const asBag = (text: string) =>
+const toSortedTokens = (text: string) =>
   text
     .replace(/[\s{}#\]]/g, '')
     .split(',')
@@ -223,7 +244,7 @@ describe('environment', () => {
     ...(isOld ? [[]] : [[], ['-q'], ['-s'], ['--formatter', 'erlang']]).map(
       (options): ParityCase => ({
         args: ['environment', ...options],
-        normalize: isOld ? (text) => text : asBag,
+        normalize: isOld ? (text) => text : toSortedTokens,
         differs: lacking,
       }),
     ),
@@ -233,7 +254,10 @@ describe('environment', () => {
 
   it.skipIf(isOld)('prints the fields of rabbitmqctl as JSON', async () => {
     const args = ['environment', '--formatter', 'json']
-    const [one, other] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
+    const [rmqctlOutcome, rabbitmqctlOutcome] = await Promise.all([
+      runRmqctl(broker, args),
+      runRabbitmqctl(broker, args),
+    ])
     // 4.0.5 prints characters as numbers.
     const plain = (_: string, value: unknown) =>
       Array.isArray(value) &&
@@ -246,6 +270,6 @@ describe('environment', () => {
       const line = text.split('\n').at(-2) ?? ''
       return JSON.parse(line.replace(/\\uB100/gi, '\\u001B'), plain)
     }
-    expect(read(one.stdout)).toEqual(read(other.stdout))
+    expect(read(rmqctlOutcome.stdout)).toEqual(read(rabbitmqctlOutcome.stdout))
   })
 })

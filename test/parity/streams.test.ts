@@ -137,7 +137,7 @@ describe('side by side: stream clients', () => {
       ...[
         ['list_stream_consumers', ...consumer, ...(hasProperties(formatter) ? ['properties'] : [])],
         ['list_stream_publishers', ...publisher],
-      ].map((words) => ({args: ['-q', '-p', vhost, ...words, '--formatter', formatter]})),
+      ].map((argv) => ({args: ['-q', '-p', vhost, ...argv, '--formatter', formatter]})),
     ]),
   )
   compareRows(broker, [
@@ -196,12 +196,14 @@ describe('side by side: super streams', () => {
   interface Named {
     name: string
   }
-  const own = <T extends Named>(all: T[]) => all.filter(({name}) => name.startsWith('sup'))
+  const filterTestObjects = <T extends Named>(all: T[]) => all.filter(({name}) => name.startsWith('sup'))
 
   /** Reads exchanges, queues and bindings, without the user who created them. */
   const state = async () => ({
-    exchanges: own(await get(`/exchanges/${v}?columns=name,type,durable,auto_delete,internal,arguments`)),
-    queues: own(await get(`/queues/${v}?columns=name,type,durable,auto_delete,arguments&disable_stats=true`)),
+    exchanges: filterTestObjects(await get(`/exchanges/${v}?columns=name,type,durable,auto_delete,internal,arguments`)),
+    queues: filterTestObjects(
+      await get(`/queues/${v}?columns=name,type,durable,auto_delete,arguments&disable_stats=true`),
+    ),
     bindings: ((await get(`/bindings/${v}`)) as {source: string}[]).filter(({source}) => source !== ''),
   })
   const prepare = async () => {
@@ -226,7 +228,7 @@ describe('side by side: super streams', () => {
   })
 
   const keys = isOld ? '--routing-keys' : '--binding-keys'
-  const add = (...words: string[]) => ({tool, args: ['add_super_stream', '-p', vhost, ...words]})
+  const add = (...argv: string[]) => ({tool, args: ['add_super_stream', '-p', vhost, ...argv]})
 
   compareChanges(broker, {prepare, state}, [
     add('sup new'),
@@ -286,8 +288,8 @@ describe('side by side: super streams', () => {
   describe('add_super_stream of a user with the management tag', () => {
     const allowConfigure = (configure: string) =>
       put(`/permissions/${v}/sup_user`, {configure, write: '.*', read: '.*'})
-    const addAsUser = (...words: string[]) =>
-      runRmqctl(broker, ['streams', 'add_super_stream', '-p', ...words], {
+    const addAsUser = (...argv: string[]) =>
+      runRmqctl(broker, ['streams', 'add_super_stream', '-p', ...argv], {
         env: {RMQCTL_USERNAME: 'sup_user', RMQCTL_PASSWORD: 's3cret'},
         link: createToolLink('rmqctl'),
       })
@@ -369,13 +371,13 @@ describe('side by side: set_stream_retention_policy', () => {
     const policy = async () => (await get(`/queues/${v}/kept%20%C3%A4`)).policy
     await callApi(broker, 'DELETE', `/policies/${v}/${encodeURIComponent('kept ä-retention')}`)
     await waitForBroker('be without the policy', async () => (await policy()) !== 'kept ä-retention')
-    const wanted = [command, '-p', vhost, 'kept ä', '3D']
-    const {exitCode, stderr} = await runRmqctl(broker, wanted, {link: createToolLink(tool)})
+    const argv = [command, '-p', vhost, 'kept ä', '3D']
+    const {exitCode, stderr} = await runRmqctl(broker, argv, {link: createToolLink(tool)})
     expect(exitCode).toBe(69)
     const line = /set_policy .*(?=\n$)/.exec(stderr)?.[0] ?? ''
-    const words = [...line.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '')
-    expect(await runRmqctl(broker, words)).toMatchObject({exitCode: 0})
+    const args = [...line.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '')
+    expect(await runRmqctl(broker, args)).toMatchObject({exitCode: 0})
     await waitForBroker('apply the policy', async () => (await policy()) === 'kept ä-retention')
-    expect(await runRmqctl(broker, wanted, {link: createToolLink(tool)})).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await runRmqctl(broker, argv, {link: createToolLink(tool)})).toMatchObject({exitCode: 0, stderr: ''})
   })
 })

@@ -13,7 +13,7 @@ const isOld = inject('release') === '3.10.8'
 const vhost = 'tpc a/b "c"'
 const segment = encodeURIComponent(vhost)
 const inVhost = ['-p', vhost]
-const awkward = 'it\'s ä/b "c" (x)[y]\\E*+?{1}^$|#%2F'
+const specialName = 'it\'s ä/b "c" (x)[y]\\E*+?{1}^$|#%2F'
 const json = ['--formatter', 'json']
 
 let connection: ChannelModel
@@ -40,12 +40,12 @@ const policy = {
 async function preparePolicies() {
   await emptyVhost(broker, vhost)
   await callApi(broker, 'PUT', `/policies/${segment}/old`, policy)
-  await callApi(broker, 'PUT', `/policies/${segment}/${encodeURIComponent(awkward)}`, policy)
+  await callApi(broker, 'PUT', `/policies/${segment}/${encodeURIComponent(specialName)}`, policy)
 }
 
 /** Queues of all types: empty, with four messages, with two of four unacknowledged, and with only a consumer. */
 const readyCounts: Record<string, number | 'there'> = {
-  [awkward]: 4,
+  [specialName]: 4,
   exclusive: 0,
   'classic empty': 0,
   'classic full': 4,
@@ -62,7 +62,7 @@ const readyCounts: Record<string, number | 'there'> = {
 async function createQueue(name: string) {
   const [type] = name.match(/^(quorum|stream)/) ?? []
   await channel.assertQueue(name, {exclusive: name === 'exclusive', arguments: type ? {'x-queue-type': type} : {}})
-  if (name === awkward || /full|busy/.test(name))
+  if (name === specialName || /full|busy/.test(name))
     for (let i = 0; i < 4; i++) channel.sendToQueue(name, Buffer.from('x'))
   await channel.waitForConfirms()
   if (/busy|used/.test(name)) await channel.consume(name, () => {})
@@ -95,7 +95,7 @@ async function queues() {
   return counts
 }
 
-const set = (definition: string, ...more: string[]) => ['set_policy', ...inVhost, 'p', '^x', definition, ...more]
+const set = (definition: string, ...extra: string[]) => ['set_policy', ...inVhost, 'p', '^x', definition, ...extra]
 const one = '{"max-length":5}'
 const policyCases: ParityCase[] = [
   {args: set(one)},
@@ -114,7 +114,7 @@ const policyCases: ParityCase[] = [
   {args: set('{"dead-letter-exchange":"ä \\u00e9 \\n \\"","dead-letter-routing-key":""}')},
   {args: set('{"federation-upstream-set":"all"}', '--apply-to', 'all')},
   {args: ['set_policy', ...inVhost, 'old', '^new', '{"expires":1000}']},
-  {args: ['set_policy', ...inVhost, awkward, '^ä\t"\\d"', one, '--priority', '-1']},
+  {args: ['set_policy', ...inVhost, specialName, '^ä\t"\\d"', one, '--priority', '-1']},
   {args: ['set_policy', `--vhost=${vhost}`, '--', '-p', '-x', one]},
   ...['classic_queues', 'quorum_queues', 'streams'].map((target) => ({
     args: set(one, '--apply-to', target),
@@ -147,7 +147,7 @@ const policyCases: ParityCase[] = [
     differs: {reason: 'the API checks the virtual host first', exitCode: 65, stderr: /'tpc none' does not exist/},
   },
   {args: ['clear_policy', ...inVhost, 'old']},
-  {args: ['clear_policy', ...inVhost, awkward, ...json]},
+  {args: ['clear_policy', ...inVhost, specialName, ...json]},
   {args: ['clear_policy', ...inVhost, 'old', '-s']},
   {args: ['clear_policy', ...inVhost, 'none']},
   {args: ['clear_policy', ...inVhost, 'none', ...json]},
@@ -171,7 +171,7 @@ const refusedOnQuorum = {
 }
 
 const queueCases: ParityCase[] = [
-  ...['classic full', 'classic empty', 'classic busy', 'quorum full', 'quorum busy', awkward].map((name) => ({
+  ...['classic full', 'classic empty', 'classic busy', 'quorum full', 'quorum busy', specialName].map((name) => ({
     args: ['purge_queue', ...inVhost, name],
   })),
   {args: ['purge_queue', ...inVhost, 'classic full', ...json]},
@@ -181,7 +181,7 @@ const queueCases: ParityCase[] = [
   {args: ['purge_queue', ...inVhost, 'none']},
   {args: ['purge_queue', ...inVhost, 'none', ...json]},
   {args: ['purge_queue', '-p', 'tpc none', 'classic full']},
-  ...['classic full', 'classic empty', 'classic busy', 'classic used', 'quorum used', 'stream full', awkward].map(
+  ...['classic full', 'classic empty', 'classic busy', 'classic used', 'quorum used', 'stream full', specialName].map(
     (name) => ({args: ['delete_queue', ...inVhost, name]}),
   ),
   {args: ['delete_queue', ...inVhost, 'classic full', '-q']},
@@ -196,7 +196,7 @@ const queueCases: ParityCase[] = [
   {args: ['delete_queue', ...inVhost, 'classic full', '--if-empty']},
   {args: ['delete_queue', ...inVhost, 'classic full', '-eu', ...json]},
   {args: ['delete_queue', ...inVhost, 'classic busy', '-eu']},
-  ...(isOld ? [{args: ['delete_queue', ...inVhost, awkward, '-e']}] : []),
+  ...(isOld ? [{args: ['delete_queue', ...inVhost, specialName, '-e']}] : []),
   {args: ['delete_queue', ...inVhost, 'classic used', '-u']},
   refusedOnQuorum,
   ...(isOld
@@ -249,7 +249,7 @@ const wrong = [
   ['purge_queue', 'a', '--if-empty'],
 ]
 /** The usage line is that of the newest version. */
-const wrongOfNewest = [
+const invalidWithLatestUsage = [
   ['delete_queue', ''],
   ['delete_queue', 'a', '-x'],
   ['delete_queue', 'a', '--if-empty=maybe'],
@@ -258,5 +258,5 @@ const wrongOfNewest = [
 describe('side by side: usage errors of policies and queues', () =>
   compareOutcomes(
     broker,
-    [...wrong, ...(inject('release') === '4.3' ? wrongOfNewest : [])].map((args) => ({args})),
+    [...wrong, ...(inject('release') === '4.3' ? invalidWithLatestUsage : [])].map((args) => ({args})),
   ))

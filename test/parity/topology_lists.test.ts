@@ -37,7 +37,7 @@ const lists = [
 ]
 
 /** Virtual hosts that have little or nothing in them, or do not exist. */
-const places = [routingVhosts.unaddressable, routingVhosts.empty, 'no such vhost', '', '.']
+const sparseVhosts = [routingVhosts.unaddressable, routingVhosts.empty, 'no such vhost', '', '.']
 
 /** Command lines that vary rows, banners and headers. */
 const variations = [
@@ -47,7 +47,7 @@ const variations = [
   ['--pad-to-header', 'list_consumers', ...inVhost, 'queue_name', 'consumer_tag'],
   ['list_policies', ...inVhost, '-qs'],
   ...[...Object.keys(columns), 'list_policies'].map((command) => [command, ...inVhost, '--dry-run']),
-  ...places.flatMap((vhost) => [
+  ...sparseVhosts.flatMap((vhost) => [
     ...Object.entries(columns).map(([command, names]) => [command, '-p', vhost, ...names]),
     ['list_policies', '-p', vhost],
     ['list_bindings', '-p', vhost, '--formatter', 'json'],
@@ -90,14 +90,14 @@ const groups = (text: string) =>
 
 const hasLists = (args: string[]) => args.includes('arguments') || (args[0] === 'list_bindings' && args.length < 6)
 
-const isFit = (formatter: string, args: string[]) => canPrintListsAsCsv || formatter !== 'csv' || !hasLists(args)
+const isComparable = (formatter: string, args: string[]) => canPrintListsAsCsv || formatter !== 'csv' || !hasLists(args)
 
 describe('side by side: lists of a topology', () => {
   for (const formatter of formatters) {
     compareRows(
       broker,
       lists
-        .filter((args) => isFit(formatter, args))
+        .filter((args) => isComparable(formatter, args))
         .map((args) => ({
           args: [...args, '--formatter', formatter],
           normalize: groups,
@@ -115,7 +115,7 @@ describe('side by side: lists of a topology', () => {
       ['list_exchanges', ...inVhost, 'name', 'arguments'],
       ['list_bindings', ...inVhost],
       ['list_consumers', ...inVhost, 'queue_name', 'consumer_tag', 'arguments'],
-    ].filter((list) => isFit(formatter, list))) {
+    ].filter((list) => isComparable(formatter, list))) {
       it(`${list.join(' ')} prints arguments of every type as ${formatter}, which shows no types`, async () => {
         const args = [...list, '--formatter', formatter]
         const {stdout} = await compareRowsOn(broker, {args, normalize: voids})

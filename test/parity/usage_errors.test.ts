@@ -7,9 +7,9 @@ import {type BrokerVersion, matchesVersion} from '../helpers/broker/versions.js'
 import {compareOutcomes, type ParityCase, stripUsage} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
-const release = inject('release')
+const brokerVersion = inject('release')
 
-interface Original {
+interface CatalogueEntry {
   name: string
   tools: string[]
   class: 'full' | 'partial' | 'none'
@@ -17,14 +17,14 @@ interface Original {
 }
 
 const read = (file: string) => JSON.parse(readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8'))
-const catalogue: Original[] = read('test/data/catalogue.json')
+const catalogue: CatalogueEntry[] = read('test/data/catalogue.json')
 const commands = readCommands()
 
 /** Finds the manifest entry of a command, which may belong to another tool. */
-function entryOf({name, tools}: Original): ManifestEntry {
+function entryOf({name, tools}: CatalogueEntry): ManifestEntry {
   const topics = tools.map((tool) => tool.split('-')[1])
-  const isIt = ({id}: ManifestEntry) => id === name || topics.some((topic) => id === `${topic}:${name}`)
-  return Object.values(commands).find(isIt) as ManifestEntry
+  const isMatch = ({id}: ManifestEntry) => id === name || topics.some((topic) => id === `${topic}:${name}`)
+  return Object.values(commands).find(isMatch) as ManifestEntry
 }
 
 /** These commands have the usage line of the newest version, which differs from older ones. */
@@ -39,7 +39,7 @@ const late: Partial<Record<BrokerVersion, string[]>> = {
 /** These commands redact a password on the command line. */
 const masking = ['add_user', 'authenticate_user', 'change_password', 'hash_password']
 /** These commands name connections where rabbitmqctl has pids, or have an option of 4.3. */
-const own = ['close_connection', 'delete_shovel']
+const withDifferentUsage = ['close_connection', 'delete_shovel']
 /** The usage line of rabbitmqctl names another command. */
 const misnamed = [
   ...['check_if_metadata_store_is_initialized', 'check_if_metadata_store_is_initialized_with_data'],
@@ -49,12 +49,13 @@ const misnamed = [
 /** These commands ignore extra arguments. Other tests compare them. */
 const takesAny = ['federation_status', 'reset_stats_db', 'shovel_status', 'trace_off', 'trace_on']
 
-const isHere = (each: Original) =>
-  each.class !== 'none' && each.releases.some((version) => matchesVersion(release, version))
-const isAlike = ({name}: Original) => ![...masking, ...own, ...misnamed, ...(late[release] ?? [])].includes(name)
+const isAvailable = (each: CatalogueEntry) =>
+  each.class !== 'none' && each.releases.some((version) => matchesVersion(brokerVersion, version))
+const hasSameUsage = ({name}: CatalogueEntry) =>
+  ![...masking, ...withDifferentUsage, ...misnamed, ...(late[brokerVersion] ?? [])].includes(name)
 
 /** Makes one command line without arguments if some are needed, and one with too many. */
-function wrong(each: Original): ParityCase[] {
+function wrong(each: CatalogueEntry): ParityCase[] {
   const {name, tools} = each
   const args = Object.values(entryOf(each).args)
   const tool = tools[0] as string
@@ -66,13 +67,13 @@ function wrong(each: Original): ParityCase[] {
 }
 
 /** Compares only the error above the usage line, without a password to redact. */
-const wrongAbove = (each: Original): ParityCase[] =>
+const errorOnlyCases = (each: CatalogueEntry): ParityCase[] =>
   wrong(each)
     .filter(({args}) => !masking.includes(each.name) || args.length === 1)
     .map((line) => ({...line, normalize: stripUsage}))
 
 describe('side by side: errors above the usage lines of another version', () =>
-  compareOutcomes(broker, catalogue.filter((each) => isHere(each) && !isAlike(each)).flatMap(wrongAbove)))
+  compareOutcomes(broker, catalogue.filter((each) => isAvailable(each) && !hasSameUsage(each)).flatMap(errorOnlyCases)))
 
 describe('side by side: too few and too many arguments', () =>
-  compareOutcomes(broker, catalogue.filter((each) => isHere(each) && isAlike(each)).flatMap(wrong)))
+  compareOutcomes(broker, catalogue.filter((each) => isAvailable(each) && hasSameUsage(each)).flatMap(wrong)))

@@ -10,12 +10,12 @@ import {isVersionAtLeast} from '../helpers/live/version.js'
 const values = [-1, 0, 1, 255, 256, 3_000_000_001, 1.5, '', '5', 'x', '7D', '7d', '0D', true, null, [], 'lazy', 'all']
 
 // RabbitMQ 3.x never responds if this is not a string.
-const isAnswered = (name: string) => isVersionAtLeast('4.0') || !name.endsWith('queue-master-locator')
+const getsResponse = (name: string) => isVersionAtLeast('4.0') || !name.endsWith('queue-master-locator')
 
 const isWrong = (definitions: object) => findSchemaViolations(definitions as never).length > 0
 
 it('validate accepts every policy key that the broker accepts', async () => {
-  const takenOf = async (name: string) => {
+  const listAccepted = async (name: string) => {
     const taken: string[] = []
     for (const value of values) {
       const definition = {...(name === 'ha-params' && {'ha-mode': 'exactly'}), [name]: value}
@@ -27,7 +27,7 @@ it('validate accepts every policy key that the broker accepts', async () => {
     await callApi(broker, 'DELETE', `/policies/%2F/${name}`)
     return taken
   }
-  const all = await Promise.all(Object.keys(policySettings).filter(isAnswered).map(takenOf))
+  const all = await Promise.all(Object.keys(policySettings).filter(getsResponse).map(listAccepted))
   expect(all.flat()).toEqual([])
 })
 
@@ -38,7 +38,7 @@ it('validate accepts every queue argument that the broker accepts and uses', asy
     if (status < 300) await callApi(broker, 'DELETE', `/queues/%2F/${name}-${type}`)
     return status < 300
   }
-  const takenOf = async (name: string, type: string) => {
+  const listAccepted = async (name: string, type: string) => {
     const taken: string[] = []
     // What a version does not read may have any value.
     if (await declare(type, name, {})) return taken
@@ -47,9 +47,9 @@ it('validate accepts every queue argument that the broker accepts and uses', asy
         taken.push(`${name}: ${JSON.stringify(value)} (${type})`)
     return taken
   }
-  const names = Object.keys(queueArguments).filter((name) => isAnswered(name) && name !== 'x-queue-type')
+  const names = Object.keys(queueArguments).filter((name) => getsResponse(name) && name !== 'x-queue-type')
   const all = await Promise.all(
-    ['classic', 'quorum', 'stream'].flatMap((type) => names.map((name) => takenOf(name, type))),
+    ['classic', 'quorum', 'stream'].flatMap((type) => names.map((name) => listAccepted(name, type))),
   )
   expect(all.flat()).toEqual([])
 })
@@ -68,10 +68,13 @@ const valid: Record<string, object> = {
 
 it('validate accepts every argument that the broker accepts for a queue type', async () => {
   const declare = async (type: string, name: string) => {
-    const own = {'x-queue-type': type, ...(valid[name] ?? {[name]: 1})}
-    const {status} = await callApi(broker, 'PUT', `/queues/%2F/${type}${name}`, {durable: true, arguments: own})
+    const queueArguments = {'x-queue-type': type, ...(valid[name] ?? {[name]: 1})}
+    const {status} = await callApi(broker, 'PUT', `/queues/%2F/${type}${name}`, {
+      durable: true,
+      arguments: queueArguments,
+    })
     if (status < 300) await callApi(broker, 'DELETE', `/queues/%2F/${type}${name}`)
-    const isRefused = queue.findFieldConflict?.({name, arguments: own} as never, false) !== undefined
+    const isRefused = queue.findFieldConflict?.({name, arguments: queueArguments} as never, false) !== undefined
     return isRefused && status < 300 ? [`${type} ${name}`] : []
   }
   const names = Object.keys(queueArguments).filter((name) => name !== 'x-queue-type')
@@ -83,7 +86,7 @@ it('validate accepts every argument that the broker accepts for a queue type', a
 
 it('validate refuses the patterns that the broker refuses, and no others', async () => {
   const patterns = ['[', '(', '*', 'a**', '(?i)^a', 'a(?i)b', 'a++', '[[:alpha:]]', '[b-a]', ']', 'ä', '\\', '(?>a)']
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     patterns.map(async (pattern, at) => {
       const policy = {pattern, definition: {'max-length': 1}}
       const {status} = await callApi(broker, 'PUT', `/policies/%2F/probe${at}`, policy)
@@ -92,6 +95,6 @@ it('validate refuses the patterns that the broker refuses, and no others', async
     }),
   )
   expect(patterns.map((pattern) => [pattern, !isWrong({policies: [{name: 'a', pattern, definition: {}}]})])).toEqual(
-    answers,
+    responses,
   )
 })

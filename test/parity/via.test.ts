@@ -12,14 +12,14 @@ import {startBroker} from '../helpers/broker/index.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-way-'))
-const log = join(folder, 'log')
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-way-'))
+const log = join(directory, 'log')
 const isOld = inject('release') === '3.10.8'
 const user = 'via_user'
 
 /** Writes a program for --via that runs the node's own tools and logs their command lines. */
-function wayTo({tools: {prefix, bin, env}}: typeof broker, name = 'way'): string {
-  const path = join(folder, name)
+function writeViaProgram({tools: {prefix, bin, env}}: typeof broker, name = 'way'): string {
+  const path = join(directory, name)
   const settings = Object.entries({...env, PATH: `${bin}:${env.PATH}`}).map(([key, value]) => `${key}=${value}`)
   writeFileSync(
     path,
@@ -29,15 +29,15 @@ function wayTo({tools: {prefix, bin, env}}: typeof broker, name = 'way'): string
   return path
 }
 
-const way = wayTo(broker)
-const env = {RMQCTL_VIA: way}
+const viaProgram = writeViaProgram(broker)
+const env = {RMQCTL_VIA: viaProgram}
 const nowhere = {...env, RMQCTL_URL: 'http://127.0.0.1:9'}
 
 /** Runs rmqctl, and returns its outcome with the command lines that the node's own tool got. */
-async function asked(args: string[], options: Parameters<typeof runRmqctl>[2] = {env}) {
+async function runAndRecord(args: string[], options: Parameters<typeof runRmqctl>[2] = {env}) {
   writeFileSync(log, '')
   const outcome = await runRmqctl(broker, args, options)
-  return {...outcome, told: readFileSync(log, 'utf8').split('\n').filter(Boolean)}
+  return {...outcome, invocations: readFileSync(log, 'utf8').split('\n').filter(Boolean)}
 }
 
 let connection: Awaited<ReturnType<typeof amqp.connect>>
@@ -49,7 +49,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await connection.close().catch(() => {})
   await callApi(broker, 'DELETE', `/users/${user}`)
-  rmSync(folder, {recursive: true})
+  rmSync(directory, {recursive: true})
 })
 
 describe('with --via', () => {
@@ -65,22 +65,22 @@ describe('with --via', () => {
   ] as [string, ...string[]][]) {
     it(`${tool} ${args.join(' ')} prints what rabbitmqctl prints`, async () => {
       const [one, other] = [
-        await asked(args, {env, link: createToolLink(tool)}),
+        await runAndRecord(args, {env, link: createToolLink(tool)}),
         await runRabbitmqctl(broker, args, {tool}),
       ]
-      expect({...one, stdout: toSortedRows(one.stdout), told: one.told.length}).toEqual({
+      expect({...one, stdout: toSortedRows(one.stdout), invocations: one.invocations.length}).toEqual({
         exitCode: 0,
         stdout: toSortedRows(other.stdout),
         stderr: '',
-        told: 1,
+        invocations: 1,
       })
     })
   }
 
   for (const command of ['status', 'report']) {
     it(`${command} prints all its sections`, async () => {
-      const {exitCode, stdout, told} = await asked([command])
-      expect({exitCode, told}).toEqual({exitCode: 0, told: [`rabbitmqctl ${command}`]})
+      const {exitCode, stdout, invocations} = await runAndRecord([command])
+      expect({exitCode, invocations}).toEqual({exitCode: 0, invocations: [`rabbitmqctl ${command}`]})
       expect(stdout).toMatch(/^OS: /m)
     })
   }
@@ -92,7 +92,7 @@ describe('with --via', () => {
       ['list_channels', 'pid', 'node'],
       ['list_users'],
     ])
-      expect(await asked(args)).toMatchObject({exitCode: 0, stderr: '', told: []})
+      expect(await runAndRecord(args)).toMatchObject({exitCode: 0, stderr: '', invocations: []})
   })
 
   it('close_connection accepts a pid of the broker', async () => {
@@ -100,12 +100,12 @@ describe('with --via', () => {
     client.on('error', () => {})
     const closed = new Promise<Error>((resolve) => client.on('close', resolve))
     const {localPort} = (client.connection as unknown as {stream: {localPort: number}}).stream
-    const {stdout} = await asked(['-s', 'list_connections', 'peer_port', 'pid'])
+    const {stdout} = await runAndRecord(['-s', 'list_connections', 'peer_port', 'pid'])
     const pid = new RegExp(`^${localPort}\t(.*)$`, 'm').exec(stdout)?.[1] ?? ''
     expect(pid).toMatch(/^</)
-    expect(await asked(['close_connection', pid, 'why not'])).toMatchObject({
+    expect(await runAndRecord(['close_connection', pid, 'why not'])).toMatchObject({
       ...{exitCode: 0, stdout: `Closing connection ${pid}, reason: why not...\n`, stderr: ''},
-      told: [`rabbitmqctl close_connection ${pid} why not`],
+      invocations: [`rabbitmqctl close_connection ${pid} why not`],
     })
     expect((await closed).message).toContain('why not')
   })
@@ -113,28 +113,28 @@ describe('with --via', () => {
 
 describe('with --via, if the management API does not respond', () => {
   it('runs read-only commands on the node', async () => {
-    const {exitCode, stdout, stderr, told} = await asked(['list_feature_flags', '-q'], {env: nowhere})
-    expect({exitCode, stderr, told}).toEqual({
+    const {exitCode, stdout, stderr, invocations} = await runAndRecord(['list_feature_flags', '-q'], {env: nowhere})
+    expect({exitCode, stderr, invocations}).toEqual({
       exitCode: 0,
       stderr: '',
-      told: ['rabbitmqctl list_feature_flags --quiet'],
+      invocations: ['rabbitmqctl list_feature_flags --quiet'],
     })
     expect(stdout).toMatch(/^quorum_queue\tenabled$/m)
   })
 
   it('runs writes on the node, without passwords on its command line', async () => {
-    const {exitCode, told} = await asked(['add_user', user, 's3cret'], {env: nowhere})
-    expect({exitCode, told}).toEqual({exitCode: 0, told: [`rabbitmqctl add_user ${user}`]})
+    const {exitCode, invocations} = await runAndRecord(['add_user', user, 's3cret'], {env: nowhere})
+    expect({exitCode, invocations}).toEqual({exitCode: 0, invocations: [`rabbitmqctl add_user ${user}`]})
     expect((await runRabbitmqctl(broker, ['authenticate_user', user, 's3cret'])).exitCode).toBe(0)
-    expect((await asked(['set_user_tags', user, 'monitoring'], {env: nowhere})).exitCode).toBe(0)
+    expect((await runAndRecord(['set_user_tags', user, 'monitoring'], {env: nowhere})).exitCode).toBe(0)
     expect((await callApi(broker, 'GET', `/users/${user}`)).body.tags).toEqual(['monitoring'])
   })
 
   it('prints the text of rabbitmqctl and exits with its code', async () => {
     const args = ['delete_user', 'via nosuch']
-    const {told, ...own} = await asked(args, {env: nowhere})
-    expect(told).toHaveLength(1)
-    expect(own).toEqual(await runRabbitmqctl(broker, args))
+    const {invocations, ...actual} = await runAndRecord(args, {env: nowhere})
+    expect(invocations).toHaveLength(1)
+    expect(actual).toEqual(await runRabbitmqctl(broker, args))
   })
 })
 
@@ -143,8 +143,8 @@ describe('standard input with --via', () => {
 
   it('is left to a shell loop if the command does not read it', async () => {
     // Like ssh, it consumes its input even if the remote command does not.
-    const greedy = join(folder, 'greedy')
-    writeFileSync(greedy, `#!/bin/sh\ncat | ${way} "$@"\n`, {mode: 0o755})
+    const greedy = join(directory, 'greedy')
+    writeFileSync(greedy, `#!/bin/sh\ncat | ${viaProgram} "$@"\n`, {mode: 0o755})
     const command = shellJoin([process.execPath, createToolLink('rabbitmqctl'), '--via', greedy, 'set_log_level'])
     const script = `printf 'error\\nwarning\\ninfo\\n' | while read level; do ${command} $level; done`
     const {stdout} = await promisify(execFile)('sh', ['-c', script])
@@ -153,42 +153,42 @@ describe('standard input with --via', () => {
 
   it('supplies a password to a command with options', async () => {
     await callApi(broker, 'DELETE', `/users/${user}`)
-    expect(await asked([...always, 'add_user', user], {env, stdin: 's3cret\n'})).toMatchObject({exitCode: 0})
-    expect(await asked([...always, '-q', 'authenticate_user', user, 's3cret'])).toMatchObject({exitCode: 0})
-    const {exitCode, told} = await asked([...always, '-q', 'change_password', user, 'hunter2'])
-    expect({exitCode, told}).toEqual({exitCode: 0, told: [expect.not.stringContaining('hunter2')]})
+    expect(await runAndRecord([...always, 'add_user', user], {env, stdin: 's3cret\n'})).toMatchObject({exitCode: 0})
+    expect(await runAndRecord([...always, '-q', 'authenticate_user', user, 's3cret'])).toMatchObject({exitCode: 0})
+    const {exitCode, invocations} = await runAndRecord([...always, '-q', 'change_password', user, 'hunter2'])
+    expect({exitCode, invocations}).toEqual({exitCode: 0, invocations: [expect.not.stringContaining('hunter2')]})
     expect((await runRabbitmqctl(broker, ['authenticate_user', user, 'hunter2'])).exitCode).toBe(0)
   })
 
   it('supplies an expression and definitions to a command with options', async () => {
-    expect(await asked([...always, 'eval'], {env, stdin: '6 * 7.'})).toMatchObject({exitCode: 0, stdout: '42\n'})
+    expect(await runAndRecord([...always, 'eval'], {env, stdin: '6 * 7.'})).toMatchObject({exitCode: 0, stdout: '42\n'})
     const stdin = JSON.stringify({users: [{name: user, password_hash: '', tags: ['imported']}]})
-    expect(await asked([...always, 'import_definitions'], {env, stdin})).toMatchObject({exitCode: 0})
+    expect(await runAndRecord([...always, 'import_definitions'], {env, stdin})).toMatchObject({exitCode: 0})
     await expect.poll(async () => (await callApi(broker, 'GET', `/users/${user}`)).body.tags).toEqual(['imported'])
   })
 })
 
 it('reads at once what was just changed, and reaches a node under maintenance', async () => {
-  const own = await startBroker({version: inject('release')})
-  const env = {RMQCTL_VIA: wayTo(own, 'other')}
+  const actual = await startBroker({version: inject('release')})
+  const env = {RMQCTL_VIA: writeViaProgram(actual, 'other')}
   const options = {env, link: createToolLink('rabbitmq-plugins')}
   const upgrade = {env, link: createToolLink('rabbitmq-upgrade')}
   try {
-    const plugins = async () => (await runRmqctl(own, ['list', '-E', '-m', '-q'], options)).stdout.split('\n')
-    for (const [verb, isThere] of [
+    const plugins = async () => (await runRmqctl(actual, ['list', '-E', '-m', '-q'], options)).stdout.split('\n')
+    for (const [verb, exists] of [
       ['enable', true],
       ['disable', false],
     ] as const) {
-      expect((await runRmqctl(own, [verb, 'rabbitmq_top'], options)).exitCode).toBe(0)
-      expect((await plugins()).includes('rabbitmq_top')).toBe(isThere)
+      expect((await runRmqctl(actual, [verb, 'rabbitmq_top'], options)).exitCode).toBe(0)
+      expect((await plugins()).includes('rabbitmq_top')).toBe(exists)
     }
     // A node under maintenance closes its API port.
-    expect((await runRmqctl(own, ['drain'], upgrade)).exitCode).toBe(0)
-    expect(await runRmqctl(own, ['list_feature_flags'])).toMatchObject({exitCode: 69})
-    expect(await runRmqctl(own, ['list_feature_flags'], {env})).toMatchObject({exitCode: 0, stderr: ''})
-    expect((await runRmqctl(own, ['revive'], upgrade)).exitCode).toBe(0)
-    expect(await runRmqctl(own, ['list_feature_flags'])).toMatchObject({exitCode: 0})
+    expect((await runRmqctl(actual, ['drain'], upgrade)).exitCode).toBe(0)
+    expect(await runRmqctl(actual, ['list_feature_flags'])).toMatchObject({exitCode: 69})
+    expect(await runRmqctl(actual, ['list_feature_flags'], {env})).toMatchObject({exitCode: 0, stderr: ''})
+    expect((await runRmqctl(actual, ['revive'], upgrade)).exitCode).toBe(0)
+    expect(await runRmqctl(actual, ['list_feature_flags'])).toMatchObject({exitCode: 0})
   } finally {
-    await own.stop()
+    await actual.stop()
   }
 })

@@ -14,13 +14,13 @@ import {encodeMqttConnect} from '../helpers/live/mqtt_client.js'
 import {runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 const hasAmqp10Plugin = !isVersionAtLeast('4.0')
 const [ports] = await findFreePorts(1)
 const webMqtt = ports?.stream ?? 0
 const broker = await startBroker({
-  version: release,
+  version,
   plugins: ['rabbitmq_web_mqtt', ...(hasAmqp10Plugin ? ['rabbitmq_amqp1_0'] : [])],
   config: ['web_mqtt.tcp.ip = 127.0.0.1', `web_mqtt.tcp.port = ${webMqtt}`],
 })
@@ -92,7 +92,7 @@ describe('side by side: list_amqp10_connections', () => {
   it('prints only the connections of this protocol', async () => {
     const {stdout} = await runRmqctl(broker, ['-s', command, 'conn_name', 'user'])
     // 3.13.7 has a connection for each session, and appends the number of its channel.
-    const names = release === '3.13.7' ? stdout.replaceAll(' (0)\t', '\t') : stdout
+    const names = version === '3.13.7' ? stdout.replaceAll(' (0)\t', '\t') : stdout
     expect(names).toMatch(/^(127\.0\.0\.1:\d+ -> 127\.0\.0\.1:\d+\tguest\n){2}$/)
   })
 })

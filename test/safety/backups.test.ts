@@ -21,8 +21,8 @@ import {waitForMessages} from './statistics.js'
 let broker: StartedBroker
 const vhost = 'backups/ä 1'
 const v = encodeURIComponent(vhost)
-const folder = mkdtempSync(join(tmpdir(), 'backups-'))
-const file = join(folder, 'backup.jsonl')
+const directory = mkdtempSync(join(tmpdir(), 'backups-'))
+const file = join(directory, 'backup.jsonl')
 
 beforeAll(async () => {
   broker = await startNode()
@@ -31,7 +31,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await broker?.stop()
-  rmSync(folder, {recursive: true})
+  rmSync(directory, {recursive: true})
 })
 
 const rmqctl = (...args: string[]) => runRmqctl(broker, ['-q', '-p', vhost, ...args], asRmqctl)
@@ -49,9 +49,9 @@ const backup = ['get_messages', '-q', '-p', vhost, '--remove', '--formatter', 'j
 /** Starts rmqctl in a shell, where `"$@"` is its command line. */
 function spawnInShell(script: string, args: string[], {url}: {url: string} = broker) {
   // Bash would read ~/.bashrc, because its stdin is a socket.
-  const words = ['--norc', '-c', script, 'bash', process.execPath, asRmqctl.link, ...args]
-  const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url, TMPDIR: folder, file}
-  const child = spawn('bash', words, {env})
+  const argv = ['--norc', '-c', script, 'bash', process.execPath, asRmqctl.link, ...args]
+  const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url, TMPDIR: directory, file}
+  const child = spawn('bash', argv, {env})
   child.stdin.end()
   return child
 }
@@ -165,22 +165,22 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
     await fillQueue(broker, vhost, 'shared', 1000)
     const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
     const channel = await connection.createChannel()
-    const theirs: string[] = []
-    let isOver = false
+    const consumedByOther: string[] = []
+    let isStopped = false
     const reading = (async () => {
-      while (!isOver) {
+      while (!isStopped) {
         const message = await channel.get('shared', {noAck: true})
-        if (message) theirs.push(message.content.toString())
+        if (message) consumedByOther.push(message.content.toString())
       }
     })()
     const {exitCode} = await inShell('"$@" > "$file"', [...backup, '900', 'shared'])
-    isOver = true
+    isStopped = true
     await reading
     await connection.close()
     const left = await drainQueue(broker, vhost, 'shared')
     expect(exitCode).toBe(0)
-    expect(theirs.length).toBeGreaterThan(0)
-    expect(distinct([...payloadsIn(file), ...theirs, ...left])).toEqual(numbers(1000))
+    expect(consumedByOther.length).toBeGreaterThan(0)
+    expect(distinct([...payloadsIn(file), ...consumedByOther, ...left])).toEqual(numbers(1000))
   })
 })
 
@@ -347,7 +347,7 @@ describe('a restored message', {timeout: 60_000}, () => {
   })
 
   it('leaves no exchange behind if the command is interrupted, or after the next one if it was killed', async () => {
-    const own = async () =>
+    const listTemporaryExchanges = async () =>
       (await callApi(broker, 'GET', `/exchanges/${v}?columns=name`)).body.filter(({name}: {name: string}) =>
         name.startsWith('rmqctl-restore-'),
       )
@@ -358,7 +358,7 @@ describe('a restored message', {timeout: 60_000}, () => {
     await inShell('"$@" > "$file"', [...backup, '3', 'many'])
     // Repeats each line, so that there is time to interrupt the command.
     const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean)
-    const endless = join(folder, 'endless.jsonl')
+    const endless = join(directory, 'endless.jsonl')
     writeFileSync(endless, Array<string>(100).fill(lines.join('\n')).join('\n'))
     const restore = ['publish_message', '-p', vhost, '--from']
     // The broker has done the fifth publish, and nothing else is in flight.
@@ -370,13 +370,13 @@ describe('a restored message', {timeout: 60_000}, () => {
     }
     const {stderr} = await end('SIGINT')
     expect(stderr).toMatch(/^Interrupted: \d+ messages were published, [^\n]*\n$/)
-    expect(await own()).toEqual([])
+    expect(await listTemporaryExchanges()).toEqual([])
     expect([0, 1]).toContain((await drainQueue(broker, vhost, 'many')).length - Number(/\d+/.exec(stderr)))
     await end('SIGKILL')
-    expect(await own()).toHaveLength(1)
+    expect(await listTemporaryExchanges()).toHaveLength(1)
     await rmqctl('purge_queue', 'many')
     expect((await rmqctl('publish_message', '--from', file)).exitCode).toBe(0)
-    expect(await own()).toEqual([])
+    expect(await listTemporaryExchanges()).toEqual([])
     expect(await drainQueue(broker, vhost, 'many')).toEqual(numbers(3))
   })
 

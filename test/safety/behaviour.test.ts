@@ -57,8 +57,8 @@ async function createFixture(vhost: string, cleanups: (() => Promise<unknown>)[]
   }
 }
 
-const it = test.extend<{own: Awaited<ReturnType<typeof createFixture>>}>({
-  own: async ({task}, use) => {
+const it = test.extend<{isolatedVhost: Awaited<ReturnType<typeof createFixture>>}>({
+  isolatedVhost: async ({task}, use) => {
     const cleanups: (() => Promise<unknown>)[] = []
     await use(await createFixture(`v${task.id}`, cleanups))
     for (const cleanup of cleanups) await cleanup()
@@ -76,77 +76,83 @@ async function publishEach(channel: ConfirmChannel, queue: string, count: number
 }
 
 describe.concurrent('a converted queue', {timeout: 180_000}, () => {
-  it('stays unlimited if its policy only shadowed a limit', async ({own, expect}) => {
-    await own.setPolicy('all', '.*', 0, {...classicOnly, 'max-length': 5})
-    await own.setPolicy('big', '^big$', 1, classicOnly)
-    for (const name of ['big', 'small']) await own.declare(name)
-    expect(await own.convert()).toMatchObject({exitCode: 0})
-    for (const name of ['big', 'small']) await fillQueue(broker, own.vhost, name, 20)
-    expect(await drainQueue(broker, own.vhost, 'big')).toHaveLength(20)
-    expect(await drainQueue(broker, own.vhost, 'small')).toEqual(['15', '16', '17', '18', '19'])
+  it('stays unlimited if its policy only shadowed a limit', async ({isolatedVhost, expect}) => {
+    await isolatedVhost.setPolicy('all', '.*', 0, {...classicOnly, 'max-length': 5})
+    await isolatedVhost.setPolicy('big', '^big$', 1, classicOnly)
+    for (const name of ['big', 'small']) await isolatedVhost.declare(name)
+    expect(await isolatedVhost.convert()).toMatchObject({exitCode: 0})
+    for (const name of ['big', 'small']) await fillQueue(broker, isolatedVhost.vhost, name, 20)
+    expect(await drainQueue(broker, isolatedVhost.vhost, 'big')).toHaveLength(20)
+    expect(await drainQueue(broker, isolatedVhost.vhost, 'small')).toEqual(['15', '16', '17', '18', '19'])
   })
 
-  it('keeps its messages if its policy only shadowed a limit that other queues have', async ({own, expect}) => {
-    await own.setPolicy('all', '.*', 0, {'max-length': 5})
-    await own.setPolicy('big', '^big$', 1, classicOnly)
-    await own.declare('big')
-    await fillQueue(broker, own.vhost, 'big', 20)
-    expect(await own.convert()).toMatchObject({exitCode: 0})
-    expect(await drainQueue(broker, own.vhost, 'big')).toHaveLength(20)
+  it('keeps its messages if its policy only shadowed a limit that other queues have', async ({
+    isolatedVhost,
+    expect,
+  }) => {
+    await isolatedVhost.setPolicy('all', '.*', 0, {'max-length': 5})
+    await isolatedVhost.setPolicy('big', '^big$', 1, classicOnly)
+    await isolatedVhost.declare('big')
+    await fillQueue(broker, isolatedVhost.vhost, 'big', 20)
+    expect(await isolatedVhost.convert()).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, isolatedVhost.vhost, 'big')).toHaveLength(20)
   })
 
   it.for([
     ['a policy with reject-publish-dlx', {}, 'reject-publish-dlx'],
     ['an argument that overrides its policy', {'x-overflow': 'reject-publish'}, 'drop-head'],
-  ] as const)('still rejects publishes because of %s', async ([, args, overflow], {own, expect}) => {
-    await own.setPolicy('limit', '.*', 0, {'max-length': 3, overflow})
-    await own.declare('jobs', args)
-    expect(await own.convert()).toMatchObject({exitCode: 0})
-    const confirmed = await publishEach(await own.connect(), 'jobs', 10)
+  ] as const)('still rejects publishes because of %s', async ([, args, overflow], {isolatedVhost, expect}) => {
+    await isolatedVhost.setPolicy('limit', '.*', 0, {'max-length': 3, overflow})
+    await isolatedVhost.declare('jobs', args)
+    expect(await isolatedVhost.convert()).toMatchObject({exitCode: 0})
+    const confirmed = await publishEach(await isolatedVhost.connect(), 'jobs', 10)
     expect(confirmed.length).toBeLessThan(10)
-    expect(await drainQueue(broker, own.vhost, 'jobs')).toEqual(confirmed)
+    expect(await drainQueue(broker, isolatedVhost.vhost, 'jobs')).toEqual(confirmed)
   })
 
-  it('keeps a message that is requeued more than 20 times', async ({own, expect}) => {
-    await own.declare('jobs')
-    await fillQueue(broker, own.vhost, 'jobs', 1)
-    expect(await own.convert()).toMatchObject({exitCode: 0})
-    const channel = await own.connect()
+  it('keeps a message that is requeued more than 20 times', async ({isolatedVhost, expect}) => {
+    await isolatedVhost.declare('jobs')
+    await fillQueue(broker, isolatedVhost.vhost, 'jobs', 1)
+    expect(await isolatedVhost.convert()).toMatchObject({exitCode: 0})
+    const channel = await isolatedVhost.connect()
     let deliveryCount = 0
     await channel.consume('jobs', (message) => message && ++deliveryCount < 30 && channel.nack(message))
     await vi.waitFor(() => expect(deliveryCount).toBe(30), statistics)
   })
 
-  it('rejects the declaration that the plan names, and no other', async ({own, expect}) => {
-    await own.declare('jobs', {'x-queue-type': 'classic'})
-    const {exitCode, stdout} = await own.convert()
+  it('rejects the declaration that the plan names, and no other', async ({isolatedVhost, expect}) => {
+    await isolatedVhost.declare('jobs', {'x-queue-type': 'classic'})
+    const {exitCode, stdout} = await isolatedVhost.convert()
     expect({exitCode, stdout}).toEqual({
       exitCode: 0,
       stdout: expect.stringMatching(/jobs +declarations with x-queue-type: classic fail with 406/),
     })
-    await (await own.connect()).assertQueue('jobs')
-    const declaration = (await own.connect()).assertQueue('jobs', {arguments: {'x-queue-type': 'classic'}})
+    await (await isolatedVhost.connect()).assertQueue('jobs')
+    const declaration = (await isolatedVhost.connect()).assertQueue('jobs', {arguments: {'x-queue-type': 'classic'}})
     await expect(declaration).rejects.toMatchObject({code: 406})
   })
 })
 
 describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
-  it('reports that a hash exchange remaps keys, and that TTLs are reset', async ({own, expect}) => {
-    await sendRequest(broker, 'PUT', `/exchanges/${own.vhost}/shards`, {type: 'x-consistent-hash', durable: true})
+  it('reports that a hash exchange remaps keys, and that TTLs are reset', async ({isolatedVhost, expect}) => {
+    await sendRequest(broker, 'PUT', `/exchanges/${isolatedVhost.vhost}/shards`, {
+      type: 'x-consistent-hash',
+      durable: true,
+    })
     for (const name of ['a', 'b', 'c']) {
-      await own.declare(name)
-      await sendRequest(broker, 'POST', `/bindings/${own.vhost}/e/shards/q/${name}`, {routing_key: '1'})
+      await isolatedVhost.declare(name)
+      await sendRequest(broker, 'POST', `/bindings/${isolatedVhost.vhost}/e/shards/q/${name}`, {routing_key: '1'})
     }
-    await own.declare('delay', {'x-message-ttl': 600_000, 'x-dead-letter-exchange': 'shards'})
-    await fillQueue(broker, own.vhost, 'delay', 1)
-    const {stdout} = await own.convert('--dry-run', 'a', 'delay')
+    await isolatedVhost.declare('delay', {'x-message-ttl': 600_000, 'x-dead-letter-exchange': 'shards'})
+    await fillQueue(broker, isolatedVhost.vhost, 'delay', 1)
+    const {stdout} = await isolatedVhost.convert('--dry-run', 'a', 'delay')
     expect(stdout).toMatch(/\* queue +a +exchange "shards" will map routing keys to different queues/)
     expect(stdout).toMatch(/\* queue +delay +the TTL of moved messages is reset/)
   })
 
-  it('blocks a worker that polls, so that it never misses its queue', async ({own, expect}) => {
-    await own.declare('jobs')
-    const channel = await own.connect()
+  it('blocks a worker that polls, so that it never misses its queue', async ({isolatedVhost, expect}) => {
+    await isolatedVhost.declare('jobs')
+    const channel = await isolatedVhost.connect()
     await channel.get('jobs')
     const errors: unknown[] = []
     channel.on('error', (error) => errors.push(error))
@@ -159,30 +165,30 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
     )
     try {
       await vi.waitFor(async () => {
-        expect((await own.convert('--dry-run', '--ignore-clients')).stdout).toContain(
-          `temporarily blocks clients of ${own.vhost}`,
+        expect((await isolatedVhost.convert('--dry-run', '--ignore-clients')).stdout).toContain(
+          `temporarily blocks clients of ${isolatedVhost.vhost}`,
         )
       }, statistics)
-      expect(await own.convert('--ignore-clients')).toMatchObject({exitCode: 2})
-      expect(await own.convert('--ignore-clients', '--disconnect')).toMatchObject({exitCode: 0})
+      expect(await isolatedVhost.convert('--ignore-clients')).toMatchObject({exitCode: 2})
+      expect(await isolatedVhost.convert('--ignore-clients', '--disconnect')).toMatchObject({exitCode: 0})
     } finally {
       clearInterval(timer)
     }
     expect(errors).toEqual([])
   })
 
-  it('leaves a queue with an exclusive consumer classic, and so does apply', async ({own, expect}) => {
-    await own.declare('jobs')
-    await (await own.connect()).consume('jobs', () => {}, {exclusive: true})
+  it('leaves a queue with an exclusive consumer classic, and so does apply', async ({isolatedVhost, expect}) => {
+    await isolatedVhost.declare('jobs')
+    await (await isolatedVhost.connect()).consume('jobs', () => {}, {exclusive: true})
     await vi.waitFor(async () => {
-      expect((await own.convert('--dry-run')).stderr).toMatch(/"jobs" stays classic: .* consumes exclusively/)
+      expect((await isolatedVhost.convert('--dry-run')).stderr).toMatch(/"jobs" stays classic: .* consumes exclusively/)
     }, statistics)
     const file = writeQuorumQueue('jobs')
-    expect(await own.rmqctl('apply', file, '--replace', '--disconnect', '--allow-data-loss')).toMatchObject({
+    expect(await isolatedVhost.rmqctl('apply', file, '--replace', '--disconnect', '--allow-data-loss')).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining('it needs --ignore-clients'),
     })
-    expect(await own.typeOf('jobs')).toBe('classic')
+    expect(await isolatedVhost.typeOf('jobs')).toBe('classic')
   })
 
   it.for([
@@ -191,20 +197,23 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
       {'x-max-length': 3, 'x-overflow': 'reject-publish-dlx', 'x-dead-letter-exchange': 'amq.fanout'},
     ],
     ['declarations would no longer keep it alive', {'x-expires': 600_000}],
-  ] as const)('is refused if %s', async ([, args], {own, expect}) => {
-    await own.declare('jobs', args)
-    expect(await own.convert()).toMatchObject({exitCode: 2, stdout: expect.stringMatching(/jobs +may lose messages/)})
-    expect(await own.typeOf('jobs')).toBe('classic')
+  ] as const)('is refused if %s', async ([, args], {isolatedVhost, expect}) => {
+    await isolatedVhost.declare('jobs', args)
+    expect(await isolatedVhost.convert()).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringMatching(/jobs +may lose messages/),
+    })
+    expect(await isolatedVhost.typeOf('jobs')).toBe('classic')
   })
 
   it('is refused by apply too if an empty queue would get a limit that the file does not show', async ({
-    own,
+    isolatedVhost,
     expect,
   }) => {
-    await own.setPolicy('all', '.*', 0, {'max-length': 5})
-    await own.setPolicy('big', '^big$', 1, classicOnly)
-    await own.declare('big')
-    expect(await own.rmqctl('apply', writeQuorumQueue('big'), '--replace')).toMatchObject({
+    await isolatedVhost.setPolicy('all', '.*', 0, {'max-length': 5})
+    await isolatedVhost.setPolicy('big', '^big$', 1, classicOnly)
+    await isolatedVhost.declare('big')
+    expect(await isolatedVhost.rmqctl('apply', writeQuorumQueue('big'), '--replace')).toMatchObject({
       exitCode: 2,
       stdout: expect.stringContaining('may lose messages: max-length changes from none to 5'),
     })

@@ -14,8 +14,8 @@ import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
 import {expectNoLoss, Worker} from './worker.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const version = inject('release')
+const isOld = version === '3.10.8'
 afterAll(async () => {
   for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy'])
     await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
@@ -50,11 +50,11 @@ async function build(vhost: string) {
   const policy = (priority: number, definition: object) => ({pattern: '.*', 'apply-to': 'queues', priority, definition})
   await send('PUT', `/policies/${v}/usual`, policy(5, {'queue-mode': 'lazy', 'max-length': 100_000}))
   await send('PUT', `/policies/${v}/strict`, policy(1, {'max-length': 1}))
-  const names = Object.entries(kinds).flatMap(([kind, more]) =>
-    Array.from({length: times}, (_, at) => ({kind, name: at === 0 ? kind : `${kind} ${at}`, more})),
+  const names = Object.entries(kinds).flatMap(([kind, extra]) =>
+    Array.from({length: times}, (_, at) => ({kind, name: at === 0 ? kind : `${kind} ${at}`, extra})),
   )
-  for (const {name, more} of names) {
-    await send('PUT', `/queues/${v}/${e(name)}`, {durable: true, ...more})
+  for (const {name, extra} of names) {
+    await send('PUT', `/queues/${v}/${e(name)}`, {durable: true, ...extra})
     await send('POST', `/bindings/${v}/e/events/q/${e(name)}`, {routing_key: `${name}.#`})
   }
   for (const {name, kind} of names) if (kind !== 'quorum') await fillQueue(broker, vhost, name, count)
@@ -63,8 +63,8 @@ async function build(vhost: string) {
 
 const bindingsOf = async (vhost: string) => (await send('GET', `/bindings/${e(vhost)}`)).map(JSON.stringify).sort()
 
-const convert = (vhost: string, ...more: string[]) =>
-  runRmqctlInNewProcess(broker, ['convert_queues', '-p', vhost, ...more], asRmqctl)
+const convert = (vhost: string, ...extra: string[]) =>
+  runRmqctlInNewProcess(broker, ['convert_queues', '-p', vhost, ...extra], asRmqctl)
 
 async function expectConverted(vhost: string, names: Awaited<ReturnType<typeof build>>) {
   const found = await send('GET', `/queues/${e(vhost)}?columns=name,type`)
@@ -89,7 +89,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const before = await bindingsOf(vhost)
     await waitForConsumers(broker, vhost, ['jobs', ...pythonLibraries])
     const checked = await runRmqctlInNewProcess(broker, ['check_upgrade', '4.3'], asRmqctl)
-    if (release !== '4.3') expect(checked.stdout).toMatch(/^blocker +queues "transient", /m)
+    if (version !== '4.3') expect(checked.stdout).toMatch(/^blocker +queues "transient", /m)
     const first = await convert(vhost)
     expect(first.stderr).toContain('stay classic, because they are not durable.')
     expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('it needs --disconnect.')})

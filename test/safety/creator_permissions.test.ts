@@ -51,9 +51,9 @@ describe('keep_creator_permissions', () => {
 
 it('apply keeps the permissions that a concurrent run has granted', async () => {
   const permissions = [{...fullAccess, configure: '^app'}]
-  const proxy = await putBehindProxy(broker, async (request, response, front) => {
+  const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
     if (request.method === 'POST') await apply(broker, {vhosts, permissions})
-    return passThrough(request, response, front)
+    return passThrough(request, response, proxy)
   })
   expect(await apply(proxy, {vhosts})).toMatchObject({exitCode: 0})
   expect(await listPermissions()).toEqual(permissions)
@@ -62,10 +62,10 @@ it('apply keeps the permissions that a concurrent run has granted', async () => 
 it('apply grants permissions only after a concurrent run has removed the automatic ones', async () => {
   let listingCount = 0
   let isRemoved = false
-  const proxy = await putBehindProxy(broker, async (request, response, front) => {
+  const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
     // The other run creates the virtual host after the plan, and cleans up just after the next request for permissions.
     if (request.url?.startsWith('/api/vhosts?') && ++listingCount === 2) await send('PUT', '/vhosts/new', {})
-    const {status, headers, body} = await front.forward(request)
+    const {status, headers, body} = await proxy.forward(request)
     if (request.url?.startsWith('/api/permissions') && !isRemoved) {
       isRemoved = true
       await send('DELETE', '/permissions/new/guest')

@@ -309,13 +309,13 @@ describe('a node that stops while a command runs', () => {
     args: string[],
     {before = async () => {}, whileDown = async () => {}} = {},
   ) {
-    const front = new InterceptingProxy(first.url)
+    const proxy = new InterceptingProxy(first.url)
     let stopped: Promise<void> | undefined
-    const url = await front.http(async (request, response) => {
+    const url = await proxy.http(async (request, response) => {
       if (trigger.test(`${request.method} ${request.url}`))
         stopped ??= before().then(() => takeDown(third, 'stop_app', first))
       await stopped
-      const {status, headers, body} = await front.forward(request)
+      const {status, headers, body} = await proxy.forward(request)
       response.writeHead(status, headers).end(body)
     })
     try {
@@ -323,7 +323,7 @@ describe('a node that stops while a command runs', () => {
       await whileDown()
       return outcome
     } finally {
-      await front.close()
+      await proxy.close()
       await runCtl(third, 'start_app')
       await cluster.restart()
     }

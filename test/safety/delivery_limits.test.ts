@@ -40,7 +40,7 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     ['one of two policies of equal priority', [], ['policies', 'policies']],
   ] as const)(
     'are not moved if %s sets the limit',
-    async ([, flags, kinds], {own: {vhost, segment, rmqctl, declare}}) => {
+    async ([, flags, kinds], {isolatedVhost: {vhost, segment, rmqctl, declare}}) => {
       for (const [index, kind] of kinds.entries())
         await sendRequest(broker, 'PUT', `/${kind}/${segment}/${index}`, policy)
       await Promise.all([declare(source, '--type', 'quorum', ...flags), declare('to')])
@@ -59,7 +59,7 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
   for (const [command, ...args] of [['move_messages', 'to'], ['requeue_messages']] as const)
     it.for(isVersionAtLeast('4.0') ? ['a policy', 'the default'] : ['a policy'])(
       `survive ${command} of a part and then of the rest if %s sets the limit`,
-      async (origin, {own: {vhost, segment, rmqctl, declare}}) => {
+      async (origin, {isolatedVhost: {vhost, segment, rmqctl, declare}}) => {
         if (origin === 'a policy') await sendRequest(broker, 'PUT', `/policies/${segment}/limit`, policy)
         const policies = await sendRequest(broker, 'GET', `/policies/${segment}`)
         await declare(source, '--type', 'quorum')
@@ -78,7 +78,7 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
       },
     )
 
-  it('survive a destination that rejects them', async ({own: {vhost, segment, rmqctl, declare}}) => {
+  it('survive a destination that rejects them', async ({isolatedVhost: {vhost, segment, rmqctl, declare}}) => {
     await sendRequest(broker, 'PUT', `/policies/${segment}/limit`, policy)
     await declare(source, '--type', 'quorum')
     await declare('to', '--argument', 'x-max-length-bytes=20', '--argument', 'x-overflow=reject-publish')
@@ -88,8 +88,8 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     expect(await drainBoth(vhost)).toEqual(ids(100))
   })
 
-  it('survive a move that is killed, whose policy the next one deletes', async ({own}) => {
-    const {vhost, segment, rmqctl, declare, shovels} = own
+  it('survive a move that is killed, whose policy the next one deletes', async ({isolatedVhost}) => {
+    const {vhost, segment, rmqctl, declare, shovels} = isolatedVhost
     await sendRequest(broker, 'PUT', `/policies/${segment}/limit`, policy)
     await Promise.all([declare(source, '--type', 'quorum'), declare('to')])
     await fillQueue(broker, vhost, source, 5000)
@@ -129,14 +129,14 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
   }
 
   for (const [name, toArgs] of Object.entries(peeks)) {
-    it(`survive ${name}`, async ({own: {vhost, segment}}) => {
+    it(`survive ${name}`, async ({isolatedVhost: {vhost, segment}}) => {
       await fillToLimit(vhost)
       expect(await runRmqctl(broker, toArgs(vhost), asRmqctl)).toMatchObject({exitCode: 0})
       expect(await drainBoth(vhost)).toEqual(ids(100))
       expect(await sendRequest(broker, 'GET', `/policies/${segment}`)).toMatchObject([policy])
     })
 
-    it(`survive ${name} if an argument sets the limit`, async ({own: {vhost}}) => {
+    it(`survive ${name} if an argument sets the limit`, async ({isolatedVhost: {vhost}}) => {
       await fillToLimit(vhost, {'x-delivery-limit': 1})
       const {stderr} = await runRmqctl(broker, toArgs(vhost), asRmqctl)
       expect(await drainBoth(vhost)).toEqual(ids(100))
@@ -144,14 +144,14 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     })
   }
 
-  it('are fetched without the policymaker tag only with --allow-data-loss', async ({own, onTestFinished}) => {
-    const {vhost, segment} = own
+  it('are fetched without the policymaker tag only with --allow-data-loss', async ({isolatedVhost, onTestFinished}) => {
+    const {vhost, segment} = isolatedVhost
     await fillToLimit(vhost)
     await sendRequest(broker, 'PUT', '/users/peeker', {password: 's3cret', tags: 'management'})
     onTestFinished(() => sendRequest(broker, 'DELETE', '/users/peeker'))
     await sendRequest(broker, 'PUT', `/permissions/${segment}/peeker`, {configure: '', write: '', read: '.*'})
     const url = Object.assign(new URL(broker.url), {username: 'peeker', password: 's3cret'}).href
-    const get = (...flags: string[]) => own.rmqctl('get_messages', '--url', url, '--raw', source, ...flags)
+    const get = (...flags: string[]) => isolatedVhost.rmqctl('get_messages', '--url', url, '--raw', source, ...flags)
     const refusal = {exitCode: 2, stderr: expect.stringMatching(/needs the policymaker tag.*--allow-data-loss/)}
     expect(await get()).toMatchObject(refusal)
     const {stdout, stderr} = await get('--allow-data-loss')
@@ -159,14 +159,14 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     expect(await drainBoth(vhost)).toEqual(ids(100).filter((id) => !isPeekCounted || id !== stdout))
   })
 
-  it('are reported as dropped by a large peek with --allow-data-loss', async ({own: {vhost, rmqctl}}) => {
+  it('are reported as dropped by a large peek with --allow-data-loss', async ({isolatedVhost: {vhost, rmqctl}}) => {
     await fillToLimit(vhost, {'x-delivery-limit': 1})
     const {stdout, stderr} = await rmqctl('get_messages', '--raw', '--count', '100', '--allow-data-loss', source)
     expect(stdout.split('\n').sort()).toEqual(ids(100))
     expect(stderr).toContain('their only copy')
   })
 
-  it('survive a get_messages that loses its connection', async ({own: {vhost, rmqctl}, onTestFinished}) => {
+  it('survive a get_messages that loses its connection', async ({isolatedVhost: {vhost, rmqctl}, onTestFinished}) => {
     await fillToLimit(vhost)
     const proxy = new InterceptingProxy(broker.url)
     onTestFinished(() => proxy.close())
@@ -181,7 +181,7 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     expect(stderr).toContain('Delete it later with clear_policy')
   })
 
-  it('survive a backup whose output is closed', async ({own: {vhost, segment}}) => {
+  it('survive a backup whose output is closed', async ({isolatedVhost: {vhost, segment}}) => {
     await fillToLimit(vhost)
     const child = spawnRmqctl(broker, [...peeks.get_messages(vhost), '--remove', '--formatter', 'json'], asRmqctl)
     child.stdout.destroy()
@@ -198,7 +198,7 @@ describe.concurrent('the policy that a killed command leaves behind', () => {
     return name
   }
 
-  it('is reported by doctor', async ({own: {vhost, segment, rmqctl}}) => {
+  it('is reported by doctor', async ({isolatedVhost: {vhost, segment, rmqctl}}) => {
     const name = await addLeftover(segment, 0)
     const {findings} = JSON.parse((await rmqctl('doctor', '--formatter', 'json')).stdout)
     const {command} = findings.find(({rule}: {rule: string}) => rule === 'temporary-policy')
@@ -207,7 +207,7 @@ describe.concurrent('the policy that a killed command leaves behind', () => {
     expect(await sendRequest(broker, 'GET', `/policies/${segment}`)).toEqual([])
   })
 
-  it('is deleted after a day by a move out of another queue', async ({own: {vhost, segment, rmqctl}}) => {
+  it('is deleted after a day by a move out of another queue', async ({isolatedVhost: {vhost, segment, rmqctl}}) => {
     await fillToLimit(vhost)
     await addLeftover(segment, 25)
     const recent = await addLeftover(segment, 23)

@@ -82,10 +82,10 @@ it.each([
   await send('PUT', '/queues/effects/jobs', {durable: true})
   await send('POST', '/bindings/effects/e/amq.direct/q/jobs', {routing_key: 'a'})
   let isChanged = false
-  const proxy = await putBehindProxy(broker, (request, response, front) => {
-    const behave = isChanged ? respondWith(500) : passThrough
+  const proxy = await putBehindProxy(broker, (request, response, proxy) => {
+    const behaviour = isChanged ? respondWith(500) : passThrough
     isChanged ||= request.method !== 'GET'
-    return behave(request, response, front)
+    return behaviour(request, response, proxy)
   })
   expect(await runRmqctl(proxy, ['-p', 'effects', ...args], asRmqctl)).toMatchObject({exitCode: 0})
   expect(isChanged).toBe(true)

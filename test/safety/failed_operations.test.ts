@@ -251,7 +251,7 @@ describe('with a crashed shovel supervisor', () => {
       ({destination}: {destination: string}) => destination,
     )
 
-  async function expectRerunAfterCure(vhost: string): Promise<void> {
+  async function expectRerunAfterRepair(vhost: string): Promise<void> {
     await restartShovelPlugins(broker)
     expect(await rmqctl(...convert(vhost))).toMatchObject({exitCode: 0})
     expect([await getConnectionLimit(broker, vhost), await listJournalNames(broker)]).toEqual([7, []])
@@ -264,7 +264,7 @@ describe('with a crashed shovel supervisor', () => {
     expect((await rmqctl(...convert('early'))).stdout).toContain('supervisor has crashed: restart the nodes')
     expect(await runCtl(broker, 'list_consumers', '-p', 'early')).toContain('orders')
     expect(await listJournalNames(broker)).toEqual([])
-    await expectRerunAfterCure('early')
+    await expectRerunAfterRepair('early')
   })
 
   it('a conversion that has begun restores service, and reports where the messages are', async () => {
@@ -281,7 +281,7 @@ describe('with a crashed shovel supervisor', () => {
       7,
       ['orders'],
     ])
-    await expectRerunAfterCure('midway')
+    await expectRerunAfterRepair('midway')
   })
 
   it.each(['--abort', '--disconnect'])('convert_queues %s restores service after a kill', async (option) => {
@@ -296,6 +296,6 @@ describe('with a crashed shovel supervisor', () => {
       7,
       ['orders'],
     ])
-    await expectRerunAfterCure(vhost)
+    await expectRerunAfterRepair(vhost)
   })
 })

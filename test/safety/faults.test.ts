@@ -31,7 +31,7 @@ const user = {name: 'faulty', password: 'hunter2-s3cret'}
 const parameter = 'faulty'
 const address = /(\w+:\/\/)[\w.]+:\d+/g
 
-let front: InterceptingProxy
+let proxy: InterceptingProxy
 beforeAll(async () => {
   await callApi(broker, 'PUT', `/users/${user.name}`, {password: user.password, tags: 'administrator'})
 })
@@ -40,7 +40,7 @@ afterAll(async () => {
   rmSync(authority.directory, {recursive: true})
 })
 afterEach(async () => {
-  await front.close()
+  await proxy.close()
   await callApi(broker, 'DELETE', `/global-parameters/${parameter}`)
 })
 
@@ -84,19 +84,19 @@ function peak(pid: number | undefined): number {
 }
 
 async function testFault({fault, route}: Fault, kind: Kind, promised: FaultExpectation) {
-  front = new InterceptingProxy(broker.url)
-  const made = await route(front, certificates)
-  const {url, options = []} = typeof made === 'string' ? {url: made} : made
+  proxy = new InterceptingProxy(broker.url)
+  const endpoint = await route(proxy, certificates)
+  const {url, options = []} = typeof endpoint === 'string' ? {url: endpoint} : endpoint
   const {stdout, stderr, exitCode, megabytes} = await run([...lines[kind], ...options], url)
-  const [traces, said] = [/^(GET|PUT) \S+ \S+ \d+ ms$/, /./].map((pattern, i, [trace]) =>
+  const [traces, messages] = [/^(GET|PUT) \S+ \S+ \d+ ms$/, /./].map((pattern, i, [trace]) =>
     stderr.split('\n').filter((line) => line !== '' && pattern.test(line) && (i === 0 || !trace?.test(line))),
   ) as [string[], string[]]
-  const isThere = async () => (await callApi(broker, 'GET', `/global-parameters/${parameter}`)).status === 200
+  const exists = async () => (await callApi(broker, 'GET', `/global-parameters/${parameter}`)).status === 200
   // The broker may still handle a change after rmqctl has given up.
-  if (promised.isApplied) await vi.waitUntil(isThere, 10_000).catch(() => {})
-  const isDone = await isThere()
+  if (promised.isApplied) await vi.waitUntil(exists, 10_000).catch(() => {})
+  const isDone = await exists()
   const test = TestRunner.getCurrentTest()
-  const message = said
+  const message = messages
     .join(' ')
     .replace(address, '$1…')
     .replace(/^Error: /, '')
@@ -117,11 +117,11 @@ async function testFault({fault, route}: Fault, kind: Kind, promised: FaultExpec
     traces: true,
   })
   if (promised.message) {
-    expect(said).toEqual([expect.stringMatching(/^Error: .+[.?]$|^Error: .*Timeout value used: \d+$/)])
-    expect(said[0]).toMatch(promised.message)
+    expect(messages).toEqual([expect.stringMatching(/^Error: .+[.?]$|^Error: .*Timeout value used: \d+$/)])
+    expect(messages[0]).toMatch(promised.message)
     expect(stdout).toBe('')
-  } else expect(said).toEqual([])
-  expect([promised.requests ?? 1].flat()).toContain(front.requestCount)
+  } else expect(messages).toEqual([])
+  expect([promised.requests ?? 1].flat()).toContain(proxy.requestCount)
   expect(megabytes).toBeLessThan(700)
 }
 

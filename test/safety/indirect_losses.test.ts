@@ -27,7 +27,9 @@ function writeDefinitions(definitions: object): string {
 }
 
 describe.concurrent('a change of definitions', () => {
-  it('does not break the dead-letter route of a queue with messages', async ({own: {vhost, rmqctl, declare}}) => {
+  it('does not break the dead-letter route of a queue with messages', async ({
+    isolatedVhost: {vhost, rmqctl, declare},
+  }) => {
     await Promise.all([declare('jobs'), declare('dead'), rmqctl('declare_exchange', 'dlx', '--type', 'fanout')])
     await rmqctl('declare_binding', 'dlx', 'dead')
     await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-exchange":"dlx"}')
@@ -51,7 +53,7 @@ describe.concurrent('a change of definitions', () => {
     await waitForMessages(broker, vhost, 'dead', 10)
   })
 
-  it('does not end at-least-once dead lettering', async ({own: {rmqctl, declare}}) => {
+  it('does not end at-least-once dead lettering', async ({isolatedVhost: {rmqctl, declare}}) => {
     await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-strategy":"at-least-once","overflow":"reject-publish"}')
     await declare('jobs', '--type', 'quorum', ...withArguments(...toDead))
     for (const key of ['overflow', 'dead-letter-strategy'])
@@ -63,8 +65,8 @@ describe.concurrent('a change of definitions', () => {
 })
 
 describe('a replacement', () => {
-  it('does not requeue unacknowledged messages into a full queue', async ({own, onTestFinished}) => {
-    const {vhost, segment, rmqctl, declare} = own
+  it('does not requeue unacknowledged messages into a full queue', async ({isolatedVhost, onTestFinished}) => {
+    const {vhost, segment, rmqctl, declare} = isolatedVhost
     await sendRequest(broker, 'PUT', '/users/indirect', {password: 'bunny', tags: ''})
     onTestFinished(() => sendRequest(broker, 'DELETE', '/users/indirect'))
     await createVhost(broker, vhost, ['indirect'])
@@ -87,7 +89,9 @@ describe('a replacement', () => {
     await connection.close()
   })
 
-  it('is refused if its temporary queue would have a delivery limit', async ({own: {vhost, rmqctl, declare}}) => {
+  it('is refused if its temporary queue would have a delivery limit', async ({
+    isolatedVhost: {vhost, rmqctl, declare},
+  }) => {
     await rmqctl('set_operator_policy', '--apply-to', 'queues', 'o', '.*', '{"delivery-limit":3}')
     await declare('jobs')
     await fillQueue(broker, vhost, 'jobs', 30)
@@ -109,7 +113,7 @@ describe('a replacement', () => {
     ['has a length limit to check', {'x-max-length': 100}, 0, '1 replaced'],
   ] as const)(
     'does not exhaust a delivery limit that its temporary queue gets meanwhile, if the new queue %s',
-    async ([, args, exitCode, text], {own: {vhost, rmqctl, declare}}) => {
+    async ([, args, exitCode, text], {isolatedVhost: {vhost, rmqctl, declare}}) => {
       await declare('jobs')
       await fillQueue(broker, vhost, 'jobs', 30)
       const file = writeDefinitions({queues: [{name: 'jobs', arguments: args}]})
@@ -137,9 +141,9 @@ describe.concurrent('requeue_messages', () => {
     ['drops at a byte limit', ['max-length=10'], ['max-length-bytes=10'], 'jobs'],
   ] as const)(
     'refuses a queue of origin that %s',
-    async ([, ofDead, ofOrigin, lossyQueue], {own: {vhost, rmqctl, declare}}) => {
-      await declare('dead', ...withArguments(...ofDead))
-      await declare('jobs', ...withArguments(...toDead, ...ofOrigin))
+    async ([, deadLetterQueueArgs, originArgs, lossyQueue], {isolatedVhost: {vhost, rmqctl, declare}}) => {
+      await declare('dead', ...withArguments(...deadLetterQueueArgs))
+      await declare('jobs', ...withArguments(...toDead, ...originArgs))
       await fillQueue(broker, vhost, 'jobs', 10)
       await rejectAll(broker, vhost, 'jobs', 10)
       await fillQueue(broker, vhost, 'jobs', 10)
@@ -157,7 +161,9 @@ describe.concurrent('requeue_messages', () => {
 })
 
 describe.concurrent('a backup', () => {
-  it('keeps the messages that its peeks push over the delivery limit', async ({own: {vhost, rmqctl, declare}}) => {
+  it('keeps the messages that its peeks push over the delivery limit', async ({
+    isolatedVhost: {vhost, rmqctl, declare},
+  }) => {
     await rmqctl('set_policy', 'limit', '^jobs$', '{"delivery-limit": 1}')
     await declare('jobs', '--type', 'quorum')
     await fillQueue(broker, vhost, 'jobs', 8)
@@ -173,7 +179,7 @@ describe.concurrent('a backup', () => {
     expect([...saved, ...(await drainQueue(broker, vhost, 'jobs'))].sort()).toEqual([...ids(8), ...ids(12)].sort())
   })
 
-  it('is not restored into another queue that is full', async ({own: {vhost, rmqctl, declare}}) => {
+  it('is not restored into another queue that is full', async ({isolatedVhost: {vhost, rmqctl, declare}}) => {
     await Promise.all([declare('jobs'), declare('full', ...withArguments('max-length=5'))])
     await rmqctl('declare_binding', 'amq.fanout', 'full')
     for (const name of ['jobs', 'full']) await fillQueue(broker, vhost, name, 5)

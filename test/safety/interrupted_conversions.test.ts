@@ -14,15 +14,15 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 import {FaultProxy, isLeaseRenewal, isWriteRequest} from './fault_proxy.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'interrupted-'))
+const directory = mkdtempSync(join(tmpdir(), 'interrupted-'))
 afterAll(async () => {
-  rmSync(folder, {recursive: true})
+  rmSync(directory, {recursive: true})
   await callApi(broker, 'DELETE', '/vhosts/shop')
 })
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
-const words = ['convert_queues', '-p', 'shop']
-const convert = () => runRmqctl(broker, words, asRmqctl)
+const argv = ['convert_queues', '-p', 'shop']
+const convert = () => runRmqctl(broker, argv, asRmqctl)
 const numbers = Array.from({length: 50}, (_, at) => `${at}`)
 
 /** All objects of a virtual host by their names, except the policy that a conversion adds, its bindings and its journals. */
@@ -39,18 +39,18 @@ async function readState(vhost = 'shop') {
 }
 
 /** The statistics may still show a publisher, which would have to be blocked. */
-const untilNobodyIsSeen = (vhost = 'shop') =>
+const waitForNoClients = (vhost = 'shop') =>
   expect
     .poll(() => send('GET', `/vhosts/${vhost}/channels`), {timeout: 30_000, interval: 250})
     .not.toContainEqual(expect.objectContaining({user: broker.username}))
 
 /** Makes one classic queue with messages and a binding. */
-async function build(own = {}) {
+async function build(queueArguments = {}) {
   await createVhost(broker, 'shop')
-  await send('PUT', '/queues/shop/jobs', {durable: true, arguments: own})
+  await send('PUT', '/queues/shop/jobs', {durable: true, arguments: queueArguments})
   await send('POST', '/bindings/shop/e/amq.topic/q/jobs', {routing_key: 'job.#'})
   await fillQueue(broker, 'shop', 'jobs', numbers.length)
-  await untilNobodyIsSeen()
+  await waitForNoClients()
   return readState()
 }
 
@@ -66,7 +66,7 @@ async function publishLate(count: number, vhost = 'shop') {
       () => {},
     )
   await connection.close()
-  await untilNobodyIsSeen(vhost)
+  await waitForNoClients(vhost)
   return accepted
 }
 
@@ -106,7 +106,7 @@ async function convertGroup(vhost: string, isTarget: (write: string) => boolean)
   for (const name of ['idle', 'jobs'])
     await send('POST', `/bindings/${vhost}/e/amq.topic/q/${name}`, {routing_key: 'job.#'})
   await fillQueue(broker, vhost, 'jobs', numbers.length)
-  await untilNobodyIsSeen(vhost)
+  await waitForNoClients(vhost)
   const before = await readState(vhost)
   const [wire, toName] = [new FaultProxy(), createWriteNamer(vhost)]
   const child = spawnRmqctl(await wire.proxy(broker), args, asRmqctl)
@@ -140,7 +140,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
     expect(JSON.stringify(await send('GET', '/users?columns=name'))).not.toContain('rmqctl-')
   })
 
-  for (const [when, isMeant] of [
+  for (const [when, createMatcher] of [
     [
       'is about to move the messages',
       () => (request: string) => request.startsWith('PUT /api/policies/shop/rmqctl-queue-'),
@@ -155,8 +155,8 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
     it(`changes nothing more if it was suspended when it ${when}, and another run has done the work`, async () => {
       const before = await build()
       const wire = new FaultProxy()
-      const child = spawnRmqctl(await wire.proxy(broker), words, asRmqctl)
-      const {outcome} = await wire.signalOnRequest(child, 'SIGSTOP', isMeant())
+      const child = spawnRmqctl(await wire.proxy(broker), argv, asRmqctl)
+      const {outcome} = await wire.signalOnRequest(child, 'SIGSTOP', createMatcher())
       expect(await convert()).toMatchObject({exitCode: 0})
       child.kill('SIGCONT')
       const {stdout, stderr} = await outcome
@@ -169,7 +169,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
   it('is found by doctor while it is suspended, and resumes if no other run has taken over', async () => {
     const before = await build()
     const wire = new FaultProxy()
-    const child = spawnRmqctl(await wire.proxy(broker), words, asRmqctl)
+    const child = spawnRmqctl(await wire.proxy(broker), argv, asRmqctl)
     const {outcome} = await wire.signalOnRequest(child, 'SIGSTOP', (request) =>
       request.startsWith('DELETE /api/queues/shop/jobs'),
     )
@@ -199,7 +199,7 @@ describe('messages that arrive between two runs', () => {
 
   it('prevent the replacement of a queue by one that lacks the capacity for them', async () => {
     const before = await build()
-    const file = join(folder, 'short.json')
+    const file = join(directory, 'short.json')
     writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: {'x-max-length': 55}}]}))
     await interrupt(['apply', '--replace', file])
     await publishLate(10)
@@ -213,9 +213,9 @@ describe('messages that arrive between two runs', () => {
 
   it('are named by doctor if the new queue refuses them', async () => {
     await build()
-    const file = join(folder, 'refusing.json')
-    const own = {'x-max-length': 55, 'x-overflow': 'reject-publish'}
-    writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: own}]}))
+    const file = join(directory, 'refusing.json')
+    const queueArguments = {'x-max-length': 55, 'x-overflow': 'reject-publish'}
+    writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: queueArguments}]}))
     await interrupt(['apply', '--replace', file])
     await publishLate(10)
     expect((await runRmqctl(broker, ['apply', '--replace', file], asRmqctl)).stderr).toContain('5 are still in')
@@ -231,7 +231,7 @@ describe('messages that arrive between two runs', () => {
   it('displace no others if the queue would have refused them', async () => {
     await build({'x-overflow': 'reject-publish'})
     await send('PUT', '/operator-policies/shop/short', {pattern: '.*', definition: {'max-length': 55}})
-    await interrupt(words)
+    await interrupt(argv)
     const accepted = await publishLate(20)
     expect(accepted).toBeLessThan(20)
     await send('DELETE', '/operator-policies/shop/short')

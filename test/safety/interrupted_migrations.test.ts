@@ -29,12 +29,12 @@ describe('migrate', {timeout: 600_000}, () => {
     const requests: string[] = []
     for (let number = 1, known = -1; known < requests.length; number++) {
       known = requests.length
-      const runKilled = async (...words: string[]) => {
-        const args = ['migrate', ...words, '-p', 'steps', '--from', login(from), '--to', login(to)]
+      const runKilled = async (...argv: string[]) => {
+        const args = ['migrate', ...argv, '-p', 'steps', '--from', login(from), '--to', login(to)]
         const request = await wire.killAt(number, spawnRmqctl(green, args, asRmqctl))
         if (request === undefined) return
         requests.push(request)
-        const {exitCode, text} = await runMigrate(...words, '-p', 'steps')
+        const {exitCode, text} = await runMigrate(...argv, '-p', 'steps')
         expect(exitCode, `${request}: ${text}`).toBe(0)
       }
       await callApi(green, 'DELETE', '/vhosts/steps')
@@ -64,14 +64,14 @@ describe('migrate', {timeout: 600_000}, () => {
     const killer = new RandomKiller()
     const ends = ['--from', login(await killer.proxy(blue)), '--to', login(await killer.proxy(green))]
     /** Kills a command three times, and then lets it finish. Only the first run is sure to have work to do. */
-    const runKilled = async (...words: string[]) => {
+    const runKilled = async (...argv: string[]) => {
       for (const changes of [1, 5, 5]) {
-        const child = spawnRmqctl(green, ['migrate', ...words, '-p', 'crash', ...ends], asRmqctl)
+        const child = spawnRmqctl(green, ['migrate', ...argv, '-p', 'crash', ...ends], asRmqctl)
         const {moment, stderr} = await killer.kill(child, changes)
         if (changes === 1) expect(moment, stderr).toBeDefined()
-        if (moment) await annotate(`killed ${words[0]} ${moment}`)
+        if (moment) await annotate(`killed ${argv[0]} ${moment}`)
       }
-      const {exitCode, text} = await runMigrate(...words, '-p', 'crash')
+      const {exitCode, text} = await runMigrate(...argv, '-p', 'crash')
       expect(exitCode, text).toBe(0)
     }
     await runKilled('start', '--queue-type', 'quorum')

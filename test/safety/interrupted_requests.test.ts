@@ -12,7 +12,7 @@ import {TcpProxy} from '../helpers/tcp_proxy.js'
 const marks = '/parameters/exchange-delete-in-progress/marked'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
-const rmqctl = (...words: string[]) => runRmqctl(broker, ['-q', '-p', 'marked', ...words], asRmqctl)
+const rmqctl = (...argv: string[]) => runRmqctl(broker, ['-q', '-p', 'marked', ...argv], asRmqctl)
 const exists = async () => (await callApi(broker, 'GET', '/exchanges/marked/events')).status === 200
 
 /** Creates the state that results if a client disconnects while an exchange is being deleted. */
@@ -66,7 +66,8 @@ describe('an exchange whose deletion was interrupted', () => {
   it('does not stop convert_queues, if it is one of its temporary exchanges', async () => {
     await send('PUT', '/queues/marked/jobs', {durable: true})
     await fillQueue(broker, 'marked', 'jobs', 2)
-    for (const way of ['out', 'back']) await mark(`${temporaryObjectName({kind: 'queue', name: 'jobs'})}-${way}`)
+    for (const direction of ['out', 'back'])
+      await mark(`${temporaryObjectName({kind: 'queue', name: 'jobs'})}-${direction}`)
     await expect.poll(() => send('GET', '/vhosts/marked/channels'), {timeout: 30_000}).toEqual([])
     expect(await rmqctl('convert_queues', 'jobs')).toMatchObject({exitCode: 0})
     expect((await send('GET', '/queues/marked/jobs')).type).toBe('quorum')

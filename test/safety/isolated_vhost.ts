@@ -32,11 +32,11 @@ function createVhostFixture(vhost: string) {
  * Gives each test a separate virtual host on the shared broker, so that tests that wait for statistics can run
  * concurrently.
  */
-export const it = test.extend<{own: ReturnType<typeof createVhostFixture>}>({
-  own: async ({task}, use) => {
-    const own = createVhostFixture(`own/ä "${task.id}"`)
-    await createVhost(broker, own.vhost)
-    await use(own)
-    await sendRequest(broker, 'DELETE', `/vhosts/${own.segment}`)
+export const it = test.extend<{isolatedVhost: ReturnType<typeof createVhostFixture>}>({
+  isolatedVhost: async ({task}, use) => {
+    const isolatedVhost = createVhostFixture(`own/ä "${task.id}"`)
+    await createVhost(broker, isolatedVhost.vhost)
+    await use(isolatedVhost)
+    await sendRequest(broker, 'DELETE', `/vhosts/${isolatedVhost.segment}`)
   },
 })

@@ -16,7 +16,7 @@ const names = async () =>
   ((await send('GET', `/queues/${vhost}?columns=name&disable_stats=true`)) as {name: string}[])
     .map(({name}) => name)
     .sort()
-const run = (...words: string[]) => runRmqctl(broker, words, asRmqctl)
+const run = (...argv: string[]) => runRmqctl(broker, argv, asRmqctl)
 
 beforeAll(async () => {
   await send('PUT', `/vhosts/${vhost}`, {})
@@ -30,7 +30,7 @@ describe('of thousands of queues', () => {
   const kept = numbers.map((number) => `keep ${number}`)
   const used = 'tmp used from the beginning'
   const late = 'tmp ä/b "c" 1199'
-  const words = ['delete_queue', '-p', vhost, '--match', '^tmp ', '--where', 'consumers=0']
+  const argv = ['delete_queue', '-p', vhost, '--match', '^tmp ', '--where', 'consumers=0']
 
   beforeEach(async () => {
     const queues = [...temporary, ...kept, used].map((name) => ({
@@ -40,7 +40,7 @@ describe('of thousands of queues', () => {
   })
 
   it('lists those that match, and deletes none without --yes', async () => {
-    const {exitCode, stdout, stderr} = await run(...words, '--where', 'name~ 000[0-4]$')
+    const {exitCode, stdout, stderr} = await run(...argv, '--where', 'name~ 000[0-4]$')
     expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: 'Nothing was deleted. Add --yes to delete them.\n'})
     expect(stdout).toMatch(/^Looking for queues in vhost thousands \.\.\.\n5 queues match:\n/)
     expect(stdout).toContain('\ntmp ä/b "c" 0004 ')
@@ -60,7 +60,7 @@ describe('of thousands of queues', () => {
       if (request.startsWith('DELETE ')) subscribed ??= channel.consume(late, () => {})
       return subscribed
     }
-    const {exitCode, stdout} = await runRmqctl({...broker, url: gate.url}, [...words, '--yes'], asRmqctl)
+    const {exitCode, stdout} = await runRmqctl({...broker, url: gate.url}, [...argv, '--yes'], asRmqctl)
     expect(await names()).toEqual([...kept, used, late].sort())
     expect({exitCode, stdout}).toMatchObject({
       exitCode: 0,

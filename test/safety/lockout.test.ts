@@ -33,9 +33,9 @@ type CommandLine = [tool: string, ...args: (string | object)[]]
 function run([tool, ...args]: CommandLine, env = {}) {
   const file = join(directory, 'definitions.json')
   writeFileSync(file, JSON.stringify(args.find((arg) => typeof arg === 'object') ?? {}))
-  const words = args.map((arg) => (typeof arg === 'object' ? file : arg))
+  const argv = args.map((arg) => (typeof arg === 'object' ? file : arg))
   const address = tool === 'rabbitmqadmin' ? ['--host', '127.0.0.1', '--port', `${broker.managementPort}`] : []
-  return runRmqctl(broker, [...address, ...words], {link: createToolLink(tool), env})
+  return runRmqctl(broker, [...address, ...argv], {link: createToolLink(tool), env})
 }
 
 async function canAdminister(credentials: string): Promise<boolean> {

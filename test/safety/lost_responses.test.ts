@@ -8,13 +8,13 @@ import {runRmqctl} from '../helpers/live/tools.js'
 const queue = '/queues/%2F/lost%20answers'
 const name = 'lost answers'
 
-let front: InterceptingProxy
+let proxy: InterceptingProxy
 beforeEach(async () => {
-  front = new InterceptingProxy(broker.url)
+  proxy = new InterceptingProxy(broker.url)
   await callApi(broker, 'PUT', queue, {durable: true})
 })
 afterEach(async () => {
-  await front.close()
+  await proxy.close()
   for (const path of [queue, `/users/${encodeURIComponent(name)}`, `/vhosts/${encodeURIComponent(name)}`])
     await callApi(broker, 'DELETE', path)
 })
@@ -34,7 +34,7 @@ const publish = () =>
  */
 async function run(args: string[], meanwhile: () => Promise<unknown> = async () => {}) {
   let isLost = false
-  const url = await front.http(async (request, response, behind) => {
+  const url = await proxy.http(async (request, response, behind) => {
     if (request.method === 'GET' || isLost) return passThrough(request, response, behind)
     isLost = true
     await behind.forward(request)

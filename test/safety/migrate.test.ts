@@ -41,7 +41,7 @@ class App {
 
   constructor(
     private readonly name: string,
-    private readonly work: (channel: ConfirmChannel, isOver: () => boolean) => Promise<unknown>,
+    private readonly work: (channel: ConfirmChannel, isStopped: () => boolean) => Promise<unknown>,
   ) {}
 
   async startOn({amqpPort}: Broker) {
@@ -50,12 +50,12 @@ class App {
     })
     const channel = await connection.createConfirmChannel()
     await channel.prefetch(10)
-    let isOver = false
-    const working = this.work(channel, () => isOver)
+    let isStopped = false
+    const working = this.work(channel, () => isStopped)
     onTestFinished(this.stop)
     this.#stop = async () => {
       this.#stop = undefined
-      isOver = true
+      isStopped = true
       await working
       await channel.waitForConfirms()
       await connection.close()
@@ -94,8 +94,8 @@ describe('migrate', {timeout: 600_000}, () => {
     await build()
     const sent: string[] = []
     const arrived: {id: string; key: string; note: unknown}[] = []
-    const shop = new App('shop', async (channel, isOver) => {
-      while (!isOver()) {
+    const shop = new App('shop', async (channel, isStopped) => {
+      while (!isStopped()) {
         const id = `${sent.length}`
         await new Promise<void>((resolve) => {
           const options = {persistent: true, messageId: id, headers: {note: id}}
@@ -250,13 +250,13 @@ describe('migrate', {timeout: 600_000}, () => {
   it('connects no queue that a shovel would harm, and copies no user of another virtual host', async () => {
     await createVhost(blue, 'special')
     await sendRequest(blue, 'PUT', '/users/stranger', {password: 's3cret', tags: 'administrator'})
-    const letters = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'work'}
-    for (const [name, own] of Object.entries({
+    const deadLetterArgs = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'work'}
+    for (const [name, queueArguments] of Object.entries({
       work: {},
-      delay: {...letters, 'x-message-ttl': 100, 'x-expires': 600_000},
-      full: {...letters, 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx'},
+      delay: {...deadLetterArgs, 'x-message-ttl': 100, 'x-expires': 600_000},
+      full: {...deadLetterArgs, 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx'},
     }))
-      await sendRequest(blue, 'PUT', `/queues/special/${name}`, {durable: true, arguments: own})
+      await sendRequest(blue, 'PUT', `/queues/special/${name}`, {durable: true, arguments: queueArguments})
     const {exitCode, text} = await runMigrate('start', '-p', 'special')
     expect(text).toContain("'delay' in vhost 'special' is not connected, because it is an expiring delay queue")
     expect(text).toContain("'full' in vhost 'special' was not connected: it has overflow reject-publish-dlx")

@@ -12,8 +12,8 @@ const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}
 
 describe.concurrent('move_messages', () => {
   for (const type of ['classic', 'quorum'])
-    it(`moves all messages of a ${type} queue in order, or as many as requested`, async ({own}) => {
-      const {vhost, rmqctl, declare, shovels} = own
+    it(`moves all messages of a ${type} queue in order, or as many as requested`, async ({isolatedVhost}) => {
+      const {vhost, rmqctl, declare, shovels} = isolatedVhost
       const [from, to] = [`${type} ä/b "c"`, `${type} to`]
       await Promise.all([declare(from, '--type', type), declare(to, '--type', type)])
       await fillQueue(broker, vhost, from, 2500)
@@ -29,8 +29,8 @@ describe.concurrent('move_messages', () => {
       expect((await rmqctl('move_messages', from, to)).stdout).toBe('0 messages moved\n')
     })
 
-  it('keeps properties, headers and bytes, also of a message published by another user', async ({own}) => {
-    const {rmqctl, declare} = own
+  it('keeps properties, headers and bytes, also of a message published by another user', async ({isolatedVhost}) => {
+    const {rmqctl, declare} = isolatedVhost
     await Promise.all([declare('whole'), declare('whole to')])
     const options = [
       '--property',
@@ -55,8 +55,8 @@ describe.concurrent('move_messages', () => {
     })
   })
 
-  it('moves nothing and creates nothing if a name is wrong', async ({own}) => {
-    const {vhost, rmqctl, declare, namesOf} = own
+  it('moves nothing and creates nothing if a name is wrong', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare, namesOf} = isolatedVhost
     await declare('right')
     await fillQueue(broker, vhost, 'right', 3)
     const before = [await namesOf('queues'), await namesOf('exchanges')]
@@ -72,8 +72,8 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'right')).toHaveLength(3)
   })
 
-  it('exits with 69 for a stream, and for an exchange that would drop everything', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('exits with 69 for a stream, and for an exchange that would drop everything', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('streamed', '--type', 'stream'), declare('kept'), rmqctl('declare_exchange', 'unbound')])
     await fillQueue(broker, vhost, 'kept', 3)
     expect((await rmqctl('move_messages', 'streamed', 'kept')).exitCode).toBe(69)
@@ -81,8 +81,8 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'kept')).toHaveLength(3)
   })
 
-  it('exits with 3 if the destination is full, and reports how many messages were moved', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('exits with 3 if the destination is full, and reports how many messages were moved', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await declare('many')
     await declare('full', '--argument', 'x-max-length=10', '--argument', 'x-overflow=reject-publish')
     await fillQueue(broker, vhost, 'many', 30)
@@ -96,8 +96,8 @@ describe.concurrent('move_messages', () => {
     expect([...arrived, ...others].sort()).toEqual(numbers(30).sort())
   })
 
-  it('sends no copies of a message whose header CC names other queues', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('sends no copies of a message whose header CC names other queues', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('carbon'), declare('copy'), declare('carbon to')])
     await rmqctl('publish_message', '--routing-key', 'carbon', '--header', 'CC=["copy"]', 'one')
     expect((await rmqctl('move_messages', 'carbon', 'carbon to')).stdout).toBe('1 message moved\n')
@@ -124,8 +124,8 @@ describe.concurrent('move_messages', () => {
     ["'small' is deleted with its messages after being unused for 1 minute", ['x-expires=60000'], undefined],
     ["'small' keeps at most 10 messages and would drop 20 of 30", [], {'max-length': 10}],
   ] as const)
-    it(`moves nothing if ${reason} (${limits ? 'policy' : settings.join(', ')})`, async ({own}) => {
-      const {vhost, segment, rmqctl, declare} = own
+    it(`moves nothing if ${reason} (${limits ? 'policy' : settings.join(', ')})`, async ({isolatedVhost}) => {
+      const {vhost, segment, rmqctl, declare} = isolatedVhost
       const policy = `/policies/${segment}/small`
       if (limits) await callApi(broker, 'PUT', policy, {pattern: '^small$', 'apply-to': 'queues', definition: limits})
       await Promise.all([declare('large'), declare('small', ...settings.flatMap((each) => ['--argument', each]))])
@@ -138,8 +138,10 @@ describe.concurrent('move_messages', () => {
       expect(await drainQueue(broker, vhost, 'large')).toHaveLength(30)
     })
 
-  it('relies on a direct dead-letter exchange only once an alternate exchange catches other keys', async ({own}) => {
-    const {vhost, segment, rmqctl, declare} = own
+  it('relies on a direct dead-letter exchange only once an alternate exchange catches other keys', async ({
+    isolatedVhost,
+  }) => {
+    const {vhost, segment, rmqctl, declare} = isolatedVhost
     const limits = ['--argument', 'x-max-length=10', '--argument', 'x-dead-letter-exchange=amq.direct']
     await Promise.all([declare('large'), declare('small', ...limits), declare('dead')])
     await callApi(broker, 'POST', `/bindings/${segment}/e/amq.direct/q/dead`, {routing_key: 'small'})
@@ -154,11 +156,11 @@ describe.concurrent('move_messages', () => {
     expect(kept).toEqual(Array.from({length: 30}, (_, id) => `${id}`))
   })
 
-  it('moves nothing to an exchange that routes to a queue that would lose messages', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('moves nothing to an exchange that routes to a queue that would lose messages', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('whole'), declare('short', '--argument', 'x-max-length=10')])
-    for (const [name, ...more] of [['dead end'], ['behind'], ['before'], ['lossy', '--type', 'direct']])
-      await rmqctl('declare_exchange', '--type', 'fanout', ...more, String(name))
+    for (const [name, ...extra] of [['dead end'], ['behind'], ['before'], ['lossy', '--type', 'direct']])
+      await rmqctl('declare_exchange', '--type', 'fanout', ...extra, String(name))
     const caught = ['--type', 'direct', '--argument', 'alternate-exchange=dead end', 'caught']
     await rmqctl('declare_exchange', ...caught)
     await rmqctl('declare_binding', '--to-exchange', 'before', 'behind')
@@ -172,8 +174,8 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'whole')).toHaveLength(30)
   })
 
-  it('does not requeue messages that a quorum queue would drop', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('does not requeue messages that a quorum queue would drop', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     const limit = ['--type', 'quorum', '--argument', 'x-delivery-limit=0']
     const small = ['--argument', 'x-max-length-bytes=20', '--argument', 'x-overflow=reject-publish']
     await Promise.all([declare('strict', ...limit), declare('refusing', ...small)])
@@ -184,8 +186,8 @@ describe.concurrent('move_messages', () => {
     expect((await drainQueue(broker, vhost, 'strict')).length).toBe(30)
   })
 
-  it('leaves messages in the source that no binding of an exchange matches', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('leaves messages in the source that no binding of an exchange matches', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('mixed'), declare('errors'), rmqctl('declare_exchange', 'logs', '--type', 'topic')])
     await rmqctl('declare_binding', 'logs', 'errors', '--routing-key', '*.error')
     await rmqctl('declare_binding', 'amq.topic', 'mixed', '--routing-key', '#')
@@ -201,8 +203,8 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'mixed')).toEqual(['a.info'])
   })
 
-  it('refuses a partial move if the quorum queue would drop the remaining messages', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('refuses a partial move if the quorum queue would drop the remaining messages', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('once', '--type', 'quorum', '--argument', 'x-delivery-limit=0'), declare('once to')])
     await fillQueue(broker, vhost, 'once', 50)
     expect((await rmqctl('move_messages', '--count', '5', 'once', 'once to')).exitCode).toBe(2)
@@ -210,8 +212,8 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'once to')).toEqual(numbers(50))
   })
 
-  it('moves nothing out of a queue that the move would auto-delete', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('moves nothing out of a queue that the move would auto-delete', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('ending', '--auto-delete'), declare('ending to')])
     await fillQueue(broker, vhost, 'ending', 3)
     expect((await rmqctl('move_messages', '--count', '1', 'ending', 'ending to')).exitCode).toBe(69)
@@ -221,18 +223,18 @@ describe.concurrent('move_messages', () => {
 
 // These tests affect the whole broker, or keep it busy.
 describe('move_messages', () => {
-  it('moves through an exchange to another virtual host', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('moves through an exchange to another virtual host', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     const other = encodeURIComponent('moves 2')
     await callApi(broker, 'PUT', `/vhosts/${other}`, {})
     await declare('abroad')
     await fillQueue(broker, vhost, 'abroad', 3)
     await runRmqctl(broker, ['declare_queue', '-p', 'moves 2', 'there'], asRmqctl)
-    for (const words of [
+    for (const argv of [
       ['get_messages', 'there'],
       ['move_messages', 'there', 'abroad'],
     ] as const)
-      expect((await rmqctl(...words)).stderr).toContain("but there is one in vhost 'moves 2'.")
+      expect((await rmqctl(...argv)).stderr).toContain("but there is one in vhost 'moves 2'.")
     await runRmqctl(broker, ['declare_binding', '-p', 'moves 2', 'amq.fanout', 'there'], asRmqctl)
     const line = ['move_messages', '--to-vhost', 'moves 2', '--to-exchange', 'abroad', 'amq.fanout']
     expect((await rmqctl(...line)).stdout).toBe('3 messages moved\n')
@@ -241,8 +243,8 @@ describe('move_messages', () => {
   })
 
   // With a larger prefetch count, the broker discards the last acknowledgements of about one move in four.
-  it('moves no message twice out of quorum queues if the disk is slow', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('moves no message twice out of quorum queues if the disk is slow', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     const each = Array.from({length: 8}, (_, at) => ({from: `slow ${at}`, to: `slow ${at} to`}))
     const stall = 'sys:suspend(ra_log_wal, infinity), timer:sleep(200), sys:resume(ra_log_wal, infinity)'
     const loop = `fun Loop() -> ${stall}, receive stop -> ok after 2 -> Loop() end end`
@@ -263,8 +265,8 @@ describe('move_messages', () => {
       expect([await drainQueue(broker, vhost, from), await drainQueue(broker, vhost, to)]).toEqual([[], numbers(1000)])
   })
 
-  it('leaves at most one shovel supervisor on the broker, however many shovels it runs', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('leaves at most one shovel supervisor on the broker, however many shovels it runs', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     const countSupervisors = async () =>
       Number(
         await runCtl(broker, 'eval', 'length(mirrored_supervisor:which_children(rabbit_shovel_dyn_worker_sup_sup)).'),
@@ -278,8 +280,8 @@ describe('move_messages', () => {
   })
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
-    it(`neither loses nor duplicates messages if it is interrupted by ${signal}`, async ({own}) => {
-      const {vhost, declare, shovels} = own
+    it(`neither loses nor duplicates messages if it is interrupted by ${signal}`, async ({isolatedVhost}) => {
+      const {vhost, declare, shovels} = isolatedVhost
       const [from, to] = [`from ${signal}`, `to ${signal}`]
       await Promise.all([declare(from), declare(to)])
       await fillQueue(broker, vhost, from, 20_000)

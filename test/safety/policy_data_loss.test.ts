@@ -11,14 +11,14 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {TcpProxy} from '../helpers/tcp_proxy.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'policy-losses-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'policy-losses-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 const vhost = 'policy losses'
 const v = encodeURIComponent(vhost)
 const put = async (path: string, body: object) => {
-  const {status, body: answer} = await callApi(broker, 'PUT', path, body)
-  expect(`${path} ${status} ${status < 300 ? '' : JSON.stringify(answer)}`).toMatch(/ 20\d $/)
+  const {status, body: responseBody} = await callApi(broker, 'PUT', path, body)
+  expect(`${path} ${status} ${status < 300 ? '' : JSON.stringify(responseBody)}`).toMatch(/ 20\d $/)
 }
 
 interface Policy {
@@ -52,11 +52,11 @@ const size = 20
 async function fill(policies: readonly Policy[], queues: Record<string, object>) {
   for (const {name, isOperators, ...policy} of policies)
     await put(`/${isOperators ? 'operator-' : ''}policies/${v}/${name}`, {pattern: '.*', ...policy})
-  for (const [name, more] of Object.entries(queues)) await channel.assertQueue(name, {arguments: more})
+  for (const [name, extra] of Object.entries(queues)) await channel.assertQueue(name, {arguments: extra})
   // A full queue refuses some.
-  const answered = (name: string) =>
+  const publishAndWait = (name: string) =>
     new Promise<void>((resolve) => channel.sendToQueue(name, Buffer.from('x'), {persistent: true}, () => resolve()))
-  await Promise.all(Object.keys(queues).flatMap((name) => Array.from({length: size}, () => answered(name))))
+  await Promise.all(Object.keys(queues).flatMap((name) => Array.from({length: size}, () => publishAndWait(name))))
 }
 
 /** How many messages each queue has; `undefined` for a deleted queue. */
@@ -91,9 +91,11 @@ async function applyAlone(policies: readonly Policy[], ...options: string[]) {
 }
 
 function applyTo(url: string, policies: readonly Policy[], ...options: string[]) {
-  const file = join(folder, 'wanted.json')
-  const listOf = (wanted: boolean) =>
-    policies.flatMap(({isOperators = false, ...policy}) => (isOperators === wanted ? [{pattern: '.*', ...policy}] : []))
+  const file = join(directory, 'wanted.json')
+  const listOf = (isOperatorList: boolean) =>
+    policies.flatMap(({isOperators = false, ...policy}) =>
+      isOperators === isOperatorList ? [{pattern: '.*', ...policy}] : [],
+    )
   const parameters = listOf(true).map(({name, ...value}) => ({component: 'operator_policy', name, value}))
   writeFileSync(file, JSON.stringify({rmqctl: {vhost}, policies: listOf(false), parameters}))
   const env = {RMQCTL_URL: url, RMQCTL_RETRIES: '0'}
@@ -220,7 +222,7 @@ describe('apply, when', () => {
 
   it('a replaced queue has a lower limit of its own, needs --allow-data-loss and reports what is lost', async () => {
     await fill([], {one: {'x-max-length': 100}})
-    const file = join(folder, 'queues.json')
+    const file = join(directory, 'queues.json')
     const queues = [{name: 'one', type: 'classic', arguments: {'x-max-length': 5}}]
     writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues}))
     const run = (...options: string[]) =>
@@ -235,7 +237,7 @@ describe('apply, when', () => {
 
   it('a queue would lose messages that the reviewed plan does not show, changes nothing', async () => {
     const after = [{name: 'small', definition: {'max-length': 1}}]
-    const reviewed = join(folder, 'reviewed.json')
+    const reviewed = join(directory, 'reviewed.json')
     await fill([], {one: {}})
     await channel.purgeQueue('one')
     writeFileSync(reviewed, JSON.stringify(await apply(after, '--dry-run')))
@@ -346,18 +348,18 @@ describe('apply without --allow-data-loss', () => {
     const seed = Number(process.env.RMQCTL_TEST_SEED ?? 9)
     const numRuns = Number(process.env.RMQCTL_TEST_RUNS ?? 10)
     await fc.assert(
-      fc.asyncProperty(queues, policies, policies, async (own, all, after) => {
+      fc.asyncProperty(queues, policies, policies, async (queueArguments, all, after) => {
         // These would delete queues before the test begins.
         const before = all.filter(({definition}) => !('expires' in definition && definition.expires === 200))
         await begin()
         try {
-          await fill(before, own)
-          const counts = await countAll(Object.keys(own))
+          await fill(before, queueArguments)
+          const counts = await countAll(Object.keys(queueArguments))
           const {exitCode} = await apply(after)
           expect([0, 2]).toContain(exitCode)
           // No event shows that a queue has not expired, so the test outlasts the shortest `expires`.
           await sleep(500)
-          expect(await countAll(Object.keys(own))).toEqual(counts)
+          expect(await countAll(Object.keys(queueArguments))).toEqual(counts)
         } finally {
           await end()
         }

@@ -10,8 +10,8 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, exportWithRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
 import {TcpProxy} from '../helpers/tcp_proxy.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'provisioning-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'provisioning-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 const vhost = 'shop/ä "1"'
 const v = encodeURIComponent(vhost)
@@ -72,7 +72,7 @@ afterEach(async () => {
 let files = 0
 /** A definitions file with this content, which may be text. */
 function fileOf(content: unknown, extension = typeof content === 'string' ? 'yaml' : 'json'): string {
-  const path = join(folder, `${++files}.${extension}`)
+  const path = join(directory, `${++files}.${extension}`)
   writeFileSync(path, typeof content === 'string' ? content : JSON.stringify(content))
   return path
 }
@@ -110,12 +110,12 @@ const depthOf = async (queue: string) => {
   return all.find(({name}: {name: string}) => name === queue)?.messages
 }
 
-const inFile = (queues: unknown[], more = {}) => fileOf({rmqctl: {vhost}, queues, ...more})
+const inFile = (queues: unknown[], extra = {}) => fileOf({rmqctl: {vhost}, queues, ...extra})
 
 describe('an export of the broker', () => {
   it('has no differences, whether the API or rabbitmqctl wrote it', async () => {
     await populate()
-    const exports = {api: await send('GET', '/definitions'), theirs: await exportWithRabbitmqctl(broker)}
+    const exports = {api: await send('GET', '/definitions'), rabbitmqctl: await exportWithRabbitmqctl(broker)}
     for (const [name, definitions] of Object.entries(exports)) {
       const plan = await planOf('diff', '--prune', '--prune-users', '--prune-vhosts', fileOf(definitions))
       expect({name, changes: plan.changes, exitCode: plan.exitCode}).toEqual({name, changes: [], exitCode: 0})
@@ -165,8 +165,8 @@ describe('an export of the broker', () => {
     const old = {
       rabbit_version: '3.7.28',
       ...rest,
-      users: users.map(({limits: _, tags, ...more}: {limits: object; tags: string | string[]}) => ({
-        ...more,
+      users: users.map(({limits: _, tags, ...extra}: {limits: object; tags: string | string[]}) => ({
+        ...extra,
         tags: String(tags),
       })),
       vhosts: vhosts.map(({name}: {name: string}) => ({name})),
@@ -304,7 +304,7 @@ parameters: [{component: federation-upstream, name: up, value: {uri: [amqp://h]}
   it('writes an undo file with mode 0600 that restores the old state', async () => {
     await populate()
     const before = await state()
-    const undo = join(folder, 'undo.yaml')
+    const undo = join(directory, 'undo.yaml')
     const file = fileOf(`
 rmqctl: {vhost: 'shop/ä "1"', absent: {exchanges: [{name: events}], users: [{name: ghost}]}}
 users: [{name: clerk ü, password: neu, tags: []}]
@@ -397,7 +397,7 @@ describe('apply under interference', () => {
 describe('secrets', () => {
   it('appear in no plan, with any formatter', async () => {
     await populate()
-    writeFileSync(join(folder, 'token'), 'geheim-in-file\n')
+    writeFileSync(join(directory, 'token'), 'geheim-in-file\n')
     const file = fileOf(`
 rmqctl: {vhost: 'shop/ä "1"'}
 users: [{name: clerk ü, password: '\${env:TEST_PW}'}]
@@ -455,7 +455,7 @@ describe('dump', () => {
 
   it('writes a file without differences, also when it is applied to a new virtual host', async () => {
     await populate()
-    const file = join(folder, 'dump.yaml')
+    const file = join(directory, 'dump.yaml')
     expect((await rmqctl('dump', file)).exitCode).toBe(0)
     const text = readFileSync(file, 'utf8')
     expect(text).not.toMatch(/pw-of-upstream|s3cret|amq\.direct|auto_delete/)
@@ -467,10 +467,10 @@ describe('dump', () => {
     }
     const same = await runRmqctl(broker, ['diff', '--exit-code', '--prune', file], {...asRmqctl, env})
     expect(same).toMatchObject({stdout: expect.stringMatching(/^There is nothing to change/), exitCode: 0})
-    const own = join(folder, 'own.yaml')
-    await rmqctl('dump', '-p', vhost, own)
+    const dumpFile = join(directory, 'own.yaml')
+    await rmqctl('dump', '-p', vhost, dumpFile)
     await send('PUT', '/vhosts/copy', {})
-    expect(await runRmqctl(broker, ['apply', '-p', 'copy', own], {...asRmqctl, env})).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['apply', '-p', 'copy', dumpFile], {...asRmqctl, env})).toMatchObject({exitCode: 0})
     const names = async (of: string) =>
       (await send('GET', `/queues/${of}?columns=name`)).map(({name}: {name: string}) => name).sort()
     expect(await names('copy')).toEqual(await names(v))

@@ -8,8 +8,8 @@ import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'topologies-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'topologies-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 const vhosts = ['one', 'two/ä']
 afterAll(async () => {
@@ -75,12 +75,12 @@ const bindingsOf = (exchanges: Named[], queues: Named[]) => {
     queues.filter((each) => each.vhost === vhost).map(({name: destination}) => ({vhost, source, destination})),
   )
   if (pairs.length === 0) return fc.constant([])
-  const more = fc.record({
+  const extra = fc.record({
     routing_key: fc.constantFrom('', 'a.b', '%2f/#'),
     arguments: fc.constantFrom({}, {x: 1}, {x: 1.5}),
   })
   return fc.uniqueArray(
-    fc.tuple(fc.constantFrom(...pairs), more).map(([ends, rest]) => ({...ends, ...rest})),
+    fc.tuple(fc.constantFrom(...pairs), extra).map(([ends, rest]) => ({...ends, ...rest})),
     {maxLength: 6, selector: (binding) => JSON.stringify(binding)},
   )
 }
@@ -137,8 +137,8 @@ const queuesIn = (topology: {queues: readonly Named[]}) =>
 
 const everything = ['--prune', '--replace', '--allow-data-loss']
 
-async function run(...words: string[]) {
-  const {stdout, stderr, exitCode} = await runRmqctl(broker, [...words, '--formatter', 'json'], asRmqctl)
+async function run(...argv: string[]) {
+  const {stdout, stderr, exitCode} = await runRmqctl(broker, [...argv, '--formatter', 'json'], asRmqctl)
   return {exitCode, stderr, changes: JSON.parse(stdout || '{}').changes}
 }
 
@@ -147,15 +147,15 @@ const unchanged = {exitCode: 0, stderr: '', changes: []}
 type Topology = Record<string, readonly ({vhost: string} | {name: string})[]>
 
 /** A directory with a file for each virtual host, which also lists what must be absent. */
-const folderOf = (name: string, {vhosts: _, ...lists}: Topology) => {
-  const path = join(folder, name)
+const writeDirectory = (name: string, {vhosts: _, ...lists}: Topology) => {
+  const path = join(directory, name)
   mkdirSync(path, {recursive: true})
   for (const [at, vhost] of vhosts.entries()) {
-    const own = Object.entries(lists).map(([category, items]) => [
+    const vhostLists = Object.entries(lists).map(([category, items]) => [
       category,
       items.filter((item) => 'vhost' in item && item.vhost === vhost),
     ])
-    const content = {rmqctl: {vhost}, vhosts: [{name: vhost}], ...Object.fromEntries(own)}
+    const content = {rmqctl: {vhost}, vhosts: [{name: vhost}], ...Object.fromEntries(vhostLists)}
     // A name such as `${x}` is not a reference.
     const text = JSON.stringify(content).replaceAll('${', () => '$${')
     writeFileSync(join(path, `${at}.json`), text)
@@ -169,7 +169,11 @@ describe('any two topologies', () => {
     const numRuns = Number(process.env.RMQCTL_TEST_RUNS ?? 6)
     await fc.assert(
       fc.asyncProperty(topology, topology, async (one, other) => {
-        const [first, second, undo] = [folderOf('a', one), folderOf('b', other), join(folder, 'undo.json')]
+        const [first, second, undo] = [
+          writeDirectory('a', one),
+          writeDirectory('b', other),
+          join(directory, 'undo.json'),
+        ]
         expect(await run('apply', ...everything, first)).toMatchObject({exitCode: 0, stderr: ''})
         expect(await run('diff', ...everything.slice(0, 1), first)).toEqual(unchanged)
         rmSync(undo, {force: true})

@@ -9,8 +9,8 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {TcpProxy} from '../helpers/tcp_proxy.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'pruning-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'pruning-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 
@@ -36,7 +36,7 @@ afterEach(async () => {
 
 /** Writes files into an empty directory. */
 function filesOf(files: Record<string, string>): string {
-  const path = mkdtempSync(join(folder, 'files-'))
+  const path = mkdtempSync(join(directory, 'files-'))
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(path, name)), {recursive: true})
     writeFileSync(join(path, name), text)
@@ -45,8 +45,8 @@ function filesOf(files: Record<string, string>): string {
 }
 
 async function prune(path: string, ...options: string[]) {
-  const words = ['apply', '--prune', ...options, '--formatter', 'json', path]
-  const {stdout, stderr, exitCode} = await runRmqctl(broker, words, asRmqctl)
+  const argv = ['apply', '--prune', ...options, '--formatter', 'json', path]
+  const {stdout, stderr, exitCode} = await runRmqctl(broker, argv, asRmqctl)
   const {changes = []} = JSON.parse(stdout || '{}')
   const deleted = changes.map((change: Record<string, string>) =>
     [change.action, change.kind, change.vhost, change.name ?? change.user].join(' '),
@@ -80,7 +80,7 @@ policies: [{vhost: prune-b, name: p, pattern: '^x', definition: {max-length: 9}}
   })
 
   it('nothing that an export of one virtual host does not have', async () => {
-    const file = join(folder, 'export.json')
+    const file = join(directory, 'export.json')
     await runRmqctl(broker, ['export_definitions', '-q', '-p', 'prune-a', file], asRmqctl)
     expect(await prune(file, '--prune-users', '--vhost', 'prune-a')).toEqual(nothing)
   })
@@ -135,8 +135,8 @@ describe('apply revalidates right before a change:', () => {
       done ??= act()
       return done
     }
-    const words = ['apply', ...options, '--formatter', 'json', filesOf({'a.yaml': text})]
-    const {stdout, exitCode} = await runRmqctl(broker, words, {...asRmqctl, env: {RMQCTL_URL: gate.url}})
+    const argv = ['apply', ...options, '--formatter', 'json', filesOf({'a.yaml': text})]
+    const {stdout, exitCode} = await runRmqctl(broker, argv, {...asRmqctl, env: {RMQCTL_URL: gate.url}})
     await done
     gate.close()
     expect(done).toBeDefined()

@@ -26,7 +26,7 @@ import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
 import {expectNoLoss, Worker} from './worker.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'replacing-'))
+const directory = mkdtempSync(join(tmpdir(), 'replacing-'))
 let cluster: Cluster
 let broker: Broker
 beforeAll(async () => {
@@ -35,7 +35,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await cluster?.stop()
-  rmSync(folder, {recursive: true})
+  rmSync(directory, {recursive: true})
 })
 
 const e = encodeURIComponent
@@ -72,8 +72,8 @@ async function build(vhost: string) {
   await send('PUT', `/exchanges/${v}/matched`, {type: 'headers', durable: true})
   await send('PUT', `/exchanges/${v}/passing`, {type: 'fanout', durable: true, auto_delete: true})
   await send('PUT', `/topic-permissions/${v}/clerk`, {exchange: 'events', write: '^own\\.', read: ''})
-  for (const [name, own] of Object.entries(queues)) {
-    await send('PUT', `/queues/${v}/${e(name)}`, {durable: true, arguments: own})
+  for (const [name, queueArguments] of Object.entries(queues)) {
+    await send('PUT', `/queues/${v}/${e(name)}`, {durable: true, arguments: queueArguments})
     await send('POST', `/bindings/${v}/e/events/q/${e(name)}`, {routing_key: `own.${name}.#`})
     await send('POST', `/bindings/${v}/e/matched/q/${e(name)}`, {arguments: {'x-match': 'any', a: 1, b: name}})
   }
@@ -95,7 +95,7 @@ function defineShovel(vhost: string) {
 }
 
 /** Everything but the queues themselves. */
-async function surroundings(vhost: string) {
+async function fetchRelatedObjects(vhost: string) {
   const v = e(vhost)
   const [bindings, exchanges, grants, shovels, policies, parameters] = await Promise.all([
     send('GET', `/bindings/${v}`),
@@ -117,26 +117,26 @@ async function surroundings(vhost: string) {
 }
 
 function writeFile(vhost: string) {
-  const file = join(folder, 'queues.json')
+  const file = join(directory, 'queues.json')
   const items = names.map((name) => {
-    const {'x-queue-type': type, ...own} = queues[name as keyof typeof queues] as Record<string, unknown>
-    return {name, ...(type !== undefined && {type}), arguments: {...own, 'x-max-length': 50_000}}
+    const {'x-queue-type': type, ...queueArguments} = queues[name as keyof typeof queues] as Record<string, unknown>
+    return {name, ...(type !== undefined && {type}), arguments: {...queueArguments, 'x-max-length': 50_000}}
   })
-  const more = {arguments: {'alternate-exchange': 'amq.fanout'}}
+  const extra = {arguments: {'alternate-exchange': 'amq.fanout'}}
   const exchanges = [
-    {name: 'events', type: 'topic', ...more},
-    {name: 'matched', type: 'headers', ...more},
+    {name: 'events', type: 'topic', ...extra},
+    {name: 'matched', type: 'headers', ...extra},
   ]
   writeFileSync(file, JSON.stringify({rmqctl: {vhost}, exchanges, queues: items, parameters: [defineShovel(vhost)]}))
   return file
 }
 
-async function expectAllThere(vhost: string, before: Awaited<ReturnType<typeof surroundings>>) {
-  expect(await surroundings(vhost)).toEqual(before)
+async function expectIntact(vhost: string, before: Awaited<ReturnType<typeof fetchRelatedObjects>>) {
+  expect(await fetchRelatedObjects(vhost)).toEqual(before)
   const found = await send('GET', `/queues/${e(vhost)}?columns=name,type,arguments`)
   expect(found.map(({name}: {name: string}) => name).sort()).toEqual([...names].sort())
-  for (const {name, type, arguments: own} of found) {
-    expect([name, own['x-max-length']]).toEqual([name, 50_000])
+  for (const {name, type, arguments: queueArguments} of found) {
+    expect([name, queueArguments['x-max-length']]).toEqual([name, 50_000])
     expect([name, type]).toEqual([
       name,
       (queues as Record<string, Record<string, unknown>>)[name]?.['x-queue-type'] ?? 'classic',
@@ -157,20 +157,20 @@ describe('apply --replace', {timeout: 600_000}, () => {
   it('keeps messages, bindings, topic permissions and shovels', async () => {
     const vhost = 'all at once'
     await build(vhost)
-    const before = await surroundings(vhost)
+    const before = await fetchRelatedObjects(vhost)
     const outcome = await runRmqctlInNewProcess(
       broker,
       ['apply', '--replace', '--allow-data-loss', writeFile(vhost)],
       asRmqctl,
     )
     expect([outcome.exitCode, outcome.stderr]).toEqual([0, ''])
-    expect(await expectAllThere(vhost, before)).toEqual(none)
+    expect(await expectIntact(vhost, before)).toEqual(none)
   })
 
   it('loses nothing if it is killed repeatedly', async ({annotate}) => {
     const vhost = 'killed'
     await build(vhost)
-    const before = await surroundings(vhost)
+    const before = await fetchRelatedObjects(vhost)
     const file = writeFile(vhost)
     const killer = new RandomKiller()
     const watched = await killer.proxy(broker)
@@ -183,16 +183,16 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const outcome = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
     expect(outcome.exitCode, outcome.stderr).toBe(0)
     // A message that was published while two queues had the binding is there twice, and here nobody publishes.
-    expect(await expectAllThere(vhost, before)).toEqual(none)
+    expect(await expectIntact(vhost, before)).toEqual(none)
   })
 
   // After a crash, older versions leave shovels that hold messages and do nothing. rmqctl waits for each, which takes minutes.
   it.runIf(inject('release') === '4.3')('loses nothing if the broker is killed', async () => {
     const vhost = 'broker killed'
     await build(vhost)
-    const before = await surroundings(vhost)
+    const before = await fetchRelatedObjects(vhost)
     const file = writeFile(vhost)
-    const listHolders = async () => {
+    const listTemporaryObjects = async () => {
       const all: {name: string}[] = await send('GET', `/queues/${e(vhost)}?columns=name&disable_stats=true`)
       return all.filter(({name}) => name.startsWith('rmqctl-queue-'))
     }
@@ -200,7 +200,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
       const all: {name: string}[] = await send('GET', `/parameters/shovel/${e(vhost)}`)
       return all.filter(({name}) => name.startsWith('rmqctl-move-'))
     }
-    for (const listWork of [listHolders, listMoves]) {
+    for (const listWork of [listTemporaryObjects, listMoves]) {
       const pid = await findPid(broker)
       const run = runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
       await expect.poll(listWork, {timeout: 120_000, interval: 20}).not.toEqual([])
@@ -211,7 +211,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const outcome = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
     expect(outcome.exitCode, outcome.stderr).toBe(0)
     // RabbitMQ may deliver messages twice after a crash.
-    await expectAllThere(vhost, before)
+    await expectIntact(vhost, before)
   })
 
   it('refuses to replace an exchange that has a publisher, or with a binding that it cannot copy', async () => {
@@ -231,7 +231,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
       ['busy', 'messages published during the replacement may be lost'],
       ['matched', "cannot be restored: the argument 'any' is null"],
     ]) {
-      const file = join(folder, 'risky.json')
+      const file = join(directory, 'risky.json')
       const exchanges = [{name, type: 'headers', arguments: {'alternate-exchange': 'amq.fanout'}}]
       writeFileSync(file, JSON.stringify({rmqctl: {vhost: 'risky'}, exchanges}))
       const {exitCode, stdout} = await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)
@@ -247,8 +247,8 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await send('POST', '/definitions', {exchanges: named.map((each) => ({...each, internal: false, arguments: {}}))})
     await send('PUT', `/queues/${v}/q`, {durable: true, arguments: {}})
     await send('POST', `/bindings/${v}/e/ab/q/q`, {routing_key: 'x'})
-    const before = await surroundings(vhost)
-    const file = join(folder, 'names.json')
+    const before = await fetchRelatedObjects(vhost)
+    const file = join(directory, 'names.json')
     const exchanges = ['a\nb', '..'].map((name) => ({name, type: 'topic', arguments: {'alternate-exchange': 'ab'}}))
     writeFileSync(file, JSON.stringify({rmqctl: {vhost}, exchanges}))
     expect((await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)).exitCode).not.toBe(0)
@@ -256,7 +256,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     expect((await runRmqctlInNewProcess(broker, ['delete_binding', '-p', vhost, 'a\nb', 'q'], asRmqctl)).exitCode).toBe(
       65,
     )
-    expect(await surroundings(vhost)).toEqual(before)
+    expect(await fetchRelatedObjects(vhost)).toEqual(before)
   })
 
   it('deletes queues that the broker has only partly declared, and no others', async () => {
@@ -296,15 +296,15 @@ describe('apply --replace', {timeout: 600_000}, () => {
   })
 
   it('lets only one of two runs recover an interrupted run', async () => {
-    const notes = {vhost: '/', items: [], shovels: [], keptOut: []}
-    await send('PUT', '/global-parameters/rmqctl-replacing-0-00000000', {value: notes})
+    const journal = {vhost: '/', items: [], shovels: [], keptOut: []}
+    await send('PUT', '/global-parameters/rmqctl-replacing-0-00000000', {value: journal})
     let finished = 0
     const finish = async () => {
       finished++
       await sleep(1000)
     }
     const clients = [1, 2].map(() => HttpClient.connect(createSettings(broker.url, {password: broker.password})))
-    const stored = {name: 'rmqctl-replacing-0-00000000', journal: fromRecord(notes)}
+    const stored = {name: 'rmqctl-replacing-0-00000000', journal: fromRecord(journal)}
     const run = await inspectRun(clients[0] as HttpClient, stored, {includes: () => true, includesVhost: () => true})
     await Promise.all(clients.map((client) => ReplacementRun.recover(client, run, finish)))
     await Promise.all(clients.map((client) => client.close()))
@@ -329,23 +329,23 @@ describe('apply --replace', {timeout: 600_000}, () => {
       auto_delete: false,
       arguments: {'x-queue-type': 'classic', 'x-max-length': length},
     })
-    const notes = {
+    const journal = {
       vhost,
       items: [{kind: 'queue', vhost, name: 'q', from: definition(5), to: definition(9)}],
       shovels: [{vhost, component: 'shovel', name: 'moved', value: shovel('old')}],
       keptOut: [{user: 'patient', limit: 7}],
     }
-    await send('PUT', '/global-parameters/rmqctl-replacing-0-00000000', {value: notes})
+    await send('PUT', '/global-parameters/rmqctl-replacing-0-00000000', {value: journal})
     await send('PUT', `/parameters/shovel/${v}/moved`, {value: shovel('new')})
     await send('PUT', '/user-limits/patient/max-connections', {value: 3})
-    const file = join(folder, 'since.json')
+    const file = join(directory, 'since.json')
     writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues: [{name: 'q', arguments: {'x-max-length': 9}}]}))
     const apply = (...args: string[]) => runRmqctlInNewProcess(broker, ['apply', file, ...args], asRmqctl)
     expect(await apply(...readConfirmation(await apply()))).toMatchObject({exitCode: 0})
     expect((await send('GET', `/parameters/shovel/${v}/moved`)).value).toEqual(shovel('new'))
     expect((await send('GET', '/user-limits/patient'))[0].value).toEqual({'max-connections': 3})
     const journalPath = '/global-parameters/rmqctl-replacing-0-00000000'
-    expect((await send('GET', journalPath)).value).toMatchObject({items: [], keptOut: [], shovels: notes.shovels})
+    expect((await send('GET', journalPath)).value).toMatchObject({items: [], keptOut: [], shovels: journal.shovels})
     await send('DELETE', journalPath)
   })
 
@@ -359,7 +359,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const client = new Worker(broker.amqpPort, vhost)
     await client.start()
     await waitForConsumers(broker, vhost, ['jobs'])
-    const file = join(folder, 'jobs.json')
+    const file = join(directory, 'jobs.json')
     writeFileSync(
       file,
       JSON.stringify({rmqctl: {vhost}, queues: [{name: 'jobs', arguments: {'x-max-length': 99_999}}]}),
@@ -368,8 +368,8 @@ describe('apply --replace', {timeout: 600_000}, () => {
     expect([refused.exitCode, refused.stderr]).toEqual([2, 'Error: nothing was changed: it needs --disconnect.\n'])
     const done = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--disconnect', file], asRmqctl)
     expect([done.exitCode, done.stderr]).toEqual([0, ''])
-    const wanted = client.confirmed.length + 100
-    await expect.poll(() => client.confirmed.length, {timeout: 60_000}).toBeGreaterThan(wanted)
+    const targetCount = client.confirmed.length + 100
+    await expect.poll(() => client.confirmed.length, {timeout: 60_000}).toBeGreaterThan(targetCount)
     await client.stop()
     expect((await send('GET', '/user-limits/worker'))[0].value).toEqual({'max-connections': 7})
     expect(client.reconnects).toBeGreaterThan(0)

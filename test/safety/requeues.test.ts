@@ -11,8 +11,8 @@ import {waitForMessages} from './statistics.js'
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 
 describe.concurrent('requeue_messages', () => {
-  it('counts more messages than its counter queues hold', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('counts more messages than its counter queues hold', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await declare('dead')
     await declare('many', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
     await fillQueue(broker, vhost, 'many', 1010)
@@ -26,14 +26,16 @@ describe.concurrent('requeue_messages', () => {
   })
 
   for (const type of ['classic', 'quorum'])
-    it(`sends dead letters of ${type} queues back to their queues of origin, and keeps the others`, async ({own}) => {
-      const {vhost, rmqctl, declare, namesOf} = own
+    it(`sends dead letters of ${type} queues back to their queues of origin, and keeps the others`, async ({
+      isolatedVhost,
+    }) => {
+      const {vhost, rmqctl, declare, namesOf} = isolatedVhost
       const dead = `${type} dead`
       const origins = [`${type} orders`, `${type} "ä/1"`] as const
       await declare(dead, '--type', type)
-      const letters = ['x-dead-letter-exchange=', `x-dead-letter-routing-key=${dead}`]
+      const deadLetterArgs = ['x-dead-letter-exchange=', `x-dead-letter-routing-key=${dead}`]
       for (const [at, name] of origins.entries()) {
-        await declare(name, '--type', type, ...letters.flatMap((word) => ['--argument', word]))
+        await declare(name, '--type', type, ...deadLetterArgs.flatMap((arg) => ['--argument', arg]))
         await fillQueue(broker, vhost, name, 20 + at)
         await rejectAll(broker, vhost, name, 20 + at)
       }
@@ -54,16 +56,16 @@ describe.concurrent('requeue_messages', () => {
 
   for (const type of ['classic', 'quorum'])
     it(`sends a ${type} message back to the queue that rejected it, not to the delay queue before it`, async ({
-      own,
+      isolatedVhost,
     }) => {
-      const {vhost, rmqctl, declare} = own
+      const {vhost, rmqctl, declare} = isolatedVhost
       const [delay, work, dead] = ['delay', 'work', 'work.dlq'].map((name) => `${type} ${name}`) as [
         string,
         string,
         string,
       ]
       const to = (name: string) => ['x-dead-letter-exchange=', `x-dead-letter-routing-key=${name}`]
-      const options = (...all: string[]) => ['--type', type, ...all.flatMap((word) => ['--argument', word])]
+      const options = (...all: string[]) => ['--type', type, ...all.flatMap((arg) => ['--argument', arg])]
       await declare(dead)
       await declare(work, ...options(...to(dead)))
       await declare(delay, ...options(...to(work), 'x-message-ttl=50'))
@@ -77,10 +79,10 @@ describe.concurrent('requeue_messages', () => {
     })
 
   it('keeps the dead letters of a queue that is deleted just before the shovel starts', async ({
-    own,
+    isolatedVhost,
     onTestFinished,
   }) => {
-    const {vhost, segment, declare, namesOf} = own
+    const {vhost, segment, declare, namesOf} = isolatedVhost
     await declare('dead')
     for (const name of ['gone', 'kept']) {
       await declare(name, '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
@@ -103,8 +105,8 @@ describe.concurrent('requeue_messages', () => {
     expect([await namesOf('queues'), await namesOf('exchanges')].flat().join()).not.toContain('rmqctl-')
   })
 
-  it('duplicates nothing if a policy gives every queue a dead-letter exchange', async ({own}) => {
-    const {vhost, segment, rmqctl, declare} = own
+  it('duplicates nothing if a policy gives every queue a dead-letter exchange', async ({isolatedVhost}) => {
+    const {vhost, segment, rmqctl, declare} = isolatedVhost
     const policy = `/policies/${segment}/all`
     await Promise.all([
       declare('usual'),
@@ -122,8 +124,8 @@ describe.concurrent('requeue_messages', () => {
     expect(await drainQueue(broker, vhost, 'usual failed')).toEqual([])
   })
 
-  it('removes the temporary objects of a killed run', async ({own}) => {
-    const {vhost, rmqctl, declare, namesOf} = own
+  it('removes the temporary objects of a killed run', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare, namesOf} = isolatedVhost
     const left = `rmqctl-move-${(Date.now() - 2 * 86_400_000).toString(36)}-00000000`
     await Promise.all([declare('again dead'), declare('again', '--argument', 'x-dead-letter-exchange=amq.fanout')])
     await fillQueue(broker, vhost, 'again dead', 1)
@@ -134,8 +136,8 @@ describe.concurrent('requeue_messages', () => {
     expect((await namesOf('exchanges')).filter((name: string) => name.startsWith('rmqctl-'))).toEqual([])
   })
 
-  it('prints the number of requeued messages for each queue', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('prints the number of requeued messages for each queue', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await declare('lone', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=lone dead')
     await declare('lone dead')
     await fillQueue(broker, vhost, 'lone', 1)
@@ -147,11 +149,16 @@ describe.concurrent('requeue_messages', () => {
     expect((await rmqctl('requeue_messages', 'nowhere')).exitCode).toBe(65)
   })
 
-  it('reports how many of the processed messages stayed in a partial run', async ({own}) => {
-    const {vhost, rmqctl, declare} = own
+  it('reports how many of the processed messages stayed in a partial run', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
     await declare('part dead')
-    const letters = ['--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=part dead']
-    await declare('part', ...letters)
+    const deadLetterArgs = [
+      '--argument',
+      'x-dead-letter-exchange=',
+      '--argument',
+      'x-dead-letter-routing-key=part dead',
+    ]
+    await declare('part', ...deadLetterArgs)
     await fillQueue(broker, vhost, 'part', 20)
     await rejectAll(broker, vhost, 'part', 20)
     await waitForMessages(broker, vhost, 'part dead', 20)

@@ -20,7 +20,7 @@ const publish = (queue: string) =>
   send('POST', `/exchanges/${vhost}/amq.default/publish`, {
     ...{properties: {delivery_mode: 2}, routing_key: queue, payload: 'x', payload_encoding: 'string'},
   })
-const run = (...words: string[]) => runRmqctl(broker, words, asRmqctl)
+const run = (...argv: string[]) => runRmqctl(broker, argv, asRmqctl)
 
 beforeAll(async () => {
   await send('PUT', `/vhosts/${vhost}`, {})
@@ -35,23 +35,23 @@ describe('a condition on messages', () => {
         await send('PUT', `/queues/${vhost}/m-${name}-${type}`, {durable: true, arguments: {'x-queue-type': type}})
     await send('PUT', `/queues/${vhost}/m-stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
   })
-  const words = ['delete_queue', '-p', vhost, '--match', '^m-', '--where', 'messages=0', '--yes']
+  const argv = ['delete_queue', '-p', vhost, '--match', '^m-', '--where', 'messages=0', '--yes']
   const left = async () => (await names()).filter((name) => name.startsWith('m-'))
 
   it('does not rely on the stale counts of quorum queues and streams', async () => {
     for (const queue of ['m-filled-quorum', 'm-stream', 'm-filled-classic']) await publish(queue)
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('Add --allow-data-loss')})
     expect(await left()).toHaveLength(5)
   })
 
   it('deletes classic queues that are empty at this moment', async () => {
-    expect(await run(...words, '--where', 'type=classic')).toMatchObject({exitCode: 0})
+    expect(await run(...argv, '--where', 'type=classic')).toMatchObject({exitCode: 0})
     expect(await left()).toEqual(['m-empty-quorum', 'm-filled-classic', 'm-filled-quorum', 'm-stream'])
   })
 
   it('deletes the others with --allow-data-loss', async () => {
-    expect(await run(...words, '--where', 'name~empty', '--allow-data-loss')).toMatchObject({exitCode: 0})
+    expect(await run(...argv, '--where', 'name~empty', '--allow-data-loss')).toMatchObject({exitCode: 0})
     expect(await left()).toEqual(['m-filled-classic', 'm-filled-quorum', 'm-stream'])
   })
 })
@@ -81,7 +81,7 @@ it('finds a tag among the others of a user', async () => {
 })
 
 it('sees the consumers of other users, even with limited permissions', async () => {
-  const lesser = {RMQCTL_USERNAME: 'selecting', RMQCTL_PASSWORD: 's3cret'}
+  const restrictedUser = {RMQCTL_USERNAME: 'selecting', RMQCTL_PASSWORD: 's3cret'}
   await send('PUT', '/users/selecting', {password: 's3cret', tags: 'management'})
   await send('PUT', `/permissions/${vhost}/selecting`, all)
   await send('PUT', `/queues/${vhost}/busy`, {durable: true})
@@ -92,8 +92,8 @@ it('sees the consumers of other users, even with limited permissions', async () 
   await Promise.all([publish('busy'), publish('busy')])
   const consumers = async () => (await send('GET', `/queues/${vhost}/busy`)).consumers
   await expect.poll(consumers, {timeout: 20_000}).toBe(1)
-  const words = ['purge_queue', '-p', vhost, '--match', '^busy$', '--where', 'consumers=0', '--yes']
-  const {stdout} = await runRmqctl(broker, words, {...asRmqctl, env: lesser})
+  const argv = ['purge_queue', '-p', vhost, '--match', '^busy$', '--where', 'consumers=0', '--yes']
+  const {stdout} = await runRmqctl(broker, argv, {...asRmqctl, env: restrictedUser})
   expect(stdout).toContain('No queues match.')
   expect(await run('check_queue', '-p', vhost, 'busy', 'messages=2')).toMatchObject({exitCode: 0})
   await client.close()
@@ -141,12 +141,12 @@ it('closes the connections of one application', async () => {
   const [closed, stays] = await Promise.all([open('batch-job'), open('web')])
   closed.on('error', () => {})
   const isClosed = new Promise((resolve) => closed.once('close', resolve))
-  const words = ['close_connection', '--where', 'user_provided_name=batch-job', '--yes', 'maintenance']
+  const argv = ['close_connection', '--where', 'user_provided_name=batch-job', '--yes', 'maintenance']
   const listNames = () => send('GET', `/vhosts/${vhost}/connections?columns=user_provided_name`)
   await expect
     .poll(listNames)
     .toEqual(expect.arrayContaining([{user_provided_name: 'batch-job'}, {user_provided_name: 'web'}]))
-  expect((await run(...words)).stdout).toContain('1 connection was closed.')
+  expect((await run(...argv)).stdout).toContain('1 connection was closed.')
   await isClosed
   const channel = await stays.createChannel()
   await channel.close()

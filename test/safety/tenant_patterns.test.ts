@@ -48,10 +48,10 @@ afterAll(async () => {
 describe("a tenant's policy with catastrophic backtracking", () => {
   it('is reported by doctor, which still checks the other virtual hosts', async () => {
     const {findings} = JSON.parse((await run('doctor', '--timeout', '10', '--formatter', 'json')).stdout)
-    const about = (rule: string, vhost: string, name: string) =>
+    const findingFor = (rule: string, vhost: string, name: string) =>
       expect.objectContaining({rule, objects: [{kind: 'policy', vhost, name}]})
-    expect(findings).toContainEqual(about('unchecked-policies', tenant, 'slow'))
-    expect(findings).toContainEqual(about('ineffective-policy', neighbour, 'p1'))
+    expect(findings).toContainEqual(findingFor('unchecked-policies', tenant, 'slow'))
+    expect(findings).toContainEqual(findingFor('ineffective-policy', neighbour, 'p1'))
   })
 
   it.each([[['describe_queue', '-p', tenant, queue]], [['check_upgrade']]])('is reported by %j', async (args) => {

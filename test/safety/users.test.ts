@@ -39,12 +39,12 @@ const omitHash: Redact = ({password_hash: hash, ...user}) => ({...user, has_pass
 
 /** Redacts the users in the responses of `/api/users`, and optionally those in exports. */
 const redacting = (redact: Redact, inExports = false) =>
-  putBehindProxy(broker, async (request, response, front) => {
+  putBehindProxy(broker, async (request, response, proxy) => {
     const isOfUsers = /^\/api\/users(\/[^/]+)?(\?|$)/.test(request.url ?? '')
     const isExport = inExports && request.url === '/api/definitions'
-    if (request.method !== 'GET' || !(isOfUsers || isExport)) return passThrough(request, response, front)
+    if (request.method !== 'GET' || !(isOfUsers || isExport)) return passThrough(request, response, proxy)
     delete request.headers['accept-encoding']
-    const {status, headers, body} = await front.forward(request)
+    const {status, headers, body} = await proxy.forward(request)
     const isUser = (value: object | null) => typeof value === 'object' && value !== null && 'password_hash' in value
     const redacted = JSON.parse(String(body), (_, value) => (isUser(value) ? redact(value) : value))
     delete headers['content-length']
@@ -54,10 +54,10 @@ const redacting = (redact: Redact, inExports = false) =>
 /** Runs `change` after the broker has handled the first request that matches, before rmqctl sees a response. */
 function changingAfter(pattern: RegExp, change: () => Promise<unknown>, isResponseLost = false) {
   let isDone = false
-  return putBehindProxy(broker, async (request, response, front) => {
-    if (isDone || !pattern.test(`${request.method} ${request.url}`)) return passThrough(request, response, front)
+  return putBehindProxy(broker, async (request, response, proxy) => {
+    if (isDone || !pattern.test(`${request.method} ${request.url}`)) return passThrough(request, response, proxy)
     isDone = true
-    const {status, headers, body} = await front.forward(request)
+    const {status, headers, body} = await proxy.forward(request)
     await change()
     return isResponseLost ? response.destroy() : response.writeHead(status, headers).end(body)
   })
@@ -141,9 +141,9 @@ describe('a concurrent change', () => {
 
   it('of the password is not overwritten by an apply of limits', async () => {
     const requests: string[] = []
-    const proxy = await putBehindProxy(broker, (request, response, front) => {
+    const proxy = await putBehindProxy(broker, (request, response, proxy) => {
       if (request.method !== 'GET') requests.push(`${request.method} ${request.url}`)
-      return passThrough(request, response, front)
+      return passThrough(request, response, proxy)
     })
     const users = [{name: 'alice', password: 's3cret', limits: {'max-channels': 3}}]
     expect(await apply(proxy, users)).toMatchObject({exitCode: 0})

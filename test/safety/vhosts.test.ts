@@ -54,16 +54,16 @@ describe.runIf(hasSettings)('the permissions from default_users', () => {
   })
 
   it('stay after apply, unless the file has others', async () => {
-    const own = {user: 'ops', vhost: 'team-b', configure: 'a', write: 'b', read: 'c'}
-    const stdin = JSON.stringify({vhosts: [{name: 'team-a'}, {name: 'team-b'}], permissions: [own]})
+    const explicitGrant = {user: 'ops', vhost: 'team-b', configure: 'a', write: 'b', read: 'c'}
+    const stdin = JSON.stringify({vhosts: [{name: 'team-a'}, {name: 'team-b'}], permissions: [explicitGrant]})
     expect(await runRmqctl(broker, ['apply', '-'], {...asRmqctl, ...asOps, stdin})).toMatchObject({exitCode: 0})
     expect(await permissionsIn('team-a')).toEqual([defaults])
-    expect(await permissionsIn('team-b')).toEqual([own])
+    expect(await permissionsIn('team-b')).toEqual([explicitGrant])
   })
 
   it('are removed with a warning if a proxy hides the configuration', async () => {
-    const proxy = await putBehindProxy(broker, (request, response, front) =>
-      (request.url === '/api/config/effective' ? respondWith(403) : passThrough)(request, response, front),
+    const proxy = await putBehindProxy(broker, (request, response, proxy) =>
+      (request.url === '/api/config/effective' ? respondWith(403) : passThrough)(request, response, proxy),
     )
     expect(await runRmqctl(proxy, ['add_vhost', 'team-a'], {...asRmqctl, ...asOps})).toMatchObject({
       exitCode: 0,
@@ -111,9 +111,9 @@ describe('add_vhost', () => {
 
 it('set_vhost_tags refuses if the API does not return the description', async () => {
   await send('PUT', '/vhosts/a', {description: 'kept'})
-  const proxy = await putBehindProxy(broker, (request, response, front) => {
+  const proxy = await putBehindProxy(broker, (request, response, proxy) => {
     request.url = request.url?.replace(/columns=metadata[^&]*/, 'columns=name')
-    return passThrough(request, response, front)
+    return passThrough(request, response, proxy)
   })
   expect(await runRmqctl(proxy, ['set_vhost_tags', 'a', 'x'])).toMatchObject({exitCode: 69})
   expect(await send('GET', '/vhosts/a')).toMatchObject({description: 'kept', tags: []})

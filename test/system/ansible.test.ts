@@ -11,12 +11,12 @@ import {runOnCliServer, startCliServer} from '../helpers/broker/persistent_cli_s
 import {createToolLink, toSortedRows} from '../helpers/live/tools.js'
 
 const tools = ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins', 'rabbitmq-upgrade']
-const residentTool = fileURLToPath(new URL('../helpers/broker/persistent_cli_client.js', import.meta.url))
+const persistentCliClient = fileURLToPath(new URL('../helpers/broker/persistent_cli_client.js', import.meta.url))
 
 /** A broker that the modules change, with the tools that they call. */
 interface Side {
   broker: StartedBroker
-  residents: string
+  cliServerUrl: string
   close: () => Promise<void>
 }
 
@@ -25,7 +25,7 @@ async function start(): Promise<Side> {
   const {url, close} = await startCliServer(broker)
   // A new node has all flags enabled, so the module would have nothing to change.
   await broker.rabbitmqctl('eval', 'rabbit_feature_flags:mark_as_enabled_locally(drop_unroutable_metric, false).')
-  return {broker, residents: url, close}
+  return {broker, cliServerUrl: url, close}
 }
 
 /** The tasks of settings.yml. The last one repeats the one before it, so it changes nothing. */
@@ -33,7 +33,7 @@ const settings = ['vhost', 'user', 'policy', 'parameter', 'global parameter', 'l
 const tasks = [...settings, 'feature flag', 'plugin', 'plugin, at once again']
 
 const onBoth = (outcomes: [string, string][]) =>
-  Object.fromEntries(outcomes.map(([task, outcome]) => [task, {original: outcome, rmqctl: outcome}]))
+  Object.fromEntries(outcomes.map(([task, outcome]) => [task, {rabbitmqctl: outcome, rmqctl: outcome}]))
 
 /** Commands that print everything that the modules have changed. */
 const lists = [
@@ -52,45 +52,45 @@ const lists = [
   'rabbitmq-plugins list -E -m',
 ]
 
-async function stateOf({residents}: Side) {
-  const told: Record<string, string[]> = {}
+async function stateOf({cliServerUrl}: Side) {
+  const outputs: Record<string, string[]> = {}
   for (const line of lists) {
     const [tool = '', ...args] = line.split(' ')
-    const {stdout} = await runOnCliServer(residents, tool, args)
-    told[line] = toSortedRows(stdout).filter((row) => !row.startsWith('internal_cluster_id'))
+    const {stdout} = await runOnCliServer(cliServerUrl, tool, args)
+    outputs[line] = toSortedRows(stdout).filter((row) => !row.startsWith('internal_cluster_id'))
   }
-  return told
+  return outputs
 }
 
 describe("Ansible's modules, with the RabbitMQ CLI tools and with links to rmqctl", () => {
-  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-ansible-'))
+  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-ansible-'))
   const sides: Side[] = []
   let plays: Record<string, TaskOutcomes>[] = []
 
   beforeAll(async () => {
-    const [original, rmqctl] = await Promise.all([start(), start()])
-    sides.push(original, rmqctl)
-    for (const tool of tools) symlinkSync(residentTool, join(folder, tool))
+    const [rabbitmqctl, rmqctl] = await Promise.all([start(), start()])
+    sides.push(rabbitmqctl, rmqctl)
+    for (const tool of tools) symlinkSync(persistentCliClient, join(directory, tool))
     const [links = ''] = tools.map((tool) => dirname(createToolLink(tool)))
     const pathFrom = (first: string) => `${first}:${process.env.PATH}`
-    const own = ({broker, residents}: Side) => ({RESIDENTS: residents, RESIDENTS_NODE: broker.node})
+    const persistentCliEnv = ({broker, cliServerUrl}: Side) => ({RESIDENTS: cliServerUrl, RESIDENTS_NODE: broker.node})
     const environments = {
-      original: {...own(original), PATH: pathFrom(folder)},
+      rabbitmqctl: {...persistentCliEnv(rabbitmqctl), PATH: pathFrom(directory)},
       rmqctl: {
-        ...own(rmqctl),
+        ...persistentCliEnv(rmqctl),
         PATH: pathFrom(links),
         XDG_CONFIG_HOME: '/nonexistent',
         RMQCTL_URL: rmqctl.broker.url,
-        RMQCTL_VIA: `env 'PATH=${pathFrom(folder)}'`,
+        RMQCTL_VIA: `env 'PATH=${pathFrom(directory)}'`,
       },
     }
-    plays = await runPlaybooks(['settings', 'settings', 'maintenance'], environments, folder)
+    plays = await runPlaybooks(['settings', 'settings', 'maintenance'], environments, directory)
   }, 1_500_000)
 
   afterAll(async () => {
     await Promise.all(sides.map(({close}) => close()))
     await Promise.all(sides.map(({broker}) => broker.stop()))
-    rmSync(folder, {recursive: true})
+    rmSync(directory, {recursive: true})
   })
 
   it('make the same changes in the first run', () => {
@@ -113,7 +113,7 @@ describe("Ansible's modules, with the RabbitMQ CLI tools and with links to rmqct
   })
 
   it('leave the same state', async () => {
-    const [original, rmqctl] = await Promise.all(sides.map(stateOf))
-    expect(rmqctl).toEqual(original)
+    const [rabbitmqctl, rmqctl] = await Promise.all(sides.map(stateOf))
+    expect(rmqctl).toEqual(rabbitmqctl)
   })
 })

@@ -9,8 +9,8 @@ import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 import {locateNodejs} from '../helpers/nodejs.js'
 import {program} from '../helpers/paths.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-compiled-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-compiled-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 let node = ''
 beforeAll(() => {
@@ -20,7 +20,7 @@ beforeAll(() => {
 let home = ''
 let compiled = ''
 beforeEach(() => {
-  home = mkdtempSync(join(folder, 'home-'))
+  home = mkdtempSync(join(directory, 'home-'))
   compiled = join(home, '.cache/rmqctl/compiled')
 })
 

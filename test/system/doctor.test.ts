@@ -6,15 +6,15 @@ import {runRmqctl} from '../helpers/live/tools.js'
 
 // doctor checks the whole broker, and one test stops its statistics.
 const broker = await startBroker({version: inject('release')})
-const own = 'doctor'
+const prefix = 'doctor'
 const secret = 'hunter2-ä'
-const [lesser, tagless] = [`${own}_management`, `${own}_`]
+const [restrictedUser, tagless] = [`${prefix}_management`, `${prefix}_`]
 
 beforeAll(async () => {
-  await callApi(broker, 'PUT', `/vhosts/${own}`, {})
-  await callApi(broker, 'PUT', `/users/${lesser}`, {password: secret, tags: 'management'})
+  await callApi(broker, 'PUT', `/vhosts/${prefix}`, {})
+  await callApi(broker, 'PUT', `/users/${restrictedUser}`, {password: secret, tags: 'management'})
   await callApi(broker, 'PUT', `/users/${tagless}`, {password: secret, tags: ''})
-  await callApi(broker, 'PUT', `/permissions/${own}/${lesser}`, {configure: '', write: '', read: ''})
+  await callApi(broker, 'PUT', `/permissions/${prefix}/${restrictedUser}`, {configure: '', write: '', read: ''})
 })
 afterAll(broker.stop)
 
@@ -28,7 +28,7 @@ async function doctor(env: Record<string, string>, ...args: string[]) {
   return {
     exitCode,
     rows,
-    amiss: rows.filter(({status}) => status !== 'ok').map(({check, status}) => `${check} ${status}`),
+    problems: rows.filter(({status}) => status !== 'ok').map(({check, status}) => `${check} ${status}`),
   }
 }
 
@@ -36,8 +36,8 @@ const as = (username: string, password = secret) => ({RMQCTL_USERNAME: username,
 
 describe('doctor', () => {
   it('reports no problems', async () => {
-    const {exitCode, rows, amiss} = await doctor({})
-    expect({exitCode, amiss}).toEqual({exitCode: 0, amiss: []})
+    const {exitCode, rows, problems} = await doctor({})
+    expect({exitCode, problems}).toEqual({exitCode: 0, problems: []})
     const of = (name: string) => rows.find(({check}) => check === name)?.detail
     expect(of('version')).toMatch(/^RabbitMQ \d+\.\d+\.\d+ of .+@.+ on Erlang \d/)
     expect(of('clock')).toMatch(/^in sync with this machine$|^is \d s (ahead of|behind) this machine$/)
@@ -45,16 +45,16 @@ describe('doctor', () => {
   })
 
   it('reports a node that is not in the cluster', async () => {
-    const {exitCode, rows, amiss} = await doctor({RABBITMQ_NODENAME: 'nosuch@localhost'})
-    expect({exitCode, amiss}).toEqual({exitCode: 69, amiss: ['node failed']})
+    const {exitCode, rows, problems} = await doctor({RABBITMQ_NODENAME: 'nosuch@localhost'})
+    expect({exitCode, problems}).toEqual({exitCode: 69, problems: ['node failed']})
     expect(rows.at(-1)?.advice).toContain('remove RABBITMQ_NODENAME')
-    expect(await doctor({}, '-n', broker.node)).toMatchObject({exitCode: 0, amiss: []})
+    expect(await doctor({}, '-n', broker.node)).toMatchObject({exitCode: 0, problems: []})
   })
 
   it('reports a node whose statistics have stopped, which most commands do not need', async () => {
     await broker.rabbitmqctl('eval', 'exit(whereis(rabbit_mgmt_agent_sup), kill).')
     try {
-      await expect.poll(() => doctor({})).toMatchObject({exitCode: 69, amiss: ['statistics failed']})
+      await expect.poll(() => doctor({})).toMatchObject({exitCode: 69, problems: ['statistics failed']})
       for (const args of [
         ['list_vhosts', 'name', 'tags'],
         ['list_exchanges', 'name', 'policy'],
@@ -65,14 +65,17 @@ describe('doctor', () => {
     } finally {
       await broker.rabbitmqctl('eval', 'rabbit_mgmt_agent_sup_sup:start_child().')
     }
-    await expect.poll(() => doctor({})).toMatchObject({exitCode: 0, amiss: []})
+    await expect.poll(() => doctor({})).toMatchObject({exitCode: 0, problems: []})
   })
 
   it('prints the user and its permissions', async () => {
-    expect(await doctor(as('guest', 's3cret-wrong'))).toMatchObject({exitCode: 77, amiss: ['user failed']})
-    expect(await doctor(as(tagless))).toMatchObject({exitCode: 77, amiss: ['user failed']})
-    expect(await doctor(as(lesser), '-p', own)).toMatchObject({exitCode: 0, amiss: []})
-    expect(await doctor(as(lesser), '-p', `${own}_nope`)).toMatchObject({exitCode: 77, amiss: ['vhost failed']})
-    expect(await doctor({}, '-p', `${own}_nope`)).toMatchObject({exitCode: 69, amiss: ['vhost failed']})
+    expect(await doctor(as('guest', 's3cret-wrong'))).toMatchObject({exitCode: 77, problems: ['user failed']})
+    expect(await doctor(as(tagless))).toMatchObject({exitCode: 77, problems: ['user failed']})
+    expect(await doctor(as(restrictedUser), '-p', prefix)).toMatchObject({exitCode: 0, problems: []})
+    expect(await doctor(as(restrictedUser), '-p', `${prefix}_nope`)).toMatchObject({
+      exitCode: 77,
+      problems: ['vhost failed'],
+    })
+    expect(await doctor({}, '-p', `${prefix}_nope`)).toMatchObject({exitCode: 69, problems: ['vhost failed']})
   })
 })

@@ -9,7 +9,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const [troubled, healthy] = ['troubled ä/b "c"', 'healthy ä/b "c"']
+const [unhealthy, healthy] = ['troubled ä/b "c"', 'healthy ä/b "c"']
 
 const doctor = (vhost?: string, username?: string) =>
   runDoctor(broker, vhost, username ? {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: 's3cret'} : {})
@@ -27,7 +27,7 @@ async function work(): Promise<() => Promise<void>> {
   await callApi(broker, 'PUT', `/permissions/${at}/guest`, {configure: '.*', write: '.*', read: '.*'})
   const clients: ChannelModel[] = []
   const timers: NodeJS.Timeout[] = []
-  const often = (ms: number, act: () => void) => timers.push(setInterval(act, ms))
+  const repeatEvery = (ms: number, act: () => void) => timers.push(setInterval(act, ms))
   const open = async (name: string) => {
     const client = await connectClient(`${broker.amqpUrl}/${at}`, {clientProperties: {connection_name: name}})
     clients.push(client)
@@ -57,7 +57,7 @@ async function work(): Promise<() => Promise<void>> {
   await shop.bindQueue('classic', 'again', '')
   for (const name of ['classic', 'quorum', 'stream']) await shop.bindQueue(name, 'events', 'sold')
   // Some events have no subscriber.
-  for (const key of ['sold', 'sold', 'seen']) often(50, () => shop.publish('events', key, body))
+  for (const key of ['sold', 'sold', 'seen']) repeatEvery(50, () => shop.publish('events', key, body))
   for (let i = 0; i < 20; i++) shop.sendToQueue('retry', body)
 
   const worker = await open('worker')
@@ -70,23 +70,23 @@ async function work(): Promise<() => Promise<void>> {
     arguments: {'x-stream-offset': 'first'},
   })
   // Each message takes minutes to process.
-  const cinema = await open('cinema')
-  await cinema.prefetch(1)
-  for (let i = 0; i < 5; i++) cinema.sendToQueue('films', body)
-  await cinema.consume('films', () => {})
+  const slowConsumer = await open('cinema')
+  await slowConsumer.prefetch(1)
+  for (let i = 0; i < 5; i++) slowConsumer.sendToQueue('films', body)
+  await slowConsumer.consume('films', () => {})
   // This one acknowledges ten messages at a time, and gets one a second.
   const collector = await open('collector')
   await collector.prefetch(100)
   let collected = 0
-  often(1000, () => collector.sendToQueue('reports', body))
+  repeatEvery(1000, () => collector.sendToQueue('reports', body))
   await collector.consume('reports', (message) => message && ++collected % 10 === 0 && collector.ack(message, true))
   // Replies go to the client's reply queue.
   const client = await open('client')
   const {queue} = await client.assertQueue('', {exclusive: true})
   await client.consume(queue, () => {}, {noAck: true})
-  often(100, () => worker.sendToQueue(queue, body))
+  repeatEvery(100, () => worker.sendToQueue(queue, body))
 
-  often(100, () => shop.sendToQueue('source', body))
+  repeatEvery(100, () => shop.sendToQueue('source', body))
   const [uri, protocol] = [`amqp:///${at}`, 'amqp091']
   await put('parameters/shovel', 'shovel', {
     value: {
@@ -110,7 +110,7 @@ async function work(): Promise<() => Promise<void>> {
 describe('doctor', () => {
   const ends: (() => Promise<void>)[] = []
   beforeAll(async () => {
-    ends.push(await setUpFailureScenarios(broker, troubled), await work())
+    ends.push(await setUpFailureScenarios(broker, unhealthy), await work())
   })
   afterAll(async () => {
     for (const end of ends) await end()
@@ -118,22 +118,22 @@ describe('doctor', () => {
 
   it('finds each failure with the application that causes it, and nothing else', async () => {
     const readFindings = async () =>
-      (await doctor(troubled)).findings
+      (await doctor(unhealthy)).findings
         .map(({rule, objects: [object], clients}) => [rule, object?.name, clients[0]?.name])
         .sort()
-    const expected = failureScenarios.map(({rule, object = troubled, client}) => [rule, object, client])
+    const expected = failureScenarios.map(({rule, object = unhealthy, client}) => [rule, object, client])
     // Some need samples of more than a minute.
     await expect.poll(readFindings, {timeout: 180_000, interval: 1000}).toEqual(expected.sort())
 
     // A rate can be zero for a moment, so their number may be another one now.
-    const {exitCode, stderr, findings} = await doctor(troubled)
+    const {exitCode, stderr, findings} = await doctor(unhealthy)
     const errors = findings.filter(({severity}) => severity === 'error')
     expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: `Error: ${errors.length} errors found.\n`})
   })
 
   it('has its findings about one queue in describe_queue', async () => {
-    const words = ['--username', 'guest', 'describe_queue', '-p', troubled, 'invoices', '--formatter', 'json']
-    const {exitCode, stdout} = await runRmqctl(broker, words, asRmqctl)
+    const argv = ['--username', 'guest', 'describe_queue', '-p', unhealthy, 'invoices', '--formatter', 'json']
+    const {exitCode, stdout} = await runRmqctl(broker, argv, asRmqctl)
     const {name, type, messages, leader, consumers, findings} = JSON.parse(stdout)
     expect({exitCode, name, type, messages, leader}).toEqual({
       ...{exitCode: 0, name: 'invoices', type: 'quorum', messages: 200, leader: broker.node},
@@ -150,7 +150,7 @@ describe('doctor', () => {
   })
 
   it('lists the skipped checks, and reports no false findings for objects that the user cannot see', async () => {
-    const [ofNodes, ofOthers] = [['federation links', 'nodes', 'shovels'], 'connections of other users']
+    const [nodeChecks, connectionCheck] = [['federation links', 'nodes', 'shovels'], 'connections of other users']
     const contents = ['exchanges', 'operator policies', 'policies', 'queues']
     const visible = [
       'unroutable-dead-letters',
@@ -161,27 +161,29 @@ describe('doctor', () => {
       'ineffective-policy',
       'queue-full',
     ]
-    const ofConnections = ['channel-limit', 'channel-leak', 'connection-leak', 'stuck-consumer', 'unroutable']
-    const ofParameters = 'shovels that have not started'
+    const connectionRules = ['channel-limit', 'channel-leak', 'connection-leak', 'stuck-consumer', 'unroutable']
+    const parameterCheck = 'shovels that have not started'
     for (const [tag, hasAccess, vhost, hidden, rules] of [
-      ['management', true, troubled, [ofOthers, ...ofNodes], visible],
+      ['management', true, unhealthy, [connectionCheck, ...nodeChecks], visible],
       // It does not see the virtual host /, but nobody has asked for that.
-      ['management', true, undefined, [ofOthers, ...ofNodes], visible],
-      ['monitoring', false, troubled, [...contents, ofParameters], ofConnections],
-      ['monitoring', false, undefined, ['virtual hosts without permissions', ofParameters], ofConnections],
+      ['management', true, undefined, [connectionCheck, ...nodeChecks], visible],
+      ['monitoring', false, unhealthy, [...contents, parameterCheck], connectionRules],
+      ['monitoring', false, undefined, ['virtual hosts without permissions', parameterCheck], connectionRules],
     ] as const) {
       const user = `doctor_${tag}`
       await callApi(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: tag})
       const grant = {configure: '', write: '', read: ''}
-      if (hasAccess) await callApi(broker, 'PUT', `/permissions/${encodeURIComponent(troubled)}/${user}`, grant)
+      if (hasAccess) await callApi(broker, 'PUT', `/permissions/${encodeURIComponent(unhealthy)}/${user}`, grant)
       const found = await doctor(vhost, user)
-      const own = found.findings.filter(({objects: [object]}) => [object?.vhost, object?.name].includes(troubled))
+      const queueFindings = found.findings.filter(({objects: [object]}) =>
+        [object?.vhost, object?.name].includes(unhealthy),
+      )
       // From 4.3.3 on, only administrators may list the limits of all users.
       const expected = [...hidden, ...(isVersionAtLeast('4.3') ? ['user limits'] : [])].sort()
       expect({tag, vhost, hidden: found.hidden}).toEqual({tag, vhost, hidden: expected})
       // Rates can be zero for a moment, so one may be missing.
-      expect(own.length).toBeGreaterThan(1)
-      expect(rules).toEqual(expect.arrayContaining(own.map(({rule}) => rule)))
+      expect(queueFindings.length).toBeGreaterThan(1)
+      expect(rules).toEqual(expect.arrayContaining(queueFindings.map(({rule}) => rule)))
       expect(found.stderr).toContain(`Not checked (insufficient permissions): ${expected.join(', ')}.\n`)
       await callApi(broker, 'DELETE', `/users/${user}`)
     }
@@ -192,7 +194,7 @@ describe('doctor', () => {
     try {
       let alarm: PrintedFinding | undefined
       await waitForBroker('block publishers', async () => {
-        alarm = (await doctor(troubled)).findings.find(({rule}) => rule === 'alarm')
+        alarm = (await doctor(unhealthy)).findings.find(({rule}) => rule === 'alarm')
         return Number(alarm?.clients.length) >= 3
       })
       expect(alarm).toMatchObject({

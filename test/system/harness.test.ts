@@ -8,7 +8,7 @@ import {findListeners, findProcesses, isLoopback} from '../helpers/broker/proces
 import {spawnAbandoningProcess, waitForCleanup} from '../helpers/live/cleanup.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
-const release = inject('release')
+const version = inject('release')
 const started: StartedBroker[] = []
 
 async function start(options?: Parameters<typeof startBroker>[0]) {
@@ -42,8 +42,8 @@ describe('startBroker', () => {
     const names = await Promise.all([one, two].map(({tool}) => tool('rabbitmqctl', ['eval', 'node().'])))
     expect(names.map(({stdout}) => stdout)).toEqual([`'${one.node}'\n`, `'${two.node}'\n`])
 
-    for (const {folder, amqpPort, managementPort} of [one, two]) {
-      const listeners = findListeners(findProcesses(folder))
+    for (const {folder: directory, amqpPort, managementPort} of [one, two]) {
+      const listeners = findListeners(findProcesses(directory))
       expect(listeners.filter((listener) => !isLoopback(listener))).toEqual([])
       expect(listeners.map(({port}) => port)).toEqual(expect.arrayContaining([amqpPort, managementPort]))
     }
@@ -57,11 +57,11 @@ describe('startBroker', () => {
   it('chooses other ports if some are in use, and detects when the node exits', async () => {
     const ports = await findFreePorts(1)
     const taken = ports[0]?.amqp
-    const quicker = createServer().listen(taken, '127.0.0.1')
+    const competingServer = createServer().listen(taken, '127.0.0.1')
     const offers = [ports]
     const broker = await start({pickPorts: async () => offers.shift() ?? findFreePorts(1)})
     expect(broker.amqpPort).not.toBe(taken)
-    quicker.close()
+    competingServer.close()
     await broker.rabbitmqctl('stop')
     expect(await broker.exited).toMatch('exit code 0')
     await broker.stop()
@@ -77,19 +77,19 @@ describe('startBroker', () => {
 
 describe.concurrent('a broker stops with the run that started it', () => {
   it.each(['return', 'throw'] as const)('when the run ends with a %s', async (how) => {
-    const {exited, folder} = await spawnAbandoningProcess(how, release)
+    const {exited, folder: directory} = await spawnAbandoningProcess(how, version)
     expect((await exited)[0]).toBe(how === 'return' ? 0 : 1)
-    await waitForCleanup(folder)
+    await waitForCleanup(directory)
   })
 
   it.each([
     ['SIGINT', 1],
     ['SIGKILL', 2],
   ] as const)('when the run gets %s, with nodes: %i', async (signal, size) => {
-    const {run, exited, folder} = await spawnAbandoningProcess('wait', release, size)
-    expect(findProcesses(folder).length).toBeGreaterThan(1 + size)
+    const {run, exited, folder: directory} = await spawnAbandoningProcess('wait', version, size)
+    expect(findProcesses(directory).length).toBeGreaterThan(1 + size)
     run.kill(signal)
     expect((await exited)[1]).toBe(signal)
-    await waitForCleanup(folder)
+    await waitForCleanup(directory)
   })
 })

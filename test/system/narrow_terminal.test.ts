@@ -21,10 +21,10 @@ describe('on a narrow terminal', () => {
   let terminal: Terminal
   afterEach(() => terminal.close())
 
-  const show = async (columns: number, words: string) => {
+  const show = async (columns: number, argv: string) => {
     const env = {RMQCTL_URL: broker.url, PS1: '$ '}
     terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env, columns, rows: 60})
-    await terminal.type(`'${process.execPath}' '${createToolLink('rmqctl')}' -q ${words}; echo done\n`)
+    await terminal.type(`'${process.execPath}' '${createToolLink('rmqctl')}' -q ${argv}; echo done\n`)
     const screen = await terminal.waitFor(/^done$/m)
     return screen.split('\n').slice(1, -2)
   }

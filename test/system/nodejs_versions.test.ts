@@ -14,24 +14,24 @@ const run = promisify(execFile)
 const npm = (...args: string[]) => run('npm', [...args, '--no-audit', '--no-fund'], {cwd: root})
 
 describe('the package, installed globally', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-installed-'))
+  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-installed-'))
   let archive: string
 
   beforeAll(async () => {
-    const {stdout} = await npm('pack', '--json', '--pack-destination', folder)
+    const {stdout} = await npm('pack', '--json', '--pack-destination', directory)
     const [{filename}] = JSON.parse(stdout) as [{filename: string}]
-    archive = join(folder, filename)
-    await npm('install', '--global', '--prefix', folder, archive)
+    archive = join(directory, filename)
+    await npm('install', '--global', '--prefix', directory, archive)
   })
-  afterAll(() => rmSync(folder, {recursive: true}))
+  afterAll(() => rmSync(directory, {recursive: true}))
 
   it('has its manual pages where `man` looks for them', () => {
     for (const page of ['man1/rmqctl.1', 'man1/rmqctl-list_queues.1', 'man5/rmqctl.toml.5'])
-      expect(existsSync(join(folder, 'share/man', page)), page).toBe(true)
+      expect(existsSync(join(directory, 'share/man', page)), page).toBe(true)
   })
 
   it('contains its licences and every file that its pages link to', () => {
-    const installed = join(folder, 'lib/node_modules/rmqctl')
+    const installed = join(directory, 'lib/node_modules/rmqctl')
     const files = readdirSync(installed, {recursive: true, encoding: 'utf8'})
     expect(files).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'dist/THIRD_PARTY_LICENSES.txt']))
     for (const page of files.filter((file) => file.endsWith('.md') && !file.startsWith('node_modules'))) {
@@ -42,9 +42,9 @@ describe('the package, installed globally', () => {
   })
 
   it('runs under npx without being installed', async () => {
-    const env = {...process.env, RMQCTL_URL: broker.url, npm_config_cache: join(folder, 'cache')}
-    const words = ['--yes', `--package=${archive}`, '--', 'rmqctl', '-q', 'list_vhosts']
-    expect((await run('npx', words, {env, cwd: folder})).stdout).toMatch(/^name\n/)
+    const env = {...process.env, RMQCTL_URL: broker.url, npm_config_cache: join(directory, 'cache')}
+    const argv = ['--yes', `--package=${archive}`, '--', 'rmqctl', '-q', 'list_vhosts']
+    expect((await run('npx', argv, {env, cwd: directory})).stdout).toMatch(/^name\n/)
   })
 
   for (const major of [20, 22, 24, 26]) {
@@ -52,10 +52,10 @@ describe('the package, installed globally', () => {
       await clearState(broker)
       // This selects both Node.js and the npm that ships with it.
       const PATH = [dirname(locateNodejs(major)), process.env.PATH].join(delimiter)
-      const prefix = join(folder, `node-${major}`)
+      const prefix = join(directory, `node-${major}`)
       const installArgs = ['install', '--global', '--engine-strict', '--no-audit', '--prefix', prefix, archive]
-      await run('npm', installArgs, {env: {...process.env, PATH}, cwd: folder})
-      const options = {env: {PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url}, cwd: folder}
+      await run('npm', installArgs, {env: {...process.env, PATH}, cwd: directory})
+      const options = {env: {PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url}, cwd: directory}
       const rmqctl = async (...args: string[]) => (await run(join(prefix, 'bin/rmqctl'), args, options)).stdout
       const [vhost, user] = [`${namePrefix}_v`, `${namePrefix}_u`]
 

@@ -46,10 +46,10 @@ const prepared: Record<string, string> = {
 }
 
 /** Other tests run these pages, on several nodes or clusters. */
-const apart = ['docs/guides/clustering.md', 'docs/guides/blue-green-migration.md']
+const excluded = ['docs/guides/clustering.md', 'docs/guides/blue-green-migration.md']
 
 for (const [page, text] of Object.entries(pages)) {
-  if (parseSteps(text).length === 0 || apart.includes(page)) continue
+  if (parseSteps(text).length === 0 || excluded.includes(page)) continue
   describe(page, () => {
     let guide: GuideRunner
     beforeEach(async () => {

@@ -6,8 +6,8 @@ import {findProcesses} from '../helpers/broker/processes.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {normalizeStderr} from '../helpers/live/tools.js'
 
-const residents = new PersistentCliPool()
-afterAll(() => residents.close())
+const cliPool = new PersistentCliPool()
+afterAll(() => cliPool.close())
 
 /** All persistent processes load their code from one directory, which is in their command lines. */
 const processes = () => findProcesses(join(broker.folder, 'resident'))
@@ -29,25 +29,25 @@ const rabbitmqctl: Record<string, string[]> = {
 }
 
 const cases = [
-  ...Object.entries(rabbitmqctl).map(([what, args]) => ({what, tool: 'rabbitmqctl', args})),
-  {what: 'another tool', tool: 'rabbitmq-diagnostics', args: ['-q', 'ping']},
-  {what: 'a check that fails', tool: 'rabbitmq-diagnostics', args: ['check_port_listener', '1']},
-  {what: 'a third tool', tool: 'rabbitmq-queues', args: ['quorum_status', 'res nosuch']},
+  ...Object.entries(rabbitmqctl).map(([description, args]) => ({description, tool: 'rabbitmqctl', args})),
+  {description: 'another tool', tool: 'rabbitmq-diagnostics', args: ['-q', 'ping']},
+  {description: 'a check that fails', tool: 'rabbitmq-diagnostics', args: ['check_port_listener', '1']},
+  {description: 'a third tool', tool: 'rabbitmq-queues', args: ['quorum_status', 'res nosuch']},
 ]
 
-describe.runIf(broker.tools.isHere)('a persistent CLI process', () => {
-  for (const {what, tool, args} of cases) {
-    it(`behaves as a new process does: ${what}`, async () => {
-      const [resident, started] = [await residents.run(broker, tool, args), await broker.tool(tool, args)]
-      expect({...resident, stderr: steady(resident.stderr)}).toEqual({...started, stderr: steady(started.stderr)})
-      expect(resident.stdout + resident.stderr).not.toBe('')
+describe.runIf(broker.tools.isLocal)('a persistent CLI process', () => {
+  for (const {description, tool, args} of cases) {
+    it(`behaves as a new process does: ${description}`, async () => {
+      const [persistent, started] = [await cliPool.run(broker, tool, args), await broker.tool(tool, args)]
+      expect({...persistent, stderr: steady(persistent.stderr)}).toEqual({...started, stderr: steady(started.stderr)})
+      expect(persistent.stdout + persistent.stderr).not.toBe('')
     })
   }
 
   it('runs one command line after the other', async () => {
     const names = ['res a', 'res b', 'res c']
     const line = (name: string) => ['list_user_permissions', name]
-    const outcomes = await Promise.all(names.map((name) => residents.run(broker, 'rabbitmqctl', line(name))))
+    const outcomes = await Promise.all(names.map((name) => cliPool.run(broker, 'rabbitmqctl', line(name))))
     for (const [i, name] of names.entries()) expect(outcomes[i]?.stderr).toContain(`"${name}"`)
   })
 

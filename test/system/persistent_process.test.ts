@@ -30,22 +30,22 @@ const lines: Record<string, string[]> = {
 
 describe('rmqctl as a persistent process', () => {
   const all = [
-    ...Object.entries(lines).map(([what, args]) => ({what, args, tool: 'rabbitmqctl'})),
+    ...Object.entries(lines).map(([description, args]) => ({description, args, tool: 'rabbitmqctl'})),
     ...['rabbitmq-diagnostics', 'rabbitmq-plugins', 'rmqctl'].flatMap((tool) => [
-      {what: 'no arguments', args: [], tool},
-      {what: 'help', args: ['help'], tool},
-      {what: 'its own', args: ['list'], tool},
+      {description: 'no arguments', args: [], tool},
+      {description: 'help', args: ['help'], tool},
+      {description: 'its own', args: ['list'], tool},
     ]),
   ]
-  for (const {what, args, tool} of all) {
-    it(`behaves as a new process does: ${what}, as ${tool}`, async () => {
+  for (const {description, args, tool} of all) {
+    it(`behaves as a new process does: ${description}, as ${tool}`, async () => {
       const link = createToolLink(tool)
-      const [resident, started] = [
+      const [persistent, started] = [
         await runRmqctl(broker, args, {link}),
         await runRmqctlInNewProcess(broker, args, {link}),
       ]
-      expect(withoutMoves(resident)).toEqual(withoutMoves(started))
-      expect(resident.stdout + resident.stderr).not.toBe('')
+      expect(withoutMoves(persistent)).toEqual(withoutMoves(started))
+      expect(persistent.stdout + persistent.stderr).not.toBe('')
     })
   }
 

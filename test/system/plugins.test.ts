@@ -57,9 +57,9 @@ describe('side by side: plugins', () => {
   it('list --formatter json prints the fields of rabbitmq-plugins', async () => {
     for (const options of [['-e'], ['-E', '-m'], ['-e', '-v', 'shovel']]) {
       const args = ['list', ...options, ...json]
-      const [own, its] = [await run(...args), await runRabbitmqctl(broker, args, {tool})]
-      expect(own.exitCode).toBe(its.exitCode)
-      expect(steady(own.stdout)).toEqual(steady(its.stdout))
+      const [actual, expected] = [await run(...args), await runRabbitmqctl(broker, args, {tool})]
+      expect(actual.exitCode).toBe(expected.exitCode)
+      expect(steady(actual.stdout)).toEqual(steady(expected.stdout))
     }
   })
 
@@ -74,10 +74,10 @@ describe('side by side: plugins', () => {
 
   it('list prints the enabled plugins from the list of rabbitmq-plugins', async () => {
     const args = ['list', '-q']
-    const [own, its] = [await run(...args), await runRabbitmqctl(broker, args, {tool})]
-    const enabled = its.stdout.split('\n').filter((line) => !line.startsWith('[  ]'))
+    const [actual, expected] = [await run(...args), await runRabbitmqctl(broker, args, {tool})]
+    const enabled = expected.stdout.split('\n').filter((line) => !line.startsWith('[  ]'))
     const unpadded = (lines: string[]) => lines.map((line) => line.replace(/ +/g, ' '))
-    expect(unpadded(own.stdout.split('\n'))).toEqual(unpadded(enabled))
+    expect(unpadded(actual.stdout.split('\n'))).toEqual(unpadded(enabled))
   })
 
   it('is_enabled --offline is refused', async () => {
@@ -88,19 +88,19 @@ describe('side by side: plugins', () => {
 
   // This test needs its own broker, because enabling a plugin changes the order of the listeners.
   it('list and is_enabled notice when a plugin is enabled or disabled', async () => {
-    const own = await startBroker({version: inject('release')})
-    const ask = (...args: string[]) => runRmqctl(own, args, {link: createToolLink(tool)})
-    const asked = ['is_enabled', '-s', 'rabbitmq_top']
+    const dedicatedBroker = await startBroker({version: inject('release')})
+    const runOnDedicated = (...args: string[]) => runRmqctl(dedicatedBroker, args, {link: createToolLink(tool)})
+    const argv = ['is_enabled', '-s', 'rabbitmq_top']
     try {
-      expect((await ask(...asked)).exitCode).toBe(69)
-      await own.tool(tool, ['enable', 'rabbitmq_top'])
-      await expect.poll(async () => (await ask(...asked)).exitCode, {timeout: 60_000}).toBe(0)
-      const {stdout} = await ask('list', '-q', '-E', 'top')
+      expect((await runOnDedicated(...argv)).exitCode).toBe(69)
+      await dedicatedBroker.tool(tool, ['enable', 'rabbitmq_top'])
+      await expect.poll(async () => (await runOnDedicated(...argv)).exitCode, {timeout: 60_000}).toBe(0)
+      const {stdout} = await runOnDedicated('list', '-q', '-E', 'top')
       expect(stdout).toMatch(/^\[E\*\] rabbitmq_top \d/)
-      await own.tool(tool, ['disable', 'rabbitmq_top'])
-      await expect.poll(async () => (await ask(...asked)).exitCode, {timeout: 60_000}).toBe(69)
+      await dedicatedBroker.tool(tool, ['disable', 'rabbitmq_top'])
+      await expect.poll(async () => (await runOnDedicated(...argv)).exitCode, {timeout: 60_000}).toBe(69)
     } finally {
-      await own.stop()
+      await dedicatedBroker.stop()
     }
   })
 })

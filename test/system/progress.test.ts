@@ -13,8 +13,8 @@ import {Terminal} from '../helpers/terminal.js'
 describe('the progress line on a terminal', {timeout: 60_000}, () => {
   const servers = new Servers()
   const terminals: Terminal[] = []
-  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-progress-'))
-  const bin = join(folder, 'bin')
+  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-progress-'))
+  const bin = join(directory, 'bin')
   beforeAll(() => {
     mkdirSync(bin)
     for (const name of ['rmqctl', 'rabbitmqctl']) symlinkSync(program, join(bin, name))
@@ -23,13 +23,13 @@ describe('the progress line on a terminal', {timeout: 60_000}, () => {
     await Promise.all(terminals.splice(0).map((terminal) => terminal.close()))
     await servers.close()
   })
-  afterAll(() => rmSync(folder, {recursive: true}))
+  afterAll(() => rmSync(directory, {recursive: true}))
 
   /** Types a command line into a shell. */
   async function type(line: string, port: number, columns = 100): Promise<Terminal> {
     const env = {
       PATH: `${bin}:${process.env.PATH}`,
-      HOME: folder,
+      HOME: directory,
       // Programs that end with their terminal would write compiled code while the directory is removed.
       NODE_DISABLE_COMPILE_CACHE: '1',
       // So would bash write its history.
@@ -79,7 +79,7 @@ describe('the progress line on a terminal', {timeout: 60_000}, () => {
 
   it('counts the commands of a batch below their output', async () => {
     const port = await servers.http((_, response) => void global.setTimeout(() => response.writeHead(404).end(), 300))
-    const file = join(folder, 'batch')
+    const file = join(directory, 'batch')
     writeFileSync(file, 'delete_user alice\n'.repeat(12))
     const terminal = await type(`rmqctl batch --keep-going ${file}; echo ended`, port)
     expect(await terminal.waitFor(/commands done/)).toMatch(

@@ -26,8 +26,8 @@ const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', TERM: 'dum
 
 /** Runs the tool in a separate terminal, and types when the last line is a prompt. */
 async function atTerminal(args: string[], typed: string, command = ['list_vhosts', '-s']) {
-  const words = [process.execPath, program, ...command, ...args].map((word) => `'${word}'`)
-  const child = spawn('script', ['-qec', words.join(' '), '/dev/null'], {env, stdio: 'pipe'})
+  const argv = [process.execPath, program, ...command, ...args].map((arg) => `'${arg}'`)
+  const child = spawn('script', ['-qec', argv.join(' '), '/dev/null'], {env, stdio: 'pipe'})
   let screen = ''
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     screen += text

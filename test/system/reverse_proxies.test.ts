@@ -6,12 +6,12 @@ import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {pages, parseCodeBlocks} from '../helpers/pages.js'
 import {ReverseProxies} from '../helpers/reverse_proxies.js'
 
-const gateways = new ReverseProxies()
+const proxies = new ReverseProxies()
 
 /** Reads the settings from docs/guides/reverse-proxy.md, with the port of the test's broker. */
-const documented = (wanted: string) =>
+const documented = (blockLanguage: string) =>
   parseCodeBlocks(pages['docs/guides/reverse-proxy.md'] ?? '')
-    .filter(({language}) => language === wanted)
+    .filter(({language}) => language === blockLanguage)
     .map(({text}) => text.replaceAll(':15672', `:${broker.managementPort}`))
 
 const [nginxPlain = '', nginxBelow = ''] = documented('nginx')
@@ -21,7 +21,7 @@ const [haproxy = ''] = documented('haproxy')
 const behind = `http://127.0.0.1:${broker.managementPort}`
 
 /** The last value is the path below which the reverse proxy serves the management API. */
-const faithful = [
+const pathPreservingProxies = [
   ['nginx', 'nginx', nginxPlain, ''],
   ['nginx below a path', 'nginx', nginxBelow, '/rabbitmq'],
   ['Apache', 'apache2', apache, '/rabbitmq'],
@@ -38,7 +38,7 @@ const vhost = 'gwa'
 const names = ['gwa/b', 'gwa%2Fb']
 
 const path = (...parts: string[]) => `/queues/${parts.map(encodeURIComponent).join('/')}`
-const isThere = async (...parts: string[]) => (await callApi(broker, 'GET', path(...parts))).status === 200
+const exists = async (...parts: string[]) => (await callApi(broker, 'GET', path(...parts))).status === 200
 
 beforeAll(async () => {
   await callApi(broker, 'PUT', `/vhosts/${vhost}`, {})
@@ -46,7 +46,7 @@ beforeAll(async () => {
   await callApi(broker, 'PUT', path(vhost, 'b'), {})
 })
 afterAll(async () => {
-  await gateways.close()
+  await proxies.close()
   await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
   for (const name of names) await callApi(broker, 'DELETE', path('/', name))
 })
@@ -54,19 +54,19 @@ afterAll(async () => {
 const through = (url: string, ...args: string[]) =>
   runRmqctl(broker, args, {link: createToolLink('rmqctl'), env: {RMQCTL_URL: url}})
 
-describe.each(faithful)('behind %s, as documented', (_, software, lines, prefix) => {
+describe.each(pathPreservingProxies)('behind %s, as documented', (_, software, lines, prefix) => {
   let url = ''
   beforeAll(async () => {
-    url = `${await gateways.start(software, lines)}${prefix}`
+    url = `${await proxies.start(software, lines)}${prefix}`
     for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
   })
 
   it('reaches the object that the command names', async () => {
     for (const name of names) {
       expect(await through(url, 'delete_queue', name)).toMatchObject({exitCode: 0})
-      expect(await isThere('/', name)).toBe(false)
+      expect(await exists('/', name)).toBe(false)
     }
-    expect(await isThere(vhost, 'b')).toBe(true)
+    expect(await exists(vhost, 'b')).toBe(true)
   })
 
   for (const args of [
@@ -95,7 +95,7 @@ describe.each(faithful)('behind %s, as documented', (_, software, lines, prefix)
 describe.each(altering)('behind %s', (_, software, lines, prefix) => {
   let url = ''
   beforeAll(async () => {
-    url = `${await gateways.start(software, lines)}${prefix}`
+    url = `${await proxies.start(software, lines)}${prefix}`
     for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
   })
 
@@ -133,8 +133,8 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
     })
     expect(outcome.stdout).toContain('\nb\n')
     expect(outcome.stderr).toContain('the reverse proxy at')
-    expect(await isThere(vhost, 'b')).toBe(true)
-    expect(await isThere('/', 'gwa/b')).toBe(true)
+    expect(await exists(vhost, 'b')).toBe(true)
+    expect(await exists('/', 'gwa/b')).toBe(true)
   })
 
   it('serves requests without encoded slashes', async () => {
@@ -164,9 +164,9 @@ describe('behind a reverse proxy that allows only some paths', () => {
 
   beforeAll(() => callApi(broker, 'PUT', path('/', 'gwa/b'), {}))
 
-  for (const [words, refusal] of refusals) {
-    it(`never mistakes ${words} for an empty list`, async () => {
-      const some = await gateways.start('nginx', letThrough('overview|whoami$|queues', refusal))
+  for (const [description, refusal] of refusals) {
+    it(`never mistakes ${description} for an empty list`, async () => {
+      const some = await proxies.start('nginx', letThrough('overview|whoami$|queues', refusal))
       expect(await through(some, '-q', 'list_queues', 'name')).toEqual({
         exitCode: 78,
         stdout: '',
@@ -178,8 +178,8 @@ describe('behind a reverse proxy that allows only some paths', () => {
       expect([69, 77]).toContain(others.exitCode)
     })
 
-    it(`reads the virtual host / if only the probe for encoded slashes gets ${words}, as with LavinMQ`, async () => {
-      const url = await gateways.start('nginx', letThrough('(?!whoami(%2F|%252F))', refusal))
+    it(`reads the virtual host / if only the probe for encoded slashes gets ${description}, as with LavinMQ`, async () => {
+      const url = await proxies.start('nginx', letThrough('(?!whoami(%2F|%252F))', refusal))
       const {stdout} = await through(broker.url, '-q', 'list_queues', 'name')
       expect(await through(url, '-q', 'list_queues', 'name')).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -188,10 +188,10 @@ describe('behind a reverse proxy that allows only some paths', () => {
 
 it('refuses a name that contains %2F if Apache decodes it', async () => {
   const lines = `AllowEncodedSlashes NoDecode\nProxyPass "/" "${behind}/"`
-  const url = await gateways.start('apache2', lines)
+  const url = await proxies.start('apache2', lines)
   for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
   expect(await through(url, 'delete_queue', 'gwa%2Fb')).toMatchObject({exitCode: 78})
-  expect(await isThere('/', 'gwa/b')).toBe(true)
-  expect(await isThere('/', 'gwa%2Fb')).toBe(true)
+  expect(await exists('/', 'gwa/b')).toBe(true)
+  expect(await exists('/', 'gwa%2Fb')).toBe(true)
   expect(await through(url, 'delete_queue', 'gwa/b')).toMatchObject({exitCode: 0})
 })

@@ -89,10 +89,8 @@ describe('in a shell', () => {
 
 /** Runs a command line in a separate terminal, and types after it has printed a prompt. */
 async function atTerminal(args: string[], typed?: string): Promise<{screen: string; exitCode: number}> {
-  const words = [process.execPath, createToolLink('rmqctl'), ...args].map(
-    (word) => `'${word.replaceAll("'", `'\\''`)}'`,
-  )
-  const child = spawn('script', ['-qec', words.join(' '), '/dev/null'], {env, stdio: 'pipe'})
+  const argv = [process.execPath, createToolLink('rmqctl'), ...args].map((arg) => `'${arg.replaceAll("'", `'\\''`)}'`)
+  const child = spawn('script', ['-qec', argv.join(' '), '/dev/null'], {env, stdio: 'pipe'})
   let screen = ''
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     screen += text

@@ -11,7 +11,7 @@ import {Servers} from '../helpers/servers.js'
 import {Terminal} from '../helpers/terminal.js'
 
 const vhost = 'tab ä'
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-tab-'))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-tab-'))
 const servers = new Servers()
 
 /** Names, each with a unique prefix as it is typed. */
@@ -46,44 +46,53 @@ const queues = async () => {
 
 beforeAll(async () => {
   await callApi(broker, 'PUT', `/vhosts/${encodeURIComponent(vhost)}`, {})
-  mkdirSync(join(folder, 'bin'))
+  mkdirSync(join(directory, 'bin'))
   for (const tool of ['rmqctl', 'rabbitmqctl'])
-    writeFileSync(join(folder, 'bin', tool), `#!/bin/sh\nexec '${process.execPath}' '${createToolLink(tool)}' "$@"\n`, {
-      mode: 0o755,
-    })
+    writeFileSync(
+      join(directory, 'bin', tool),
+      `#!/bin/sh\nexec '${process.execPath}' '${createToolLink(tool)}' "$@"\n`,
+      {
+        mode: 0o755,
+      },
+    )
 })
 afterAll(async () => {
   await servers.close()
   await callApi(broker, 'DELETE', `/vhosts/${encodeURIComponent(vhost)}`)
-  rmSync(folder, {recursive: true})
+  rmSync(directory, {recursive: true})
 })
 
 const shells = {
-  bash: {words: ['bash', '--norc', '--noprofile'], prompt: "PS1='$?> '", load: (file: string) => `. ${file}`},
+  bash: {argv: ['bash', '--norc', '--noprofile'], prompt: "PS1='$?> '", load: (file: string) => `. ${file}`},
   zsh: {
-    words: ['zsh', '-f'],
+    argv: ['zsh', '-f'],
     prompt: "PS1='%?> '; autoload -Uz compinit; compinit -u -D",
     load: (file: string) => `. ${file}`,
   },
   fish: {
-    words: ['fish', '--no-config'],
+    argv: ['fish', '--no-config'],
     prompt: "function fish_prompt; echo -n $status'> '; end",
     load: (file: string) => `source ${file}`,
   },
 }
 
-for (const [name, {words, prompt, load}] of Object.entries(shells)) {
+for (const [name, {argv, prompt, load}] of Object.entries(shells)) {
   describe(`tab completion in ${name}`, () => {
     let terminal: Terminal
 
     async function open(url: string, tool = 'rmqctl') {
       requireProgram(name)
       const {stdout} = await runRmqctl(broker, ['completion', name], {link: createToolLink(tool)})
-      const script = join(folder, `${tool}.${name}`)
+      const script = join(directory, `${tool}.${name}`)
       writeFileSync(script, stdout)
-      const env = {HOME: folder, PATH: `${folder}/bin:${process.env.PATH}`, RMQCTL_URL: url, RMQCTL_TAB_MS: '20000'}
-      terminal = await Terminal.open(words, {env})
-      await terminal.type(`cd ${folder}; ${prompt}; ${load(script)}; clear\n`)
+      const env = {
+        HOME: directory,
+        PATH: `${directory}/bin:${process.env.PATH}`,
+        RMQCTL_URL: url,
+        RMQCTL_TAB_MS: '20000',
+      }
+      terminal = await Terminal.open(argv, {env})
+      await terminal.type(`cd ${directory}; ${prompt}; ${load(script)}; clear\n`)
       await terminal.waitFor(/^0> *$/)
     }
     afterAll(() => terminal?.close())
@@ -110,7 +119,7 @@ for (const [name, {words, prompt, load}] of Object.entries(shells)) {
         await terminal.waitFor(/^0> *$/)
       }
       expect(await queues()).toEqual(['other'])
-      expect(existsSync(join(folder, 'x'))).toBe(false)
+      expect(existsSync(join(directory, 'x'))).toBe(false)
     })
 
     it('completes commands, and the names of a link', async () => {

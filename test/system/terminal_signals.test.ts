@@ -31,8 +31,8 @@ print(code, termios.tcgetattr(follower)[3] == before[3])
     ['SIGHUP', -1],
   ] as const) {
     it(`restores echo after a password prompt and ${kind}`, () => {
-      const words = [process.execPath, program, 'list_users', '--username', 'alice', '--url', 'http://127.0.0.1:1']
-      const text = execFileSync('python3', ['-c', terminal, kind, ...words], {env, encoding: 'utf8', timeout: 50_000})
+      const argv = [process.execPath, program, 'list_users', '--username', 'alice', '--url', 'http://127.0.0.1:1']
+      const text = execFileSync('python3', ['-c', terminal, kind, ...argv], {env, encoding: 'utf8', timeout: 50_000})
       expect(text).toBe(`${code} True\n`)
     })
   }
@@ -43,7 +43,7 @@ describe('the terminal of --via', () => {
    * Types in a terminal after each expected text, and prints the whole screen and the exit code. The terminal must keep text
    * that was written just before Ctrl-C.
    */
-  const typist = `
+  const ptyDriver = `
 import fcntl, json, os, pty, subprocess, sys, termios
 *keys, words = json.loads(sys.argv[1])
 leader, follower = pty.openpty()
@@ -64,8 +64,8 @@ while more := read(): screen += more
 sys.stdout.write(screen.decode() + str(child.wait()))
 `
   const type = (keys: Array<[awaited: string, key: string]>, via: string) => {
-    const words = [process.execPath, program, 'diagnostics', 'remote_shell', '--via', via]
-    return execFileSync('python3', ['-c', typist, JSON.stringify([...keys, words])], {
+    const argv = [process.execPath, program, 'diagnostics', 'remote_shell', '--via', via]
+    return execFileSync('python3', ['-c', ptyDriver, JSON.stringify([...keys, argv])], {
       env: {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent'},
       encoding: 'utf8',
       timeout: 50_000,

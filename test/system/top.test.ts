@@ -29,18 +29,18 @@ afterAll(() => callApi(broker, 'DELETE', `/vhosts/${vhost}`))
 
 describe('top', () => {
   const servers = new Servers()
-  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-top-'))
+  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-top-'))
   let terminal: Terminal
   afterEach(() => terminal.close())
   afterAll(async () => {
     await servers.close()
-    rmSync(folder, {recursive: true})
+    rmSync(directory, {recursive: true})
   })
 
   /** Starts it from a shell, which prints the exit code and the modes of the terminal afterwards. */
   async function start(url = broker.url, size = {columns: 120, rows: 24}) {
     terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env: {RMQCTL_URL: url, PS1: '$ '}, ...size})
-    const program = `echo $$ > ${folder}/pid; exec '${process.execPath}' '${createToolLink('rmqctl')}' top -p ${vhost}`
+    const program = `echo $$ > ${directory}/pid; exec '${process.execPath}' '${createToolLink('rmqctl')}' top -p ${vhost}`
     await terminal.type(`before=$(stty -a); sh -c "${program.replace('$$', '\\$\\$')}"\n`)
     await terminal.waitFor(/QUEUE/)
   }
@@ -74,7 +74,7 @@ describe('top', () => {
     ['Ctrl-C', (): Promise<unknown> => terminal.press('C-c'), 130],
     [
       'SIGTERM',
-      async (): Promise<unknown> => process.kill(Number(readFileSync(join(folder, 'pid'), 'utf8')), 'SIGTERM'),
+      async (): Promise<unknown> => process.kill(Number(readFileSync(join(directory, 'pid'), 'utf8')), 'SIGTERM'),
       143,
     ],
   ] as const)('restores the terminal after %s', async (_, end, exitCode) => {

@@ -66,19 +66,19 @@ describe('--watch', () => {
     })
 
     it('keeps the last state while the broker is unavailable', async () => {
-      const front = new InterceptingProxy(broker.url)
-      let isAway = false
-      const url = await front.http((request, response, self) =>
-        isAway ? request.socket.destroy() : passThrough(request, response, self),
+      const proxy = new InterceptingProxy(broker.url)
+      let isUnavailable = false
+      const url = await proxy.http((request, response, self) =>
+        isUnavailable ? request.socket.destroy() : passThrough(request, response, self),
       )
       await start(url, 50)
       await terminal.waitFor(/^watch_00 /m)
-      isAway = true
+      isUnavailable = true
       expect(await terminal.waitFor(/^no response since \d\d:\d\d:\d\d: /m)).toMatch(/^watch_00 /m)
-      isAway = false
+      isUnavailable = false
       for (let screen = 'no response'; screen.includes('no response'); ) screen = await terminal.waitFor(/^watch_00 /m)
       await terminal.press('C-c')
-      await front.close()
+      await proxy.close()
     })
   })
 })

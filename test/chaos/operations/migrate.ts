@@ -78,7 +78,7 @@ async function writeProfiles(round: Round, peer: Broker): Promise<string> {
   const formatProfile = (name: string, urls: string[]) => `[${name}]\nurl = ${JSON.stringify(urls)}\n`
   const profiles = [
     formatProfile('cluster', await round.listUrls()),
-    formatProfile('peer', [await round.gateway.urlOf(peer)]),
+    formatProfile('peer', [await round.proxies.urlOf(peer)]),
   ]
   const path = join(round.directory, 'config.toml')
   writeFileSync(path, profiles.join('\n'), {mode: 0o600})

@@ -1,12 +1,12 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {Rehearsal} from './rehearsal.js'
+import {UpgradeFixture} from './rehearsal.js'
 
 describe('check_upgrade for 3.13.7 with Khepri', {timeout: 300_000}, () => {
-  let upgrade: Rehearsal
+  let upgrade: UpgradeFixture
 
   beforeAll(async () => {
-    upgrade = new Rehearsal(await startNodes(1, {version: '3.13.7'}))
+    upgrade = new UpgradeFixture(await startNodes(1, {version: '3.13.7'}))
   })
   afterAll(() => upgrade?.end())
 

@@ -1,7 +1,7 @@
 import {expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {listNames, Rehearsal} from './rehearsal.js'
+import {listNames, UpgradeFixture} from './rehearsal.js'
 
 const path = '/bindings/%2F/e/amq.topic/e/amq.fanout'
 const [accepted, rejected] = ['#.a#.##.#', '#.a.#.#']
@@ -9,7 +9,7 @@ const [accepted, rejected] = ['#.a#.##.#', '#.a.#.#']
 it('check_upgrade warns of flags that 4.3 does not require, and finds keys that it rejects', async () => {
   const cluster = await startNodes(1)
   onTestFinished(() => cluster.stop())
-  const upgrade = new Rehearsal(cluster)
+  const upgrade = new UpgradeFixture(cluster)
   const bind = async (key: string) => (await callApi(upgrade.node, 'POST', path, {routing_key: key})).status
   // An upgrade leaves the new flags disabled.
   await upgrade.upgrade('4.2.5', upgrade.node)

@@ -1,14 +1,14 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import type {Broker} from '../../helpers/broker/index.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {listNames, Rehearsal} from './rehearsal.js'
+import {listNames, UpgradeFixture} from './rehearsal.js'
 
 // The failed boot damages the node, so this has a separate cluster. A new cluster of 4.2 would have no RAM nodes.
 describe('check_upgrade for a RAM node', {timeout: 600_000}, () => {
-  let upgrade: Rehearsal
+  let upgrade: UpgradeFixture
 
   beforeAll(async () => {
-    upgrade = new Rehearsal(await startNodes(2, {version: '4.1.3'}))
+    upgrade = new UpgradeFixture(await startNodes(2, {version: '4.1.3'}))
   }, 400_000)
   afterAll(() => upgrade?.end())
 

@@ -37,7 +37,7 @@ export const eventually = <T>(observe: () => Promise<T>) =>
  * test/unit/operations/diagnostics/upgrade_rules.test.ts requires that every rule is passed to `predicted`, and to
  * `followAdvice` if it suggests a command.
  */
-export class Rehearsal {
+export class UpgradeFixture {
   /** The node that rmqctl and the clients use. */
   node: Broker
   /** Why the broker last closed a connection. The call that caused it only fails with "Channel ended". */
@@ -200,7 +200,7 @@ export class Rehearsal {
   }
 }
 
-const directoryOf = ({folder, node}: Broker) => join(folder, node.replace(/@.*/, ''))
+const directoryOf = ({folder: directory, node}: Broker) => join(directory, node.replace(/@.*/, ''))
 
 const configFileOf = (node: Broker) => join(directoryOf(node), 'rabbitmq.conf')
 

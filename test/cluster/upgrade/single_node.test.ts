@@ -9,7 +9,7 @@ import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost} from '../../helpers/live/requests.js'
 import {runCtl} from '../../safety/nodes.js'
-import {denyTransientQueues, eventually, ids, listNames, Rehearsal} from './rehearsal.js'
+import {denyTransientQueues, eventually, ids, listNames, UpgradeFixture} from './rehearsal.js'
 
 const subscriptionTtl = 'mqtt.subscription_ttl = 3600000'
 const classicQueuesV1 = 'classic_queue.default_version = 1'
@@ -38,7 +38,7 @@ const largePayload = Buffer.alloc(17 * 1024 ** 2)
 
 // The tests are the steps of one upgrade, so each needs those before it.
 describe('check_upgrade for a single node', {timeout: 300_000}, () => {
-  let upgrade: Rehearsal
+  let upgrade: UpgradeFixture
   let node: Broker
 
   beforeAll(async () => {
@@ -49,7 +49,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
       ...invisibleSettings,
       ...Object.values(visibleSettings),
     ]
-    upgrade = new Rehearsal(
+    upgrade = new UpgradeFixture(
       await startNodes(1, {version: '3.12.13', config, plugins: ['rabbitmq_mqtt', 'rabbitmq_amqp1_0']}),
     )
     node = upgrade.node

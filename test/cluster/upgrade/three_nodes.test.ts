@@ -3,13 +3,13 @@ import type {Broker} from '../../helpers/broker/index.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost} from '../../helpers/live/requests.js'
-import {denyTransientQueues, eventually, ids, listNames, Rehearsal} from './rehearsal.js'
+import {denyTransientQueues, eventually, ids, listNames, UpgradeFixture} from './rehearsal.js'
 
 const ttl = {'message-ttl': 86_400_000}
 
 // The tests are the steps of one upgrade, so each needs those before it. All queues have their leader on mq1.
 describe('check_upgrade for three nodes, from 3.13.7 to 4.3', {timeout: 400_000}, () => {
-  let upgrade: Rehearsal
+  let upgrade: UpgradeFixture
   let mq1: Broker
   let mq2: Broker
   let mq3: Broker
@@ -47,7 +47,7 @@ describe('check_upgrade for three nodes, from 3.13.7 to 4.3', {timeout: 400_000}
     )
 
   beforeAll(async () => {
-    upgrade = new Rehearsal(await startNodes(3, {version: '3.13.7'}))
+    upgrade = new UpgradeFixture(await startNodes(3, {version: '3.13.7'}))
     ;[mq1, mq2, mq3] = upgrade.cluster.nodes as [Broker, Broker, Broker]
     for (const [vhost, queues] of Object.entries(mirroredQueues)) {
       await createVhost(mq1, vhost)

@@ -5,16 +5,16 @@ import {openAmqp10, sendAmqp10} from '../../helpers/live/amqp10_client.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {runCtl} from '../../safety/nodes.js'
-import {eventually, ids, Rehearsal} from './rehearsal.js'
+import {eventually, ids, UpgradeFixture} from './rehearsal.js'
 
 // The tests are the steps of one upgrade, so each needs those before it. A new cluster of 4.2 would use Khepri already.
 describe('check_upgrade for two nodes, from 4.1.3 to 4.3', {timeout: 400_000}, () => {
-  let upgrade: Rehearsal
+  let upgrade: UpgradeFixture
   let mq1: Broker
   let mq2: Broker
 
   beforeAll(async () => {
-    upgrade = new Rehearsal(await startNodes(2, {version: '4.1.3'}))
+    upgrade = new UpgradeFixture(await startNodes(2, {version: '4.1.3'}))
     ;[mq1, mq2] = upgrade.cluster.nodes as [Broker, Broker]
     for (const queue of ['orders', 'amqp10']) await upgrade.request('PUT', `/queues/%2F/${queue}`, {durable: true})
     await fillQueue(mq1, '/', 'orders', ids.length)

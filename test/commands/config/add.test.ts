@@ -12,8 +12,8 @@ beforeEach(() => config.remove())
 
 describe('config add', () => {
   it.skipIf(process.platform === 'win32')('creates the file with mode 0600 and settings of every kind', async () => {
-    const words = ['url=https://mq:15671', 'username=alice', 'timeout=30', 'insecure=true', 'password_command=pass mq']
-    expect(await config.run('add', 'prod', ...words)).toMatchObject({
+    const argv = ['url=https://mq:15671', 'username=alice', 'timeout=30', 'insecure=true', 'password_command=pass mq']
+    expect(await config.run('add', 'prod', ...argv)).toMatchObject({
       exitCode: 0,
       stdout: `Adding profile "prod" to ${config.file} ...\n`,
     })
@@ -107,8 +107,8 @@ describe('config add', () => {
     [['prod', 'password=s3cret', '--prompt', 'password'], 64, /password is specified twice/],
     [['prod', 'vhost=a', '--profile', 'prod'], 64, /--profile is not supported here/],
   ]
-  it.each(refused)('refuses %j with %i', async (words, exitCode, message) => {
-    const outcome = await config.run('add', ...words)
+  it.each(refused)('refuses %j with %i', async (argv, exitCode, message) => {
+    const outcome = await config.run('add', ...argv)
     expect(outcome).toMatchObject({exitCode, stderr: expect.stringMatching(message)})
     expect(outcome.stdout + outcome.stderr).not.toContain('s3cret')
     expect(config.exists()).toBe(false)

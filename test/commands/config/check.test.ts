@@ -11,9 +11,9 @@ const ca = new CertificateAuthority()
 const [one, other] = [ca.sign('one', 'DNS:one'), ca.sign('other', 'DNS:other')]
 afterAll(() => rmSync(ca.directory, {recursive: true}))
 
-async function check(text: string, mode = 0o600, ...words: string[]) {
+async function check(text: string, mode = 0o600, ...argv: string[]) {
   config.write(text, mode)
-  const {exitCode, stdout, stderr} = await config.run('check', '--formatter', 'json', ...words)
+  const {exitCode, stdout, stderr} = await config.run('check', '--formatter', 'json', ...argv)
   expect(stdout + stderr).not.toContain('s3cret')
   const rows: Array<Record<string, string>> = JSON.parse(stdout)
   return {
@@ -32,7 +32,7 @@ describe('config check', () => {
   })
 
   it('accepts valid settings', async () => {
-    writeFileSync(join(config.folder, 'password'), 's3cret\n')
+    writeFileSync(join(config.directory, 'password'), 's3cret\n')
     const text = `[a]
 url = ["https://x", "http://localhost:1"]
 endpoint_order = "random"
@@ -83,20 +83,20 @@ token_command = ["sh", "-c", "false"]`
     ['node = "a b@mq"', 'node', /The node name "a b@mq" is invalid/],
   ]
   it.each(faults)('fails for %s', async (text, setting, message) => {
-    mkdirSync(join(config.folder, 'folder'), {recursive: true})
+    mkdirSync(join(config.directory, 'folder'), {recursive: true})
     const {exitCode, stderr, rows} = await check(`[a]\n${text}\n`)
     expect({exitCode, stderr}).toEqual({exitCode: 78, stderr: 'Error: 1 setting cannot be used.\n'})
     expect(rows).toContainEqual(['a', setting, 'failed', expect.stringMatching(message)])
   })
 
-  const worries: Array<[string, string, number, RegExp]> = [
+  const warnings: Array<[string, string, number, RegExp]> = [
     ['url = "http://far"', 'url', 0o600, /http:\/\/far are not encrypted/],
     ['insecure = true', 'insecure', 0o600, /use cacert instead/],
     ['password = "s3cret"', '', 0o600, /are only for http:\/\/localhost:15672/],
     ['url = "https://x"\npassword = "s3cret"', '', 0o644, /Other users can read .*config\.toml/],
     ['url = "https://x"', '', 0o622, /Others can write to .*config\.toml: run chmod go-w/],
   ]
-  it.each(worries)('warns of %s', async (text, setting, mode, message) => {
+  it.each(warnings)('warns of %s', async (text, setting, mode, message) => {
     const {exitCode, rows} = await check(`[a]\n${text}\n`, mode)
     expect(exitCode).toBe(0)
     expect(rows.filter(([, , status]) => status !== 'ok')).toEqual([

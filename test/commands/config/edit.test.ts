@@ -26,8 +26,8 @@ describe('config edit', () => {
     'changes, adds and removes settings, and keeps comments and order',
     async () => {
       config.write(text, 0o644)
-      const words = ['url=http://localhost:4', 'vhost=orders', '--unset', 'timeout']
-      expect(await config.run('edit', 'prod', ...words)).toEqual({
+      const argv = ['url=http://localhost:4', 'vhost=orders', '--unset', 'timeout']
+      expect(await config.run('edit', 'prod', ...argv)).toEqual({
         exitCode: 0,
         stdout: `Changing profile "prod" in ${config.file} ...\n`,
         stderr: '',

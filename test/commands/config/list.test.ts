@@ -16,8 +16,8 @@ describe('config list', () => {
 
   it('marks the profile in use', async () => {
     config.write('[a]\n[default]\n')
-    const marked = async (...words: string[]) =>
-      (await config.run('list', '-s', ...words)).stdout.match(/^.*(?=\ttrue)/gm)
+    const marked = async (...argv: string[]) =>
+      (await config.run('list', '-s', ...argv)).stdout.match(/^.*(?=\ttrue)/gm)
     expect(await marked()).toEqual(['default'])
     expect(await marked('--profile', 'a')).toEqual(['a'])
   })

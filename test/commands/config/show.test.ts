@@ -4,13 +4,13 @@ import {useConfigFile} from '../../helpers/config_file.js'
 
 const config = useConfigFile()
 
-async function shown(env: NodeJS.ProcessEnv, ...words: string[]) {
+async function shown(env: NodeJS.ProcessEnv, ...argv: string[]) {
   const outcome = await config.runWith(
     {RMQCTL_CONFIG: config.file, RMQCTL_RETRIES: '', ...env},
     'show',
     '--formatter',
     'json',
-    ...words,
+    ...argv,
   )
   expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
   expect(outcome.stdout).not.toContain('s3cret')

@@ -7,8 +7,8 @@ import {useConfigFile} from '../../helpers/config_file.js'
 
 const config = useConfigFile()
 
-const shown = async (setting: string, ...words: string[]) => {
-  const {stdout} = await config.run('show', '--formatter', 'json', ...words)
+const shown = async (setting: string, ...argv: string[]) => {
+  const {stdout} = await config.run('show', '--formatter', 'json', ...argv)
   const rows: Array<{setting: string; value: string; origin: string}> = JSON.parse(stdout)
   return rows.find((row) => row.setting === setting)
 }
@@ -51,7 +51,7 @@ describe('config use', () => {
     config.write('["ä/b \\"c\\""]\nurl = "http://a"\n')
     expect(await config.run('use', 'ä/b "c"')).toMatchObject({exitCode: 0})
     expect(await shown('url')).toMatchObject({value: 'http://a'})
-    const other = join(config.folder, '.rabbitmqadmin.conf')
+    const other = join(config.directory, '.rabbitmqadmin.conf')
     writeFileSync(other, '[old]\nhostname = mq\n')
     expect(await config.run('use', 'old')).toMatchObject({exitCode: 65})
     expect(await shown('url')).toMatchObject({value: 'http://a'})

@@ -4,7 +4,7 @@ import {testNodeInfo} from '../../helpers/base_commands.js'
 import {management, mockOverview, notFound} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'alarms']
+const argv = ['diagnostics', 'alarms']
 const banner = 'Asking node rabbit@one to report any known resource alarms ...'
 const get = () => management().get('/api/health/checks/alarms')
 const alarms = [
@@ -16,7 +16,7 @@ const alarms = [
 describe('alarms', () => {
   const message = 'Node rabbit@one reported no alarms, local or clusterwide'
   const object = {alarms: [], node: 'rabbit@one', result: 'ok'}
-  testNodeInfo({argv: words, banner, arrange: () => get().reply(200, {status: 'ok'}), message, json: object})
+  testNodeInfo({argv, banner, arrange: () => get().reply(200, {status: 'ok'}), message, json: object})
 
   describe('in effect', () => {
     const [limit, disk, memory] = [
@@ -25,7 +25,7 @@ describe('alarms', () => {
       'Memory alarm on node rabbit@one',
     ]
     testNodeInfo({
-      argv: words,
+      argv,
       banner,
       arrange: () => get().reply(503, {status: 'failed', reason: 'There are alarms', alarms}),
       message: [limit, disk, memory].join('\n'),
@@ -41,12 +41,12 @@ describe('alarms', () => {
       .query({columns: 'name,running,mem_alarm,disk_free_alarm'})
       .reply(200, [{name: 'rabbit@one', mem_alarm: true, disk_free_alarm: false}])
     const stdout = 'Memory alarm on node rabbit@one\n'
-    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('fails if the broker cannot check its alarms', async () => {
     mockOverview()
     get().reply(500, {error: 'internal', reason: 'timeout'})
-    expect(await run(...words, '-q')).toMatchObject({exitCode: 69, stdout: ''})
+    expect(await run(...argv, '-q')).toMatchObject({exitCode: 69, stdout: ''})
   })
 })

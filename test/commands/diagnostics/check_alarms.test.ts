@@ -9,7 +9,7 @@ const alarms = [
   {node: 'rabbit@two', resource: 'disk space'},
   {node: 'rabbit@one', resource: 'memory'},
 ]
-const answerAlarms = () =>
+const mockActiveAlarms = () =>
   get().reply(503, {status: 'failed', reason: 'There are alarms in effect in the cluster', alarms})
 
 describe('check_alarms', () => {
@@ -22,7 +22,7 @@ describe('check_alarms', () => {
       message: 'Node rabbit@one reported no alarms, local or clusterwide',
     },
     fails: {
-      arrange: answerAlarms,
+      arrange: mockActiveAlarms,
       message: 'Free disk space alarm on node rabbit@two\nMemory alarm on node rabbit@one',
       json: {
         result: 'error',

@@ -4,7 +4,7 @@ import {testHealthCheck, testMissingCheck, testOtherNode} from '../../helpers/ba
 import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'check_certificate_expiration']
+const argv = ['diagnostics', 'check_certificate_expiration']
 const get = (period = '4/weeks') => management().get(`/api/health/checks/certificate-expiration/${period}`)
 const listener = {
   ...{node: 'rabbit@one', protocol: 'amqp/ssl', port: 5671},
@@ -20,7 +20,7 @@ const message =
 
 describe('check_certificate_expiration', () => {
   testHealthCheck({
-    argv: words,
+    argv,
     banner: 'Checking certificate expiration for all certificates on node rabbit@one ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
@@ -46,13 +46,13 @@ describe('check_certificate_expiration', () => {
       },
     },
   })
-  testOtherNode(words, 'the certificates that expire')
-  testMissingCheck(words, get, 'health checks in its management API', '3.8.10')
+  testOtherNode(argv, 'the certificates that expire')
+  testMissingCheck(argv, get, 'health checks in its management API', '3.8.10')
 
   it('sends the period in its unit, and prints the unit in the singular', async () => {
     mockOverview('4.0.5')
     get('1/Months').reply(200, {status: 'ok'})
-    expect(await run(...words, '--within', '1', '--unit', 'Months')).toEqual({
+    expect(await run(...argv, '--within', '1', '--unit', 'Months')).toEqual({
       exitCode: 0,
       stdout: 'Checking certificate expiration on node rabbit@one ...\nNo certificates are expiring within 1 Month.\n',
       stderr: '',
@@ -60,7 +60,7 @@ describe('check_certificate_expiration', () => {
   })
 
   it('refuses an unknown unit', async () => {
-    const {exitCode, stderr} = await run(...words, '--unit', 'hours')
+    const {exitCode, stderr} = await run(...argv, '--unit', 'hours')
     expect(exitCode).toBe(64)
     expect(stderr).toMatch(/^Error: "unit 'hours' is not supported. Please use one of: days, weeks, months, years"\n/)
   })
@@ -71,19 +71,23 @@ describe('check_certificate_expiration', () => {
   ] as const) {
     for (const ends of [{error}, [{error}]]) {
       it(`names a file that is not a certificate: ${JSON.stringify(ends)}`, async () => {
-        const trouble = {...expired, certfile_expires_on: ends, cacertfile_expires_on: []}
-        const answer = () =>
-          get().reply(503, {status: 'failed', reason: 'Certificates expiring', expired: [trouble, trouble]})
+        const invalidCertificate = {...expired, certfile_expires_on: ends, cacertfile_expires_on: []}
+        const mockResponse = () =>
+          get().reply(503, {
+            status: 'failed',
+            reason: 'Certificates expiring',
+            expired: [invalidCertificate, invalidCertificate],
+          })
         mockOverview()
-        answer()
-        const outcome = await run(...words, '-q')
+        mockResponse()
+        const outcome = await run(...argv, '-q')
         expect(outcome.exitCode).toBe(69)
         const [one, other, ...rest] = outcome.stderr.split('\n')
         expect(one).toContain(`, cacertfile_expires_on: [], certfile: "/etc/cert.pem", certfile_expires_on: ${shown}, `)
         expect([other, ...rest]).toEqual([one, ''])
         mockOverview()
-        answer()
-        expect((await run(...words, '--formatter', 'json')).stderr).toContain(`"certfile_expires_on":${json},`)
+        mockResponse()
+        expect((await run(...argv, '--formatter', 'json')).stderr).toContain(`"certfile_expires_on":${json},`)
       })
     }
   }

@@ -4,7 +4,7 @@ import {stringifySorted, testMissingCheck} from '../../helpers/base_commands.js'
 import {management, mockOverview, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'check_for_quorum_queues_without_an_elected_leader']
+const args = ['diagnostics', 'check_for_quorum_queues_without_an_elected_leader']
 const get = (rest = 'vhost/%2F/pattern/%5Ea.*') =>
   management().get(`/api/health/checks/quorum-queues-without-elected-leaders/${rest}`)
 const queues = [{readable_name: "queue 'a' in vhost '/'", name: 'a', virtual_host: '/', type: 'rabbit_quorum_queue'}]
@@ -26,7 +26,7 @@ describe('check_for_quorum_queues_without_an_elected_leader', () => {
     ],
   } as const
   for (const [option, [shown, passed, failure]] of Object.entries(outputs)) {
-    const argv = [...words, '^a.*', ...(option ? [option] : [])]
+    const argv = [...args, '^a.*', ...(option ? [option] : [])]
     it(`passes with ${option || 'no option'}`, async () => {
       mockOverview()
       get().reply(200, {status: 'ok'})
@@ -43,7 +43,7 @@ describe('check_for_quorum_queues_without_an_elected_leader', () => {
   it('checks all virtual hosts', async () => {
     mockOverview()
     get('all-vhosts/pattern/.*').reply(200, {status: 'ok'})
-    const {exitCode, stdout} = await run(...words, '.*', '--across-all-vhosts')
+    const {exitCode, stdout} = await run(...args, '.*', '--across-all-vhosts')
     expect(exitCode).toBe(0)
     expect(stdout).toBe(`Checking leader replicas of quorum queues matching '.*' in all vhosts ...\n${all}\n`)
   })
@@ -57,24 +57,24 @@ describe('check_for_quorum_queues_without_an_elected_leader', () => {
     ] as const) {
       mockOverview()
       get(`vhost/${specialChars.segment}/pattern/${segment}`).reply(200, {status: 'ok'})
-      expect(await run(...words, '-q', '-p', specialChars.name, pattern)).toEqual({exitCode: 0, stdout: '', stderr: ''})
+      expect(await run(...args, '-q', '-p', specialChars.name, pattern)).toEqual({exitCode: 0, stdout: '', stderr: ''})
     }
   })
 
   it('refuses an empty virtual host name before any request', async () => {
     mockOverview()
-    expect(await run(...words, '-p', '', 'a')).toMatchObject({exitCode: 65})
+    expect(await run(...args, '-p', '', 'a')).toMatchObject({exitCode: 65})
   })
 
   it('reports that the version lacks the check if it returns 400', async () => {
     mockOverview('3.10.8')
     get().reply(400)
-    expect(await run(...words, '-q', '^a.*')).toEqual({
+    expect(await run(...args, '-q', '^a.*')).toEqual({
       exitCode: 69,
       stdout: '',
       stderr: 'Error: RabbitMQ 3.10.8 does not have a health check for queue leaders, added in 4.1.0.\n',
     })
   })
 
-  testMissingCheck([...words, '^a.*'], get, 'a health check for queue leaders', '4.1.0')
+  testMissingCheck([...args, '^a.*'], get, 'a health check for queue leaders', '4.1.0')
 })

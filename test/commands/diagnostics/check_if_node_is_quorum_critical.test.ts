@@ -4,7 +4,7 @@ import {testHealthCheck, testMissingCheck, testOtherNode} from '../../helpers/ba
 import {management, mockOverview, specialChars} from '../../helpers/management.js'
 import {run, runAs} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'check_if_node_is_quorum_critical']
+const argv = ['diagnostics', 'check_if_node_is_quorum_critical']
 const get = () => management().get('/api/health/checks/node-is-quorum-critical')
 const readable = `queue '${specialChars.name}' in vhost '/'`
 const queues = [
@@ -16,7 +16,7 @@ const alone = 'seems to be the only one in a single node cluster, the check does
 
 describe('check_if_node_is_quorum_critical', () => {
   testHealthCheck({
-    argv: words,
+    argv,
     banner: 'Checking if node rabbit@one is critical for quorum of any queues/streams ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
@@ -30,8 +30,8 @@ describe('check_if_node_is_quorum_critical', () => {
       json: {message: 'Node rabbit@one reported local queues with minimum online quorum', queues, result: 'error'},
     },
   })
-  testOtherNode(words, 'the queues with a minimum quorum')
-  testMissingCheck(words, get, 'health checks in its management API', '3.8.10')
+  testOtherNode(argv, 'the queues with a minimum quorum')
+  testMissingCheck(argv, get, 'health checks in its management API', '3.8.10')
 
   for (const [options, stdout] of [
     ['-q', `Node rabbit@one ${alone}\n`],
@@ -41,14 +41,14 @@ describe('check_if_node_is_quorum_critical', () => {
     it(`reports that the check does not apply to a single node, with ${options}`, async () => {
       mockOverview()
       get().reply(200, {status: 'ok', reason: 'single node cluster'})
-      expect(await run(...words, options)).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, options)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('mentions only quorum queues up to 3.11', async () => {
     mockOverview('3.10.8', 1)
     get().reply(503, {...failed, queues: queues.slice(0, 1)})
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 69,
       stdout: 'Checking if node rabbit@one is critical for quorum of any quorum queues ...\n',
       stderr: `${readable} would lose quorum if node rabbit@one is stopped\n`,

@@ -4,7 +4,7 @@ import {testHealthCheck} from '../../helpers/base_commands.js'
 import {management, mockNodes, mockOverview, notFound, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'check_local_alarms']
+const argv = ['diagnostics', 'check_local_alarms']
 const get = () => management().get('/api/health/checks/local-alarms')
 const both = [
   {node: 'rabbit@one', resource: 'memory'},
@@ -14,7 +14,7 @@ const failed = (alarms: object[]) => ({status: 'failed', reason: 'There are alar
 
 describe('check_local_alarms', () => {
   testHealthCheck({
-    argv: words,
+    argv,
     version: '3.10.8',
     banner: 'Asking node rabbit@one to report any local resource alarms ...',
     passes: {arrange: () => get().reply(200, {status: 'ok'}), message: 'Node rabbit@one reported no local alarms'},
@@ -33,7 +33,7 @@ describe('check_local_alarms', () => {
     mockOverview('3.10.8')
     mockNodes({'rabbit@two': true})
     management().get('/api/health/checks/alarms').reply(503, failed(both))
-    expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
+    expect(await run(...argv, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 69,
       stdout: '',
       stderr: 'Error:\nFree disk space alarm on node rabbit@two\n',
@@ -46,12 +46,12 @@ describe('check_local_alarms', () => {
     const all = ['rabbit@one', 'rabbit@two'].map((name) => ({name, disk_free_alarm: name === 'rabbit@two'}))
     management().get('/api/nodes').query({columns: 'name,running,mem_alarm,disk_free_alarm'}).reply(200, all)
     const stdout = 'Node rabbit@one reported no local alarms\n'
-    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('checks nothing from 4.3 on, and says so', async () => {
     mockOverview('4.3.0')
-    expect(await run(...words)).toEqual({
+    expect(await run(...argv)).toEqual({
       exitCode: 0,
       stdout:
         'This command is DEPRECATED and is a no-op. It will be removed in a future version.\nNode rabbit@one reported no local alarms\n',

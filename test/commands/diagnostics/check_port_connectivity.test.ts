@@ -8,24 +8,24 @@ import {Servers} from '../../helpers/servers.js'
 
 // nock would make every connection succeed, so the command runs in a separate process.
 const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
-const words = ['diagnostics', 'check_port_connectivity']
+const argv = ['diagnostics', 'check_port_connectivity']
 const node = 'rabbit@127.0.0.1'
-let release = '4.3.6'
+let brokerVersion = '4.3.6'
 let listeners: object[] = []
 let url = ''
 let open = 0
-let shut = 0
+let closedPort = 0
 
 const servers = new Servers()
 
 beforeAll(async () => {
   const port = await servers.http((_request, response) => {
     response.setHeader('content-type', 'application/json')
-    response.end(JSON.stringify({node, rabbitmq_version: release, listeners}))
+    response.end(JSON.stringify({node, rabbitmq_version: brokerVersion, listeners}))
   })
   url = `http://127.0.0.1:${port}`
   const other = new Servers()
-  shut = await other.tcp(() => {})
+  closedPort = await other.tcp(() => {})
   await other.close()
   open = await servers.tcp(() => {})
 })
@@ -33,7 +33,7 @@ afterAll(() => servers.close())
 
 async function check(...options: string[]) {
   const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url}
-  const child = spawn(process.execPath, [program, ...words, ...options], {env})
+  const child = spawn(process.execPath, [program, ...argv, ...options], {env})
   const outcome = {exitCode: -1, stdout: '', stderr: ''}
   child.stdout.setEncoding('utf8').on('data', (text) => {
     outcome.stdout += text
@@ -54,7 +54,7 @@ const address = ['--address', '127.0.0.1']
 
 describe('check_port_connectivity', () => {
   it('connects to every port of the node', async () => {
-    listeners = [at(open), {...at(shut), node: 'rabbit@two'}]
+    listeners = [at(open), {...at(closedPort), node: 'rabbit@two'}]
     expect(await check(...address)).toEqual({
       exitCode: 0,
       stdout: [
@@ -67,11 +67,11 @@ describe('check_port_connectivity', () => {
   })
 
   it('fails if one of the ports cannot be reached', async () => {
-    listeners = [at(open), at(shut)]
+    listeners = [at(open), at(closedPort)]
     expect(await check('-s', ...address)).toEqual({
       exitCode: 69,
-      stdout: `Will connect to 127.0.0.1:${open}\nWill connect to 127.0.0.1:${shut}\nError connecting to 127.0.0.1:${shut}: econnrefused\n`,
-      stderr: `Error:\nConnection to ports of the following listeners on node ${node} failed: \nInterface: [::], port: ${shut}, protocol: amqp, purpose: AMQP 0-9-1 and AMQP 1.0\n`,
+      stdout: `Will connect to 127.0.0.1:${open}\nWill connect to 127.0.0.1:${closedPort}\nError connecting to 127.0.0.1:${closedPort}: econnrefused\n`,
+      stderr: `Error:\nConnection to ports of the following listeners on node ${node} failed: \nInterface: [::], port: ${closedPort}, protocol: amqp, purpose: AMQP 0-9-1 and AMQP 1.0\n`,
     })
   })
 
@@ -83,8 +83,8 @@ describe('check_port_connectivity', () => {
       stdout: `${JSON.stringify(passed)}\n`,
       stderr: '',
     })
-    listeners = [at(shut)]
-    const failed = {failures: [shown(shut)], node, result: 'error'}
+    listeners = [at(closedPort)]
+    const failed = {failures: [shown(closedPort)], node, result: 'error'}
     expect(await check('--formatter=json', ...address)).toEqual({
       exitCode: 69,
       stdout: '',
@@ -93,7 +93,7 @@ describe('check_port_connectivity', () => {
   })
 
   it('connects to the host in the name of the node, and prints less up to 3.11', async () => {
-    for (const [version, how, end, told] of [
+    for (const [version, how, end, details] of [
       ['3.11.0', '', '.', ''],
       [
         '3.12.0',
@@ -102,11 +102,11 @@ describe('check_port_connectivity', () => {
         `Will connect to 127.0.0.1:${open}\n`,
       ],
     ] as const) {
-      release = version
+      brokerVersion = version
       listeners = [at(open)]
       expect(await check()).toEqual({
         exitCode: 0,
-        stdout: `Testing TCP connections to all active listeners on node ${node}${how} ...\n${told}Successfully connected to ports ${open} on node ${node}${end}\n`,
+        stdout: `Testing TCP connections to all active listeners on node ${node}${how} ...\n${details}Successfully connected to ports ${open} on node ${node}${end}\n`,
         stderr: '',
       })
     }

@@ -4,12 +4,12 @@ import {testHealthCheck} from '../../helpers/base_commands.js'
 import {management, mockListeners, mockNodes, mockOverview, mockWhoami, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'check_port_listener']
+const argv = ['diagnostics', 'check_port_listener']
 const found = 'A listener for port 5672 is running on node rabbit@one.'
 
 describe('check_port_listener', () => {
   testHealthCheck({
-    argv: [...words, '5672'],
+    argv: [...argv, '5672'],
     banner: "Asking node rabbit@one if there's an active listener on port 5672 ...",
     passes: {
       arrange: mockListeners,
@@ -35,7 +35,7 @@ describe('check_port_listener', () => {
   it('sorts the ports by number', async () => {
     mockOverview()
     mockListeners()
-    const {stderr} = await run(...words, '1', '-q')
+    const {stderr} = await run(...argv, '1', '-q')
     expect(stderr).toMatch(/ports: 5672, 15672, 25672\n$/)
   })
 
@@ -43,12 +43,12 @@ describe('check_port_listener', () => {
     mockOverview()
     mockNodes({'rabbit@two': true})
     mockListeners()
-    expect(await run(...words, '1883', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 0})
+    expect(await run(...argv, '1883', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 0})
   })
 
   for (const port of ['abc', '0', '-1', '']) {
     it(`refuses the port ${JSON.stringify(port)}`, async () => {
-      const {exitCode, stderr} = await run(...words, port)
+      const {exitCode, stderr} = await run(...argv, port)
       expect(exitCode).toBe(65)
       expect(stderr).toMatch(/^Error: Bad argument: Argument must be a positive integer\n/)
     })
@@ -71,7 +71,7 @@ describe('check_port_listener', () => {
       mockListeners('hidden')
       mockWhoami([tags])
       mockNodes({'rabbit@two': true})
-      expect(await run(...words, '5672', '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
+      expect(await run(...argv, '5672', '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
         exitCode,
         stdout: '',
         stderr,
@@ -89,7 +89,7 @@ describe('check_port_listener', () => {
     management()
       .get('/api/health/checks/port-listener/0')
       .reply(503, {status: 'failed', reason: 'No active listener', ports: [15672, 5672]})
-    const outcome = await run(...words, port, '--formatter', 'json')
+    const outcome = await run(...argv, port, '--formatter', 'json')
     expect(outcome.exitCode).toBe(exitCode)
     expect(JSON.parse(outcome.stdout + outcome.stderr)).toMatchObject(object)
   })

@@ -4,7 +4,7 @@ import {testHealthCheck} from '../../helpers/base_commands.js'
 import {management, mockListeners, mockNodes, mockOverview, mockWhoami, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'check_protocol_listener']
+const argv = ['diagnostics', 'check_protocol_listener']
 const found = 'A listener for protocol amqp is running on node rabbit@one.'
 const missing =
   'Error:\nNo listener for protocol amqp is active on node rabbit@one. Found listeners for the following protocols: http'
@@ -13,7 +13,7 @@ const listenersOf = (protocol: string) => [{node: 'rabbit@one', protocol, ip_add
 
 describe('check_protocol_listener', () => {
   testHealthCheck({
-    argv: [...words, 'AMQP0-9-1'],
+    argv: [...argv, 'AMQP0-9-1'],
     banner: "Asking node rabbit@one if there's an active listener for protocol AMQP0-9-1 ...",
     passes: {
       arrange: mockListeners,
@@ -56,7 +56,7 @@ describe('check_protocol_listener', () => {
         mockOverview()
         mockListeners(listenersOf(protocol))
         const stdout = `A listener for protocol ${protocol} is running on node rabbit@one.\n`
-        expect(await run(...words, alias, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
+        expect(await run(...argv, alias, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
       }
     })
   }
@@ -65,7 +65,7 @@ describe('check_protocol_listener', () => {
     mockOverview()
     mockNodes({'rabbit@two': true})
     mockListeners()
-    const {exitCode, stderr} = await run(...words, 'amqp', '-q', '--url', origin, '-n', 'rabbit@two')
+    const {exitCode, stderr} = await run(...argv, 'amqp', '-q', '--url', origin, '-n', 'rabbit@two')
     expect({exitCode, stderr}).toEqual({
       exitCode: 69,
       stderr:
@@ -83,7 +83,7 @@ describe('check_protocol_listener', () => {
     management()
       .get('/api/health/checks/protocol-listener/none')
       .reply(503, {status: 'failed', reason: 'No active listener', protocols: ['amqp', 'http']})
-    const outcome = await run(...words, protocol, '--formatter', 'json')
+    const outcome = await run(...argv, protocol, '--formatter', 'json')
     expect(outcome.exitCode).toBe(exitCode)
     expect(JSON.parse(outcome.stdout + outcome.stderr)).toMatchObject(object)
   })

@@ -4,13 +4,13 @@ import {testHealthCheck} from '../../helpers/base_commands.js'
 import {mockListeners, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'check_running']
+const argv = ['diagnostics', 'check_running']
 const yes = 'RabbitMQ on node rabbit@one is fully booted and running'
 const no = 'RabbitMQ on node rabbit@one is not running or has not fully booted yet (check with is_booting)'
 
 describe('check_running', () => {
   testHealthCheck({
-    argv: words,
+    argv,
     banner: 'Checking if RabbitMQ is running on node rabbit@one ...',
     passes: {
       arrange: () => [mockListeners(), mockNodes({'rabbit@one': true})],
@@ -30,7 +30,7 @@ describe('check_running', () => {
     mockNodes({'rabbit@two': false}, 'name')
     mockListeners()
     mockNodes({'rabbit@two': false})
-    expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
+    expect(await run(...argv, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 69,
       stdout: '',
       stderr: `Error:\n${no.replace('one', 'two')}\n`,
@@ -40,6 +40,6 @@ describe('check_running', () => {
   it('fails for a node outside of the cluster', async () => {
     mockOverview()
     mockNodes({'rabbit@one': true}, 'name')
-    expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 69, stdout: ''})
+    expect(await run(...argv, '-q', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 69, stdout: ''})
   })
 })

@@ -4,13 +4,13 @@ import {testHealthCheck} from '../../helpers/base_commands.js'
 import {management, mockNodes, mockOverview, notFound, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'check_virtual_hosts']
+const argv = ['diagnostics', 'check_virtual_hosts']
 const get = () => management().get('/api/health/checks/virtual-hosts')
 const down = ['orders', 'ä/b "c"']
 
 describe('check_virtual_hosts', () => {
   testHealthCheck({
-    argv: words,
+    argv,
     banner: 'Checking if all vhosts are running on node rabbit@one ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
@@ -26,7 +26,7 @@ describe('check_virtual_hosts', () => {
   it('prints no Erlang term if all virtual hosts run', async () => {
     mockOverview()
     get().reply(200, {status: 'ok'})
-    expect(await run(...words, '-q', '--formatter', 'erlang')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await run(...argv, '-q', '--formatter', 'erlang')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   const vhosts = () =>
@@ -42,7 +42,7 @@ describe('check_virtual_hosts', () => {
     mockOverview()
     mockNodes({'rabbit@two': true})
     vhosts()
-    expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
+    expect(await run(...argv, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 69,
       stdout: '',
       stderr: 'Error:\nSome virtual hosts on node rabbit@two are down:\norders\n',
@@ -54,6 +54,6 @@ describe('check_virtual_hosts', () => {
     get().reply(404, notFound)
     vhosts()
     const stdout = 'Node rabbit@one reported all vhosts as running\n'
-    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 })

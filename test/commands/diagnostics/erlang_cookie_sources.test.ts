@@ -6,11 +6,11 @@ import {afterAll, describe, expect, it} from 'vitest'
 
 import {runAs} from '../../helpers/run.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'cookie-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'cookie-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 const run = (env: NodeJS.ProcessEnv, ...args: string[]) =>
-  runAs('rabbitmq-diagnostics', {USER: undefined, HOME: folder, ...env}, 'erlang_cookie_sources', ...args)
+  runAs('rabbitmq-diagnostics', {USER: undefined, HOME: directory, ...env}, 'erlang_cookie_sources', ...args)
 
 describe('erlang_cookie_sources', () => {
   it('prints where the cookie could be, and what is missing', async () => {
@@ -19,8 +19,8 @@ describe('erlang_cookie_sources', () => {
       stdout: `Listing Erlang cookie sources used by CLI tools...
 Cookie File
 Effective user: (none)
-Effective home directory: ${folder}
-Cookie file path: ${folder}/.erlang.cookie
+Effective home directory: ${directory}
+Cookie file path: ${directory}/.erlang.cookie
 Cookie file exists? false
 Cookie file type: (n/a)
 Cookie file access: (n/a)
@@ -39,7 +39,7 @@ RABBITMQ_ERLANG_COOKIE value length: 0
   })
 
   it('prints the lengths of cookies, but no cookie', async () => {
-    const home = join(folder, 'other')
+    const home = join(directory, 'other')
     mkdirSync(home)
     writeFileSync(join(home, '.erlang.cookie'), 's3cret')
     const env = {HOME: home, USER: 'alice', RABBITMQ_ERLANG_COOKIE: 'hunter2'}

@@ -4,7 +4,7 @@ import {testNodeInfo, testOtherNode} from '../../helpers/base_commands.js'
 import {management} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'erlang_version']
+const argv = ['diagnostics', 'erlang_version']
 const banner = 'Asking node rabbit@one for its Erlang/OTP version...'
 const full = 'Erlang/OTP 25 [erts-13.1.5] [source] [64-bit]'
 const arrange = () =>
@@ -14,12 +14,12 @@ const arrange = () =>
     .reply(200, {erlang_version: '25.2.3', erlang_full_version: full})
 
 describe('erlang_version', () => {
-  testNodeInfo({coversBaseClass: true, argv: words, banner, arrange, message: 'Erlang/OTP 25.2.3'})
-  testNodeInfo({argv: [...words, '--details'], banner, arrange, message: full})
-  testOtherNode(words, 'the version of Erlang/OTP')
+  testNodeInfo({coversBaseClass: true, argv, banner, arrange, message: 'Erlang/OTP 25.2.3'})
+  testNodeInfo({argv: [...argv, '--details'], banner, arrange, message: full})
+  testOtherNode(argv, 'the version of Erlang/OTP')
 
   it('fails with --offline', async () => {
-    expect(await run(...words, '--offline')).toEqual({
+    expect(await run(...argv, '--offline')).toEqual({
       exitCode: 69,
       stdout: 'CLI Erlang/OTP version ...\n',
       stderr: 'Error: rmqctl does not run on Erlang, so it has no local Erlang version: omit --offline.\n',

@@ -4,7 +4,7 @@ import {testBrokerCommand} from '../../helpers/base_commands.js'
 import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'list_policies_that_match', 'q1']
+const argv = ['diagnostics', 'list_policies_that_match', 'q1']
 const banner = "Listing policies that match queue 'q1' in vhost '/' ...\n"
 const exchange = ['--object-type', 'exchange']
 
@@ -14,14 +14,14 @@ const queue = (fields: object = {type: 'classic', policy: null}, {name = 'q1', v
     .query((query) => query.columns === 'name,type,policy' && query.disable_stats === 'true')
     .reply(200, {items: [{name: decodeURIComponent(name), ...fields}]})
 const policies = (all: object[], vhost = '%2F') => management().get(`/api/policies/${vhost}`).reply(200, all)
-const policy = (name: string, more: object = {}) => ({
+const policy = (name: string, extra: object = {}) => ({
   vhost: '/',
   name,
   pattern: '.*',
   'apply-to': 'all',
   definition: {'max-length': 1},
   priority: 0,
-  ...more,
+  ...extra,
 })
 const namesOf = ({stdout}: {stdout: string}) =>
   stdout
@@ -33,7 +33,7 @@ const table = ['-s', '--formatter', 'table']
 
 describe('list_policies_that_match', () => {
   testBrokerCommand({
-    argv: [...words, ...exchange],
+    argv: [...argv, ...exchange],
     banner: "Listing policies that match exchange 'q1' in vhost '/' ...",
     firstRequest: () => management().get('/api/policies/%2F'),
   })
@@ -51,7 +51,7 @@ describe('list_policies_that_match', () => {
       queue()
       const definition = {overflow: 'reject-publish', expires: 5}
       policies([policy('p', {pattern: '^q', 'apply-to': 'queues', definition, priority: 3})])
-      expect(await run(...words, ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -59,7 +59,7 @@ describe('list_policies_that_match', () => {
     mockOverview()
     queue()
     policies([policy('p')])
-    const {stdout} = await run(...words)
+    const {stdout} = await run(...argv)
     expect(stdout).toMatch(/^Listing .*\n┌.*\n│ vhost │ name │/)
   })
 
@@ -71,7 +71,7 @@ describe('list_policies_that_match', () => {
       policy('low'),
       policy('high', {priority: 10}),
     ])
-    expect(namesOf(await run(...words, ...table))).toBe('high n a b ä low')
+    expect(namesOf(await run(...argv, ...table))).toBe('high n a b ä low')
   })
 
   for (const [type, names] of Object.entries({
@@ -86,11 +86,11 @@ describe('list_policies_that_match', () => {
       queue({type})
       const targets = ['all', 'queues', 'exchanges', 'classic_queues', 'quorum_queues', 'streams', 'qos0_queues']
       policies(targets.map((name) => policy(name, {'apply-to': name, definition: {'max-length-bytes': 1}})))
-      expect(namesOf(await run(...words, ...table))).toBe(names)
+      expect(namesOf(await run(...argv, ...table))).toBe(names)
     })
   }
 
-  for (const [release, type, names] of [
+  for (const [version, type, names] of [
     ['3.10.8', 'classic', 'expires max-in-memory-length single-active-consumer'],
     ['3.12.6', 'classic', 'expires max-in-memory-length single-active-consumer'],
     ['3.12.7', 'classic', 'expires single-active-consumer'],
@@ -105,8 +105,8 @@ describe('list_policies_that_match', () => {
       'delivery-limit expires max-age max-in-memory-length queue-leader-locator single-active-consumer',
     ],
   ] as const) {
-    it(`omits policies with a setting that ${type} queues lack on ${release}`, async () => {
-      mockOverview(release)
+    it(`omits policies with a setting that ${type} queues lack on ${version}`, async () => {
+      mockOverview(version)
       queue({type})
       const settings = ['max-age', 'delivery-limit', 'expires', 'queue-leader-locator', 'max-in-memory-length']
       policies(
@@ -114,7 +114,7 @@ describe('list_policies_that_match', () => {
           policy(name, {definition: {[name]: 1, 'max-length-bytes': 1}}),
         ),
       )
-      expect(namesOf(await run(...words, ...table))).toBe(names)
+      expect(namesOf(await run(...argv, ...table))).toBe(names)
     })
   }
 
@@ -141,13 +141,13 @@ describe('list_policies_that_match', () => {
     mockOverview()
     queue()
     policies([policy('p', {pattern: '(q)\\1'})])
-    const {exitCode, stdout, stderr} = await run(...words, ...table)
+    const {exitCode, stdout, stderr} = await run(...argv, ...table)
     expect({exitCode, stdout}).toEqual({exitCode: 65, stdout: ''})
     expect(stderr).toMatch(/^Error: the pattern of policy "p" in vhost "\/" cannot be evaluated, .*\n$/)
     mockOverview()
     queue()
     policies([policy('p', {pattern: '(q)\\1', 'apply-to': 'exchanges'}), policy('r')])
-    expect(namesOf(await run(...words, ...table))).toBe('r')
+    expect(namesOf(await run(...argv, ...table))).toBe('r')
   })
 
   describe('of an exchange', () => {
@@ -170,7 +170,7 @@ describe('list_policies_that_match', () => {
     it('lists policies also for an exchange that does not exist', async () => {
       policies([policy('p')])
       management().get('/api/exchanges/%2F/q1').reply(404, notFound)
-      expect(namesOf(await run(...words, ...exchange, ...table))).toBe('p')
+      expect(namesOf(await run(...argv, ...exchange, ...table))).toBe('p')
     })
 
     for (const [options, stdout] of [
@@ -180,14 +180,14 @@ describe('list_policies_that_match', () => {
       it(`lists no policies in an unknown virtual host, with ${options}`, async () => {
         management().get('/api/policies/%2F').reply(404, notFound)
         mockWhoami(['administrator'])
-        expect(await run(...words, ...exchange, ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
+        expect(await run(...argv, ...exchange, ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
       })
     }
 
     it('exits with 77 when the user cannot see the virtual host', async () => {
       management().get('/api/policies/%2F').reply(404, notFound)
       mockWhoami(['management'])
-      expect(await run(...words, ...exchange)).toMatchObject({exitCode: 77})
+      expect(await run(...argv, ...exchange)).toMatchObject({exitCode: 77})
     })
   })
 
@@ -203,21 +203,21 @@ describe('list_policies_that_match', () => {
       }
       arrange()
       const stderr = 'Object (queue, stream, exchange, etc) was not found\n'
-      expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
+      expect(await run(...argv)).toEqual({exitCode: 65, stdout: banner, stderr})
       arrange()
       const stdout = '{"message":"object (queue, exchange) not found","policies":[],"result":"error"}\n'
-      expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('refuses objects other than queues and exchanges', async () => {
     const stderr = "Error: policies apply to queues and exchanges, not to 'foo': use --object-type queue or exchange.\n"
-    expect(await run(...words, '-q', '--object-type', 'foo')).toEqual({exitCode: 70, stdout: '', stderr})
+    expect(await run(...argv, '-q', '--object-type', 'foo')).toEqual({exitCode: 70, stdout: '', stderr})
   })
 
   it('reports that a version has other rules', async () => {
     mockOverview('3.9.29')
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(/^Error: RabbitMQ 3\.9\.29 does not have the current rules .* added in 3\.10\.\n$/)
   })

@@ -4,7 +4,7 @@ import {testNodeInfo} from '../../helpers/base_commands.js'
 import {mockListeners, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'listeners']
+const argv = ['diagnostics', 'listeners']
 const client = {interface: '127.0.0.1', node: 'rabbit@one', port: 15672, protocol: 'http', purpose: 'HTTP API'}
 const clustering = {
   ...{interface: '[::]', node: 'rabbit@one', port: 25672, protocol: 'clustering'},
@@ -14,7 +14,7 @@ const amqp = {interface: '[::]', node: 'rabbit@one', port: 5672, protocol: 'amqp
 
 describe('listeners', () => {
   testNodeInfo({
-    argv: words,
+    argv,
     banner: 'Asking node rabbit@one to report its protocol listeners ...',
     arrange: mockListeners,
     message: [
@@ -38,7 +38,7 @@ describe('listeners', () => {
     it(`prints rows as ${formatter}`, async () => {
       mockOverview()
       mockListeners()
-      expect(await run(...words, '-q', '--formatter', formatter)).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, '-q', '--formatter', formatter)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -46,6 +46,6 @@ describe('listeners', () => {
     mockOverview()
     mockListeners([])
     const stdout = 'Node rabbit@one reported no enabled listeners.\n'
-    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 })

@@ -4,7 +4,7 @@ import {useFakeClock} from '../../helpers/clock.js'
 import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'log_location']
+const argv = ['diagnostics', 'log_location']
 const banner = 'Log file location(s) on node rabbit@one ...'
 const logs = ['<stdout>', '/var/log/rabbit@one.log', '/var/log/rabbit@one_upgrade.log']
 const get = (log_files: string[] | undefined, node = 'rabbit@one') =>
@@ -17,9 +17,9 @@ describe('log_location', () => {
   const [stdout, main = '', upgrade] = logs
   const arrange = () => get(logs)
   const object = (paths: unknown[]) => ({node_name: 'rabbit@one', paths, result: 'ok'})
-  testNodeInfo({argv: words, banner, arrange, message: main, json: object([main])})
+  testNodeInfo({argv, banner, arrange, message: main, json: object([main])})
   testNodeInfo({
-    argv: [...words, '-a'],
+    argv: [...argv, '-a'],
     banner,
     arrange,
     message: [stdout, main, upgrade].join('\n'),
@@ -29,14 +29,14 @@ describe('log_location', () => {
   it('prints the log destination if it is not a file', async () => {
     mockOverview()
     get(['<stdout>'])
-    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: '<stdout>\n', stderr: ''})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout: '<stdout>\n', stderr: ''})
   })
 
   it('fails if there is no log', async () => {
     mockOverview()
     get([])
     const stderr = 'Error:\nNo log files configured on the node\n'
-    expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   it('waits for a node that has just started', async () => {
@@ -44,7 +44,7 @@ describe('log_location', () => {
     mockOverview()
     get(undefined)
     get(logs)
-    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: `${main}\n`, stderr: ''})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout: `${main}\n`, stderr: ''})
   })
 
   it('does not claim that a node without statistics has no log', async () => {
@@ -52,7 +52,7 @@ describe('log_location', () => {
     mockOverview()
     get(undefined).persist()
     const stderr = 'Error: node rabbit@one does not report its log files: check that it is running.\n'
-    expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   it('prints the log of another node', async () => {
@@ -60,6 +60,6 @@ describe('log_location', () => {
     mockNodes({'rabbit@two': true})
     get(['/two.log'], 'rabbit@two')
     const stdout = '/two.log\n'
-    expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 })

@@ -3,15 +3,15 @@ import {describe, expect, it} from 'vitest'
 import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'memory_breakdown']
+const argv = ['diagnostics', 'memory_breakdown']
 const banner = 'Reporting memory breakdown on node rabbit@one...\n'
 const memory = {
   ...{binary: 0, code: 35_721_510, plugins: 1234},
   strategy: 'rss',
   total: {erlang: 40_000_000, rss: 50_000_000, allocated: 45_000_000},
 }
-const get = (answer: unknown = memory, node = 'one') =>
-  management().get(`/api/nodes/rabbit%40${node}/memory`).reply(200, {memory: answer})
+const get = (response: unknown = memory, node = 'one') =>
+  management().get(`/api/nodes/rabbit%40${node}/memory`).reply(200, {memory: response})
 
 describe('memory_breakdown', () => {
   const gb = 'code: 0.0357 gb (71.44%)\nplugins: 0.0 gb (0.0%)\nbinary: 0.0 gb (0.0%)\n\n'
@@ -36,7 +36,7 @@ describe('memory_breakdown', () => {
     it(`prints the result with ${options || 'no option'}`, async () => {
       mockOverview()
       get()
-      expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -44,7 +44,7 @@ describe('memory_breakdown', () => {
     mockOverview()
     mockNodes({'rabbit@two': true})
     get(memory, 'two')
-    expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
+    expect(await run(...argv, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 0,
       stdout: gb,
       stderr: '',
@@ -55,12 +55,12 @@ describe('memory_breakdown', () => {
     mockOverview()
     get('not_available')
     const stderr = 'Error: node rabbit@one did not report its memory use in time: try again.\n'
-    expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   it('refuses an unknown unit', async () => {
     for (const unit of ['bogus', 'b', 'byte', '']) {
-      const {exitCode, stderr} = await run(...words, '--unit', unit)
+      const {exitCode, stderr} = await run(...argv, '--unit', unit)
       expect(exitCode).toBe(64)
       expect(stderr.split('\n')[0]).toBe(`Error: "unit '${unit}' is not supported. Please use one of: bytes, mb, gb"`)
     }

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import {run} from '../../helpers/run.js'
 
-const words = ['diagnostics', 'resolve_hostname']
+const argv = ['diagnostics', 'resolve_hostname']
 const failure = 'Hostname does not resolve (resolution failed with an nxdomain)'
 
 describe('resolve_hostname', () => {
@@ -15,12 +15,12 @@ describe('resolve_hostname', () => {
   }
   for (const [options, stdout] of Object.entries(outputs)) {
     it(`resolves ${options} on this machine, without a broker`, async () => {
-      expect(await run(...words, '--offline', ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, '--offline', ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('reports which machine resolves the name', async () => {
-    expect(await run(...words, '127.0.0.1')).toEqual({
+    expect(await run(...argv, '127.0.0.1')).toEqual({
       exitCode: 0,
       stdout: outputs['127.0.0.1'],
       stderr: 'Warning: the management API cannot resolve a host name on a node; this machine resolves it instead.\n',
@@ -30,12 +30,12 @@ describe('resolve_hostname', () => {
   for (const name of ['nosuchhost.invalid', '', 'a b']) {
     it(`exits with 65 for ${JSON.stringify(name)}`, async () => {
       const stderr = `Error:\n${failure}\n`
-      expect(await run(...words, '--offline', '-q', name)).toEqual({exitCode: 65, stdout: '', stderr})
+      expect(await run(...argv, '--offline', '-q', name)).toEqual({exitCode: 65, stdout: '', stderr})
     })
   }
 
   it('prints the error as a JSON object', async () => {
-    expect(await run(...words, '--offline', '--formatter=json', '-n', 'mq@one', 'nosuchhost.invalid')).toEqual({
+    expect(await run(...argv, '--offline', '--formatter=json', '-n', 'mq@one', 'nosuchhost.invalid')).toEqual({
       exitCode: 65,
       stdout: '',
       stderr: `{"message":"${failure}","node":"mq@one","result":"error"}\n`,
@@ -43,7 +43,7 @@ describe('resolve_hostname', () => {
   })
 
   it('refuses an unknown address family', async () => {
-    const {exitCode, stderr} = await run(...words, 'localhost', '-a', 'IPV4')
+    const {exitCode, stderr} = await run(...argv, 'localhost', '-a', 'IPV4')
     expect(exitCode).toBe(65)
     expect(stderr.split('\n')[0]).toBe(
       'Error: Bad argument: unsupported IP address family IPV4. Valid values are: ipv4, ipv6',

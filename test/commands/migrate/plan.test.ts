@@ -28,7 +28,7 @@ describe('migrate plan', () => {
     )
   })
 
-  const itself = {
+  const sameCluster = {
     '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
     '/api/nodes': [{name: 'rabbit@one', running: true, os_pid: '1', uptime: 5000}],
   }
@@ -37,7 +37,7 @@ describe('migrate plan', () => {
   it.each([
     ['a missing plugin', {}, {'/api/extensions': []}, 69, /on the new cluster, .* enable rabbitmq_shovel_management/],
     ['a missing tag', monitor, {}, 77, /on http:\/\/blue:15672, user 'guest' needs the administrator tag/],
-    ['the same cluster on both sides', itself, itself, 64, /is the new cluster itself/],
+    ['the same cluster on both sides', sameCluster, sameCluster, 64, /is the new cluster itself/],
   ])('refuses %s, as migrate start does', async (_, blue, green, exitCode, reason) => {
     mockClusters({blue, green})
     for (const step of ['plan', 'start'])

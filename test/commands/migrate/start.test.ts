@@ -96,11 +96,11 @@ describe('migrate start', () => {
 
   it('does not connect a queue that is down on the old cluster', async () => {
     const queue = {vhost: '/', name: 'orders', type: 'classic', durable: true, arguments: {}}
-    const listing = (more: object) => ({
+    const listing = (extra: object) => ({
       '/api/vhosts': [{name: '/'}],
       '/api/users/guest/permissions': [{vhost: '/', configure: '.*', write: '.*', read: '.*'}],
-      '/api/queues': [{...queue, ...more}],
-      '/api/queues/%2F': [{...queue, ...more}],
+      '/api/queues': [{...queue, ...extra}],
+      '/api/queues/%2F': [{...queue, ...extra}],
     })
     mockClusters({blue: listing({state: 'down', node: 'rabbit@two'}), green: listing({messages: 0})})
     expect(await runMigrate('start')).toMatchObject({
@@ -143,9 +143,9 @@ describe('migrate start', () => {
     const shovel = createMigrationShovel('a', 'new')
     shovel.value['src-uri'] = 'amqp://rmqctl-migrate-mjhx0k2a-11111111:s3cret@old:5672/%2F'
     mockClusters({blue: {...blue, '/api/vhosts': [{name: '/'}]}, green: {'/api/parameters': [shovel]}})
-    for (const words of [['start'], ['switch', '--all'], ['status'], ['finish']])
-      expect([words, await runMigrate(...words)]).toMatchObject([
-        words,
+    for (const argv of [['start'], ['switch', '--all'], ['status'], ['finish']])
+      expect([argv, await runMigrate(...argv)]).toMatchObject([
+        argv,
         {exitCode: 64, stderr: expect.stringContaining('linked to old:5672, not to http://blue:15672')},
       ])
   })

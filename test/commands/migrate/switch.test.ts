@@ -60,16 +60,16 @@ describe('migrate switch', () => {
   })
 
   const refusing = {'x-max-length': 5, 'x-overflow': 'reject-publish-dlx'}
-  const letters = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'}
+  const deadLetterArgs = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'}
   const brief = {'x-message-ttl': 5000}
   it.each([
     ['may lose messages: message-ttl changes from none to 5000', {}, {arguments: brief}],
     ['overflow changes from "reject-publish" to "drop-head"', refusing, {type: 'quorum', arguments: refusing}],
     ['delivery-limit changes from none to 20', {}, {type: 'quorum'}],
     ['is not running', {}, {state: 'down'}],
-    ["does not dead-letter to 'failed'", letters, {}],
+    ["does not dead-letter to 'failed'", deadLetterArgs, {}],
     ['has no consumer yet, and drops messages with message-ttl 5000', brief, {arguments: brief}],
-    ['has overflow reject-publish-dlx', {}, {arguments: {...refusing, ...letters}}],
+    ['has overflow reject-publish-dlx', {}, {arguments: {...refusing, ...deadLetterArgs}}],
   ])('switches even an empty queue only with --allow-data-loss if the other one %s', async (reason, before, after) => {
     const failed = {vhost: '/', name: 'failed', type: 'classic', arguments: {}, messages: 0}
     mockClusters({
@@ -145,8 +145,8 @@ describe('migrate switch', () => {
     [['--match', '^'], 64, "--match '^' matches every name"],
     [['--all', '-p', 'typo'], 65, "no queue in vhost 'typo' is connected"],
     [['nosuch'], 65, "'nosuch' in vhost '/' is not connected: run migrate start."],
-  ])('refuses %j', async (words, exitCode, reason) => {
+  ])('refuses %j', async (argv, exitCode, reason) => {
     mockClusters({blue: {}, green: {'/api/parameters': [createMigrationShovel('a', 'old')]}})
-    expect(await runMigrate('switch', ...words)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
+    expect(await runMigrate('switch', ...argv)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
   })
 })

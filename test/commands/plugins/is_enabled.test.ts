@@ -12,7 +12,7 @@ const applications = ['rabbit', 'kernel', 'cowboy', 'rabbitmq_shovel', 'rabbitmq
 }))
 const plugins = {running: true, enabled_plugins: ['rabbitmq_shovel', 'rabbitmq_top'], applications}
 const list = 'Enabled plugins and dependencies: cowboy, rabbitmq_management_agent, rabbitmq_shovel'
-const words = (...names: string[]) => ['plugins', 'is_enabled', ...names]
+const args = (...names: string[]) => ['plugins', 'is_enabled', ...names]
 
 useSettledStatistics()
 
@@ -25,7 +25,7 @@ describe('plugins is_enabled', () => {
     it(`reports that a plugin is enabled, with ${options || 'no option'}`, async () => {
       mockOverview()
       getNode().reply(200, plugins)
-      const argv = [...words('rabbitmq_shovel'), ...options.split(' ').filter(Boolean)]
+      const argv = [...args('rabbitmq_shovel'), ...options.split(' ').filter(Boolean)]
       expect(await run(...argv)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
@@ -34,7 +34,7 @@ describe('plugins is_enabled', () => {
     mockOverview()
     getNode().reply(200, plugins)
     const stdout = 'Plugins cowboy, rabbitmq_management_agent are enabled on node rabbit@one\n'
-    expect(await run(...words('-q', 'cowboy', 'rabbitmq_management_agent'))).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...args('-q', 'cowboy', 'rabbitmq_management_agent'))).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   for (const name of ['kernel', 'rabbit', 'nope', 'rabbitmq_top']) {
@@ -42,21 +42,21 @@ describe('plugins is_enabled', () => {
       mockOverview()
       getNode().reply(200, plugins)
       const stderr = `Error:\nPlugin ${name} is not enabled on node rabbit@one. ${list}\n`
-      expect(await run(...words('-q', name, 'rabbitmq_shovel'))).toEqual({exitCode: 69, stdout: '', stderr})
+      expect(await run(...args('-q', name, 'rabbitmq_shovel'))).toEqual({exitCode: 69, stdout: '', stderr})
     })
   }
 
-  for (const [release, said] of [
+  for (const [version, expectedText] of [
     ['4.0.5', ', cowlib, '],
     ['4.1.0', ', '],
   ] as const) {
-    it(`counts cowlib as a plugin up to 4.0: ${release}`, async () => {
-      mockOverview(release)
+    it(`counts cowlib as a plugin up to 4.0: ${version}`, async () => {
+      mockOverview(version)
       const cowlib = {name: 'cowlib', version: '2.13.0', description: 'cowlib'}
       getNode().reply(200, {...plugins, applications: [...applications, cowlib]})
-      const {exitCode, stderr} = await run(...words('-q', 'nope'))
+      const {exitCode, stderr} = await run(...args('-q', 'nope'))
       expect(exitCode).toBe(69)
-      expect(stderr).toContain(`Enabled plugins and dependencies: cowboy${said}rabbitmq_management_agent`)
+      expect(stderr).toContain(`Enabled plugins and dependencies: cowboy${expectedText}rabbitmq_management_agent`)
     })
   }
 
@@ -64,7 +64,7 @@ describe('plugins is_enabled', () => {
     mockOverview()
     getNode().reply(200, plugins)
     const stderr = `{"message":"Plugins x, ä y are not enabled on node rabbit@one. ${list}","result":"error"}\n`
-    expect(await run(...words('X', 'Ä y', '--formatter', 'json'))).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run(...args('X', 'Ä y', '--formatter', 'json'))).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   it('queries the node given by -n', async () => {
@@ -72,7 +72,7 @@ describe('plugins is_enabled', () => {
     const nodes = [{name: 'rabbit@two', running: true}]
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, nodes)
     getNode('rabbit%40two').reply(200, plugins)
-    const argv = words('-q', 'cowboy', '--url', 'http://localhost:15672', '-n', 'rabbit@two')
+    const argv = args('-q', 'cowboy', '--url', 'http://localhost:15672', '-n', 'rabbit@two')
     expect(await run(...argv)).toMatchObject({exitCode: 0, stdout: 'Plugin cowboy is enabled on node rabbit@two\n'})
   })
 
@@ -81,19 +81,19 @@ describe('plugins is_enabled', () => {
     getNode().reply(200, {running: true})
     getNode().reply(200, {...plugins, applications: applications.slice(0, 2)})
     getNode().reply(200, plugins)
-    expect(await run(...words('-q', 'cowboy'))).toMatchObject({exitCode: 0})
+    expect(await run(...args('-q', 'cowboy'))).toMatchObject({exitCode: 0})
   })
 
   it('fails if the node does not list its plugins', async () => {
     mockOverview()
     getNode().reply(200, {running: false})
     const stderr = 'Error: node rabbit@one does not report its plugins: check that it is running.\n'
-    expect(await run(...words('-q', 'cowboy'))).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run(...args('-q', 'cowboy'))).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   it('refuses --offline', async () => {
     const stderr = 'Error: the management API cannot read the enabled plugins file: omit --offline.\n'
-    expect(await run(...words('cowboy', '--offline'))).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run(...args('cowboy', '--offline'))).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   for (const [options, message] of [
@@ -101,7 +101,7 @@ describe('plugins is_enabled', () => {
     [['--no-online'], 'Cannot set online and offline to false'],
   ] as const) {
     it(`refuses ${options.join(' ')}`, async () => {
-      const {exitCode, stderr} = await run(...words('cowboy', ...options))
+      const {exitCode, stderr} = await run(...args('cowboy', ...options))
       expect(exitCode).toBe(65)
       expect(stderr).toContain(`Error: Bad argument: ${message}\n`)
     })
@@ -110,6 +110,6 @@ describe('plugins is_enabled', () => {
   it('exits with 77 for a user without the monitoring tag', async () => {
     mockOverview()
     getNode().reply(401, {error: 'not_authorised', reason: 'Not monitor user'})
-    expect(await run(...words('-q', 'cowboy'))).toMatchObject({exitCode: 77, stdout: ''})
+    expect(await run(...args('-q', 'cowboy'))).toMatchObject({exitCode: 77, stdout: ''})
   })
 })

@@ -14,7 +14,7 @@ function arrange() {
   management().get('/api/nodes/rabbit%40one').query({columns}).reply(200, plugins)
 }
 
-const words = ['plugins', 'list']
+const argv = ['plugins', 'list']
 const banner = 'Listing plugins with pattern ".*" ...\n'
 const legend = ` Configured: E = explicitly enabled; e = implicitly enabled
  | Status: * = running on rabbit@one
@@ -43,20 +43,20 @@ describe('plugins list', () => {
   for (const [options, stdout] of Object.entries(outputs)) {
     it(`prints enabled plugins with ${options}`, async () => {
       arrange()
-      expect(await run(...words, ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('reports that it lists only enabled plugins', async () => {
     arrange()
-    const {exitCode, stdout, stderr} = await run(...words)
+    const {exitCode, stdout, stderr} = await run(...argv)
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: banner + legend + rows})
     expect(stderr).toBe('Warning: the management API does not list disabled plugins; only enabled ones are shown.\n')
   })
 
   it('prints descriptions, and empty dependencies', async () => {
     arrange()
-    expect(await run(...words, '-q', '-v', '-E', 'shovel')).toEqual({
+    expect(await run(...argv, '-q', '-v', '-E', 'shovel')).toEqual({
       exitCode: 0,
       stdout:
         '[E*] rabbitmq_shovel\n     Version:     \t4.3.6\n     Dependencies:\t\n     Description: \tWhat rabbitmq_shovel is\n',
@@ -66,13 +66,13 @@ describe('plugins list', () => {
 
   it('refuses a malformed pattern', async () => {
     mockOverview()
-    const {exitCode, stdout, stderr} = await run(...words, '(')
+    const {exitCode, stdout, stderr} = await run(...argv, '(')
     expect({exitCode, stdout}).toEqual({exitCode: 65, stdout: 'Listing plugins with pattern "(" ...\n'})
     expect(stderr).toMatch(/^Error: the pattern "\(" cannot be used: .*\.\n$/)
   })
 
   it('refuses --verbose together with --minimal', async () => {
-    const {exitCode, stderr} = await run(...words, '-v', '-m')
+    const {exitCode, stderr} = await run(...argv, '-v', '-m')
     expect(exitCode).toBe(65)
     expect(stderr).toContain('Error: Bad argument: Cannot set both verbose and minimal\n')
   })

@@ -12,12 +12,12 @@ const all = [
 ]
 const post = (body: Record<string, string> = {node: 'rabbit@two'}, queue = 'orders/invoices') =>
   management().post(`/api/queues/quorum/${queue}/replicas/add`, body)
-const words = ['queues', 'add_member', '-p', 'orders', 'invoices', 'rabbit@two']
+const argv = ['queues', 'add_member', '-p', 'orders', 'invoices', 'rabbit@two']
 const banner = 'Adding a member for queue invoices on node rabbit@two...'
 
 describe('queues add_member', () => {
   testAction({
-    argv: words,
+    argv,
     banner,
     firstRequest: nodes,
     requestsVersion: true,
@@ -36,9 +36,9 @@ describe('queues add_member', () => {
     nodes().reply(200, all)
     mockOverview('4.2.9')
     const stdout = 'Adding a replica for queue invoices on node rabbit@two...\n'
-    expect(await run(...words, '--dry-run')).toEqual({exitCode: 0, stdout, stderr: dryRunMessage})
+    expect(await run(...argv, '--dry-run')).toEqual({exitCode: 0, stdout, stderr: dryRunMessage})
     nodes().reply(200, all)
-    const elsewhere = await run(...words.slice(0, -1), 'rabbit@four', '--dry-run')
+    const elsewhere = await run(...argv.slice(0, -1), 'rabbit@four', '--dry-run')
     expect(elsewhere.exitCode).toBe(64)
     expect(elsewhere.stderr).toMatch(/^Error: node rabbit@four is not a member of the cluster\n/)
   })
@@ -55,18 +55,18 @@ describe('queues add_member', () => {
     nodes().reply(200, all)
     mockOverview('3.13.0')
     post({node: 'rabbit@two', membership: 'voter'}).reply(204)
-    expect(await run(...words, '-q', '--membership', 'voter')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await run(...argv, '-q', '--membership', 'voter')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   it('refuses a membership that 3.12 would ignore', async () => {
     nodes().reply(200, all)
     mockOverview('3.12.14')
     const stderr = 'Error: RabbitMQ 3.12.14 does not have non-voting quorum queue members, added in 3.13.\n'
-    expect(await run(...words, '-q', '--membership', 'voter')).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run(...argv, '-q', '--membership', 'voter')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   it('refuses an unknown membership', async () => {
-    const {exitCode, stderr} = await run(...words, '--membership', 'x')
+    const {exitCode, stderr} = await run(...argv, '--membership', 'x')
     expect(exitCode).toBe(64)
     expect(stderr).toContain(`Error: "voter status 'x' is not recognised."\n`)
   })
@@ -93,7 +93,7 @@ describe('queues add_member', () => {
       mockOverview('4.2.9')
       post().reply(503, {error: 'service_unavailable', reason})
       const stdout = 'Adding a replica for queue invoices on node rabbit@two...\n'
-      expect(await run(...words)).toEqual({exitCode, stdout, stderr})
+      expect(await run(...argv)).toEqual({exitCode, stdout, stderr})
     })
   }
 
@@ -108,7 +108,7 @@ describe('queues add_member', () => {
       post().reply(503, {error: 'service_unavailable', reason})
       mockQueueLookup('orders/invoices', {type})
       const stderr = `Error:\n{:unsupported, :${module}}\n`
-      expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
+      expect(await run(...argv, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
     })
   }
 
@@ -117,7 +117,7 @@ describe('queues add_member', () => {
     mockOverview()
     post().reply(404, notFound)
     const stderr = "queue 'invoices' was not found in virtual host 'orders'\n"
-    expect(await run(...words, '-q')).toEqual({exitCode: 65, stdout: '', stderr})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
   it('reports that the version cannot change replicas over HTTP', async () => {
@@ -125,7 +125,7 @@ describe('queues add_member', () => {
     mockOverview('3.10.8')
     post().reply(405)
     const stderr = 'Error: RabbitMQ 3.10.8 does not have replica management over HTTP, added in 3.11.19.\n'
-    expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   it('reports that the administrator has disabled such changes', async () => {
@@ -133,7 +133,7 @@ describe('queues add_member', () => {
     mockOverview()
     const reason = 'Broker settings disallow quorum queue replica operations.'
     post().reply(405, {error: 'method_not_allowed', reason})
-    const {exitCode, stderr} = await run(...words, '-q')
+    const {exitCode, stderr} = await run(...argv, '-q')
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(/^Error: the broker configuration forbids changes to replicas .*\n$/)
   })

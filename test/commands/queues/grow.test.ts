@@ -5,16 +5,16 @@ import {management, mockOverview, mockWhoami, notFound, specialChars} from '../.
 import {run} from '../../helpers/run.js'
 
 const nodes = () => management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'})
-function expectNode(release = '4.2.9') {
+function expectNode(version = '4.2.9') {
   nodes().reply(200, [{name: 'rabbit@two', running: true}])
-  mockOverview(release)
+  mockOverview(version)
 }
 const list = () =>
   management()
     .get('/api/queues')
     .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true', sort: ''})
 /** Mocks the list of queues, and the user as an administrator. */
-const answerQueues = (queues: object[]) => {
+const mockQueues = (queues: object[]) => {
   list().reply(200, queues)
   mockWhoami(['administrator'])
 }
@@ -22,18 +22,18 @@ const quorum = (name: string, ...members: string[]) => ({vhost: '/', name, type:
 const post = (queue: string, body: Record<string, string> = {node: 'rabbit@two'}) =>
   management().post(`/api/queues/quorum/%2F/${queue}/replicas/add`, body)
 const status = (queue: string) => management().get(`/api/queues/quorum/%2F/${queue}/status`)
-const words = ['queues', 'grow', 'rabbit@two', 'all']
+const argv = ['queues', 'grow', 'rabbit@two', 'all']
 const refused = (reason: string) => ({error: 'service_unavailable', reason})
 
 describe('queues grow', () => {
   testList({
-    argv: words,
+    argv,
     banner: 'Growing all queues on rabbit@two...',
     firstRequest: nodes,
     arrangeDryRun: () => expectNode('4.3.6'),
     arrange() {
       expectNode('4.3.6')
-      answerQueues([
+      mockQueues([
         quorum('b', 'rabbit@one'),
         quorum('a', 'rabbit@one', 'rabbit@three'),
         quorum('there', 'rabbit@two'),
@@ -55,7 +55,7 @@ describe('queues grow', () => {
 
   it('counts a replica once if the broker lists it twice', async () => {
     expectNode('4.0.5')
-    answerQueues([
+    mockQueues([
       quorum('odd', 'rabbit@one', 'rabbit@one'),
       quorum('even', 'rabbit@three', 'rabbit@one', 'rabbit@three'),
     ])
@@ -66,45 +66,45 @@ describe('queues grow', () => {
 
   it('refers to quorum queues up to 4.2', async () => {
     expectNode()
-    answerQueues([quorum('a', 'rabbit@one')])
+    mockQueues([quorum('a', 'rabbit@one')])
     post('a').reply(204)
     const stdout = 'Growing all quorum queues on rabbit@two...\nvhost\tname\tsize\tresult\n/\ta\t2\tok\n'
-    expect(await run(...words)).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  for (const [what, code, body] of [
+  for (const [description, code, body] of [
     ['a replica has no vote yet', 200, [{Membership: 'voter'}, {Membership: 'promotable'}]],
     ['a replica is not there', 200, [{Membership: 'voter'}, {Membership: ''}]],
     ['the queue has gone', 404, notFound],
     ['the queue is not one any more', 503, {status: 'failed', reason: 'not_quorum_queue'}],
   ] as const) {
-    it(`changes nothing from 4.3 on if ${what}`, async () => {
+    it(`changes nothing from 4.3 on if ${description}`, async () => {
       expectNode('4.3.0')
-      answerQueues([quorum('a', 'rabbit@one', 'rabbit@three')])
+      mockQueues([quorum('a', 'rabbit@one', 'rabbit@three')])
       status('a').reply(code, body)
       const stdout = '/\ta\t2\terror: {error,non_stable_members}\n'
-      expect(await run(...words, '-s')).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, '-s')).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('sends the change even if the user may not read the status of the queue', async () => {
     expectNode('4.3.0')
-    answerQueues([quorum('a', 'rabbit@one')])
+    mockQueues([quorum('a', 'rabbit@one')])
     status('a').reply(401, {error: 'not_authorised', reason: 'User not authorised to access virtual host'})
     post('a').reply(204)
-    expect(await run(...words, '-s')).toEqual({exitCode: 0, stdout: '/\ta\t2\tok\n', stderr: ''})
+    expect(await run(...argv, '-s')).toEqual({exitCode: 0, stdout: '/\ta\t2\tok\n', stderr: ''})
   })
 
   it('prints no rows if the response is interrupted', async () => {
     expectNode('4.3.0')
-    answerQueues([quorum('a', 'rabbit@one')])
+    mockQueues([quorum('a', 'rabbit@one')])
     status('a').reply(500, {error: 'internal', reason: 'x'})
-    expect(await run(...words, '-s')).toMatchObject({exitCode: 69, stdout: ''})
+    expect(await run(...argv, '-s')).toMatchObject({exitCode: 69, stdout: ''})
   })
 
   it('changes queues with an even number of replicas', async () => {
     expectNode()
-    answerQueues([quorum('odd', 'rabbit@one'), quorum('even', 'rabbit@one', 'rabbit@three')])
+    mockQueues([quorum('odd', 'rabbit@one'), quorum('even', 'rabbit@one', 'rabbit@three')])
     post('even').reply(204)
     expect(await run('queues', 'grow', '-s', 'rabbit@two', 'even')).toMatchObject({
       exitCode: 0,
@@ -114,39 +114,39 @@ describe('queues grow', () => {
 
   it('changes queues whose names match, compared by bytes', async () => {
     expectNode()
-    answerQueues([quorum(specialChars.name, 'rabbit@one'), quorum('b', 'rabbit@one')])
+    mockQueues([quorum(specialChars.name, 'rabbit@one'), quorum('b', 'rabbit@one')])
     post(specialChars.segment).reply(204)
-    const {stdout} = await run(...words, '-s', '--queue-pattern', '^../b', '--vhost-pattern', '^/$')
+    const {stdout} = await run(...argv, '-s', '--queue-pattern', '^../b', '--vhost-pattern', '^/$')
     expect(stdout).toBe(`/\t${specialChars.name}\t2\tok\n`)
   })
 
   it('prints only failures with --errors-only', async () => {
     expectNode()
-    answerQueues([quorum('a', 'rabbit@one'), quorum('b', 'rabbit@one')])
+    mockQueues([quorum('a', 'rabbit@one'), quorum('b', 'rabbit@one')])
     post('a').reply(503, refused('timeout'))
     post('b').reply(204)
     const result = 'error: the operation timed out and may not have been completed'
-    expect(await run(...words, '-s', '--errors-only')).toMatchObject({exitCode: 0, stdout: `/\ta\t?\t${result}\n`})
+    expect(await run(...argv, '-s', '--errors-only')).toMatchObject({exitCode: 0, stdout: `/\ta\t?\t${result}\n`})
   })
 
   it('sends the membership', async () => {
     expectNode()
-    answerQueues([quorum('a', 'rabbit@one')])
+    mockQueues([quorum('a', 'rabbit@one')])
     post('a', {node: 'rabbit@two', membership: 'non_voter'}).reply(204)
-    expect(await run(...words, '-s', '--membership', 'non_voter')).toMatchObject({exitCode: 0, stdout: '/\ta\t2\tok\n'})
+    expect(await run(...argv, '-s', '--membership', 'non_voter')).toMatchObject({exitCode: 0, stdout: '/\ta\t2\tok\n'})
   })
 
   it('prints an empty line if there is nothing to change', async () => {
     expectNode()
-    answerQueues([])
-    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: '\n', stderr: ''})
+    mockQueues([])
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout: '\n', stderr: ''})
   })
 
   for (const pattern of ['(', '(a)\\1', '(?R)', 'a++']) {
     it(`refuses the pattern ${pattern}, which it cannot parse, before any change`, async () => {
       expectNode()
-      answerQueues([quorum('a', 'rabbit@one')])
-      const {exitCode, stderr} = await run(...words, '--queue-pattern', pattern)
+      mockQueues([quorum('a', 'rabbit@one')])
+      const {exitCode, stderr} = await run(...argv, '--queue-pattern', pattern)
       expect(exitCode).toBe(65)
       expect(stderr).toMatch(/^Error: the pattern ".*" cannot be used: [^\n]+\.\n$/)
     })
@@ -154,8 +154,8 @@ describe('queues grow', () => {
 
   it('does not check the pattern if there is nothing to change', async () => {
     expectNode()
-    answerQueues([quorum('a', 'rabbit@two')])
-    expect(await run(...words, '-q', '--queue-pattern', '(')).toEqual({exitCode: 0, stdout: '\n', stderr: ''})
+    mockQueues([quorum('a', 'rabbit@two')])
+    expect(await run(...argv, '-q', '--queue-pattern', '(')).toEqual({exitCode: 0, stdout: '\n', stderr: ''})
   })
 
   it('refuses an unknown strategy', async () => {
@@ -166,16 +166,16 @@ describe('queues grow', () => {
 
   it('refuses a node outside of the cluster', async () => {
     nodes().reply(200, [{name: 'rabbit@one', running: true}])
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(64)
     expect(stderr).toMatch(/^Error: node rabbit@two is not a member of the cluster\n/)
   })
 
   it('reports that the version cannot change replicas over HTTP', async () => {
     expectNode('3.10.8')
-    answerQueues([quorum('a', 'rabbit@one')])
+    mockQueues([quorum('a', 'rabbit@one')])
     post('a').reply(405)
-    const {exitCode, stderr} = await run(...words, '-q')
+    const {exitCode, stderr} = await run(...argv, '-q')
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have replica management over HTTP/)
   })
@@ -184,7 +184,7 @@ describe('queues grow', () => {
     expectNode()
     list().reply(200, [])
     mockWhoami(['monitoring'])
-    const {exitCode, stdout, stderr} = await run('-q', ...words)
+    const {exitCode, stdout, stderr} = await run('-q', ...argv)
     expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: ''})
     expect(stderr).toMatch(/^Error: user 'guest' can see only the queues in the virtual hosts that it can access: /)
   })

@@ -23,7 +23,7 @@ const among = () =>
       ...{columns: 'name,type,messages_ready', disable_stats: 'true', enable_queue_totals: 'true'},
       ...{name: '^invoices$', use_regex: 'true', page: '1', page_size: '500'},
     })
-const words = ['queues', 'quorum_status', '-p', 'orders', 'invoices']
+const argv = ['queues', 'quorum_status', '-p', 'orders', 'invoices']
 const banner = 'Status of queue invoices on node rabbit@one ...\n'
 const rows = [
   {'Node Name': 'rabbit@one', 'Raft State': 'leader', Term: 2, 'Snapshot Index': -1},
@@ -51,7 +51,7 @@ describe('queues quorum_status', () => {
     it(`prints the status from the broker with ${options || 'no option'}`, async () => {
       mockOverview()
       status().reply(200, rows)
-      expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -75,7 +75,7 @@ describe('queues quorum_status', () => {
     mockOverview('3.10.8')
     status().reply(400)
     queue().reply(200, {type: 'quorum', leader: 'a@x', members: ['a@x', 'b@x', 'c@x'], online: ['b@x', 'a@x']})
-    const {exitCode, stdout, stderr} = await run(...words, '-s', '--formatter', 'table')
+    const {exitCode, stdout, stderr} = await run(...argv, '-s', '--formatter', 'table')
     expect({exitCode, stdout}).toEqual({
       exitCode: 0,
       stdout: 'a@x\tleader\t\t\t\t\t\nb@x\tfollower\t\t\t\t\t\nc@x\t\t\t\t\t\t\n',
@@ -89,27 +89,27 @@ describe('queues quorum_status', () => {
     mockOverview('3.13.7')
     status().reply(500, {error: 'Internal Server Error', reason: 'crash'})
     queue().reply(200, {type: 'quorum', leader: 'a@x', members: ['a@x'], online: []})
-    expect(await run(...words, '-s', '--formatter', 'table')).toMatchObject({stdout: 'a@x\t\t\t\t\t\t\n'})
+    expect(await run(...argv, '-s', '--formatter', 'table')).toMatchObject({stdout: 'a@x\t\t\t\t\t\t\n'})
   })
 
   it('refers to a quorum queue up to 4.2', async () => {
     mockOverview('4.2.9')
     status().reply(200, rows.slice(0, 1))
-    const {stdout} = await run(...words, '--formatter', 'string')
+    const {stdout} = await run(...argv, '--formatter', 'string')
     expect(stdout).toMatch(/^Status of quorum queue invoices on node rabbit@one \.\.\.\n\[/)
   })
 
-  for (const [release, type, reason, text] of [
+  for (const [version, type, reason, text] of [
     ['4.2.9', 'classic', 'classic_queue_not_supported', 'Cannot get quorum status of a classic queue'],
     ['4.2.9', 'stream', 'not_quorum_queue', 'not_quorum_queue'],
     ['4.3.0', 'classic', 'classic_queue_not_supported', '{:unsupported, :rabbit_classic_queue}'],
     ['4.3.0', 'stream', 'not_quorum_queue', '{:unsupported, :rabbit_stream_queue}'],
   ] as const) {
-    it(`fails for a queue of type ${type}, as ${release} does`, async () => {
-      mockOverview(release)
+    it(`fails for a queue of type ${type}, as ${version} does`, async () => {
+      mockOverview(version)
       status().reply(503, {status: 'failed', reason})
-      if (release === '4.3.0') mockQueueLookup('orders/invoices', {type})
-      expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr: `Error:\n${text}\n`})
+      if (version === '4.3.0') mockQueueLookup('orders/invoices', {type})
+      expect(await run(...argv, '-q')).toEqual({exitCode: 69, stdout: '', stderr: `Error:\n${text}\n`})
     })
   }
 
@@ -117,24 +117,24 @@ describe('queues quorum_status', () => {
     mockOverview('3.10.8')
     status().reply(404, notFound)
     queue().reply(200, {type: 'stream'})
-    expect(await run(...words, '-q')).toEqual({
+    expect(await run(...argv, '-q')).toEqual({
       exitCode: 69,
       stdout: '',
       stderr: 'Error:\nstream_queue_not_supported\n',
     })
   })
 
-  for (const [release, exitCode, stderr] of [
+  for (const [version, exitCode, stderr] of [
     ['3.10.8', 69, 'Error:\nnot_found\n'],
     ['4.2.5', 65, 'Object (queue, stream, exchange, etc) was not found\n'],
     ['4.3.6', 65, "queue 'invoices' was not found in virtual host 'orders'\n"],
   ] as const) {
-    it(`reports that the queue does not exist, as ${release} does`, async () => {
-      mockOverview(release)
+    it(`reports that the queue does not exist, as ${version} does`, async () => {
+      mockOverview(version)
       status().reply(404, notFound)
       queue().reply(404, notFound)
       among().reply(200, {items: []})
-      expect(await run(...words, '-q')).toEqual({exitCode, stdout: '', stderr})
+      expect(await run(...argv, '-q')).toEqual({exitCode, stdout: '', stderr})
     })
   }
 
@@ -145,6 +145,6 @@ describe('queues quorum_status', () => {
     among().reply(404, notFound)
     mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...words, '-q')).toEqual({exitCode: 77, stdout: '', stderr})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 77, stdout: '', stderr})
   })
 })

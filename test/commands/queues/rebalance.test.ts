@@ -13,7 +13,7 @@ const nodes = (...running: string[]) =>
     .reply(200, [...running.map((name) => ({name, running: true})), {name: 'c', running: false}])
 const quorum = (leader: string) => ({type: 'quorum', leader})
 const stream = (leader: string) => ({type: 'stream', leader})
-const words = ['queues', 'rebalance', 'all', '--formatter', 'json']
+const argv = ['queues', 'rebalance', 'all', '--formatter', 'json']
 const value = (...rows: unknown[]) => `${JSON.stringify({node: 'rabbit@one', result: 'ok', value: rows})}\n`
 
 beforeEach(() => void useFakeClock())
@@ -36,11 +36,11 @@ describe('queues rebalance', () => {
         ['Number of quorum queues', 1],
       ],
     )
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: counts, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: counts, stderr: ''})
   })
 
   it('prints pairs as JSON before 4.3, and objects from then on', async () => {
-    for (const [release, row] of [
+    for (const [version, row] of [
       [
         '4.2.1',
         [
@@ -50,11 +50,11 @@ describe('queues rebalance', () => {
       ],
       ['4.3.0', {'Node name': 'a', 'Number of quorum queues': 1}],
     ] as const) {
-      mockOverview(release)
+      mockOverview(version)
       list().reply(200, [quorum('a')])
       start().reply(204)
       nodes('a')
-      expect(await run(...words)).toEqual({exitCode: 0, stdout: value(row), stderr: ''})
+      expect(await run(...argv)).toEqual({exitCode: 0, stdout: value(row), stderr: ''})
     }
   })
 
@@ -71,7 +71,7 @@ describe('queues rebalance', () => {
       ['Number of quorum queues', 2],
       ['Number of streams', 1],
     ])
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: counts, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: counts, stderr: ''})
   })
 
   it('counts mirrored classic queues, but no streams, up to 3.x', async () => {
@@ -93,7 +93,7 @@ describe('queues rebalance', () => {
         [other, 0],
       ],
     )
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: counts, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: counts, stderr: ''})
   })
 
   it('prints a table below its banner', async () => {
@@ -133,12 +133,12 @@ describe('queues rebalance', () => {
     })
   }
 
-  for (const [release, types] of [
+  for (const [version, types] of [
     ['3.10.8', 'all, classic, quorum'],
     ['4.0.5', 'all, quorum, stream'],
   ] as const) {
-    it(`refuses a type that ${release} does not have`, async () => {
-      mockOverview(release)
+    it(`refuses a type that ${version} does not have`, async () => {
+      mockOverview(version)
       const stderr = `Error:\ntype x is not supported. Try one of ${types}.\n`
       expect(await run('queues', 'rebalance', 'x')).toEqual({exitCode: 69, stdout: '', stderr})
     })
@@ -148,6 +148,6 @@ describe('queues rebalance', () => {
     mockOverview()
     list().reply(200, [])
     start().reply(401, {error: 'not_authorised', reason: 'Not administrator user'})
-    expect(await run(...words)).toMatchObject({exitCode: 77, stdout: ''})
+    expect(await run(...argv)).toMatchObject({exitCode: 77, stdout: ''})
   })
 })

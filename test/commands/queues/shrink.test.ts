@@ -10,7 +10,7 @@ const list = () =>
     .get('/api/queues')
     .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true', sort: ''})
 /** Mocks the list of queues, and the user as an administrator. */
-const answerQueues = (queues: object[]) => {
+const mockQueues = (queues: object[]) => {
   list().reply(200, queues)
   mockWhoami(['administrator'])
 }
@@ -18,7 +18,7 @@ const quorum = (name: string, ...members: string[]) => ({vhost: '/', name, type:
 const remove = (queue: string) =>
   management().delete(`/api/queues/quorum/%2F/${queue}/replicas/delete`, {node: 'rabbit@two'})
 const refused = (reason: string) => ({error: 'service_unavailable', reason})
-const words = ['queues', 'shrink', 'rabbit@two']
+const argv = ['queues', 'shrink', 'rabbit@two']
 const status = (queue: string) => management().get(`/api/queues/quorum/%2F/${queue}/status`)
 const last = 'error: the last node cannot be removed'
 
@@ -26,7 +26,7 @@ beforeEach(() => void useFakeClock())
 
 describe('queues shrink', () => {
   testList({
-    argv: words,
+    argv,
     banner: 'Shrinking queues on rabbit@two...',
     firstRequest: () =>
       management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'}),
@@ -35,7 +35,7 @@ describe('queues shrink', () => {
       mockOverview()
       mockNodes({'rabbit@one': true, 'rabbit@two': true})
       for (const name of ['a', 'b']) status(name).reply(200, [{Membership: 'voter'}])
-      answerQueues([
+      mockQueues([
         quorum('b', 'rabbit@two'),
         quorum('a', 'rabbit@one', 'rabbit@two'),
         quorum('elsewhere', 'rabbit@one'),
@@ -52,28 +52,28 @@ describe('queues shrink', () => {
 
   it('has a row for a queue whose leader was killed, which the listing with totals omits', async () => {
     mockOverview('4.2.9')
-    answerQueues([])
+    mockQueues([])
     omittedQueues.push({...quorum('a', 'rabbit@two'), state: 'down', online: []})
     remove('a').reply(503, refused('last_node'))
-    expect((await run('-s', ...words)).stdout).toBe(`/\ta\t1\t${last}\n`)
+    expect((await run('-s', ...argv)).stdout).toBe(`/\ta\t1\t${last}\n`)
   })
 
   it('refers to quorum queues up to 4.2, and does not check the node', async () => {
     mockOverview('4.2.9')
-    answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
+    mockQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     remove('a').reply(202)
     const stdout = 'Shrinking quorum queues on rabbit@two...\nvhost\tname\tsize\tresult\n/\ta\t1\tok\n'
-    expect(await run(...words)).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  for (const [node, its] of [
+  for (const [node, atom] of [
     ['x@y', ':x@y'],
     ['rabbit@my-host', ':"rabbit@my-host"'],
   ] as const) {
     it(`refuses ${node}, which is not running, from 4.3 on`, async () => {
       mockOverview('4.3.0')
       mockNodes({'rabbit@one': true, [node]: false})
-      const stderr = `Error:\n{:node_not_running, ${its}}\n`
+      const stderr = `Error:\n{:node_not_running, ${atom}}\n`
       expect(await run('queues', 'shrink', node, '--formatter', 'json')).toEqual({exitCode: 69, stdout: '', stderr})
     })
   }
@@ -81,55 +81,55 @@ describe('queues shrink', () => {
   it('changes nothing from 4.3 on if a replica cannot vote yet', async () => {
     mockOverview('4.3.0')
     mockNodes({'rabbit@one': true, 'rabbit@two': true})
-    answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
+    mockQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     status('a').reply(200, [{Membership: 'voter'}, {Membership: 'promotable'}])
     const stdout = '/\ta\t2\terror: {error,non_stable_members}\n'
-    expect(await run(...words, '-s')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '-s')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('prints only failures with --errors-only', async () => {
     mockOverview('4.2.9')
-    answerQueues([quorum('a', 'rabbit@one', 'rabbit@two'), quorum('b', 'rabbit@two')])
+    mockQueues([quorum('a', 'rabbit@one', 'rabbit@two'), quorum('b', 'rabbit@two')])
     remove('a').reply(202)
     remove('b').reply(503, refused('last_node'))
-    expect(await run(...words, '-s', '--errors-only')).toEqual({exitCode: 0, stdout: `/\tb\t1\t${last}\n`, stderr: ''})
+    expect(await run(...argv, '-s', '--errors-only')).toEqual({exitCode: 0, stdout: `/\tb\t1\t${last}\n`, stderr: ''})
   })
 
   it('retries if the change came too soon after an election', async () => {
     mockOverview('4.2.9')
-    answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
+    mockQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     remove('a').reply(503, refused('cluster_change_not_permitted'))
     remove('a').reply(202)
-    expect(await run(...words, '-s')).toEqual({exitCode: 0, stdout: '/\ta\t1\tok\n', stderr: ''})
+    expect(await run(...argv, '-s')).toEqual({exitCode: 0, stdout: '/\ta\t1\tok\n', stderr: ''})
   })
 
   it('retries only once', async () => {
     mockOverview('4.2.9')
-    answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
+    mockQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     remove('a').times(2).reply(503, refused('cluster_change_not_permitted'))
     const stdout = '/\ta\t2\terror: cluster_change_not_permitted\n'
-    expect(await run(...words, '-s')).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...argv, '-s')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('prints an empty line if there is nothing to change', async () => {
     mockOverview('4.2.9')
-    answerQueues([quorum('a', 'rabbit@one')])
-    expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: '\n', stderr: ''})
+    mockQueues([quorum('a', 'rabbit@one')])
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout: '\n', stderr: ''})
   })
 
   it('prints no rows if the response is interrupted', async () => {
     mockOverview('4.2.9')
-    answerQueues([quorum('a', 'rabbit@one', 'rabbit@two'), quorum('b', 'rabbit@one', 'rabbit@two')])
+    mockQueues([quorum('a', 'rabbit@one', 'rabbit@two'), quorum('b', 'rabbit@one', 'rabbit@two')])
     remove('a').reply(202)
     remove('b').reply(500, {error: 'internal', reason: 'x'})
-    expect(await run(...words, '-q')).toMatchObject({exitCode: 69, stdout: ''})
+    expect(await run(...argv, '-q')).toMatchObject({exitCode: 69, stdout: ''})
   })
 
   it('reports that the version cannot change replicas over HTTP', async () => {
     mockOverview('3.10.8')
-    answerQueues([quorum('a', 'rabbit@two')])
+    mockQueues([quorum('a', 'rabbit@two')])
     remove('a').reply(405)
-    const {exitCode, stderr} = await run(...words, '-q')
+    const {exitCode, stderr} = await run(...argv, '-q')
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have replica management over HTTP/)
   })
@@ -138,7 +138,7 @@ describe('queues shrink', () => {
     mockOverview('4.2.9')
     list().reply(200, [])
     mockWhoami(['monitoring'])
-    const {exitCode, stdout, stderr} = await run('-q', ...words)
+    const {exitCode, stdout, stderr} = await run('-q', ...argv)
     expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: ''})
     expect(stderr).toMatch(/^Error: user 'guest' can see only the queues in the virtual hosts that it can access: /)
   })

@@ -6,12 +6,12 @@ import {run} from '../../helpers/run.js'
 
 const get = (type = 'all', stream = 's', vhost = '%2F') =>
   management().get(`/api/stream/${vhost}/${stream}/tracking`).query({type})
-const words = ['streams', 'list_stream_tracking', 's']
+const argv = ['streams', 'list_stream_tracking', 's']
 const banner = 'Listing tracking information for stream s ...\n'
 const both = {writers: {b: 3, ä: 1}, offsets: {a: 7}}
 
 describe('list_stream_tracking', () => {
-  testBrokerCommand({argv: words, banner: banner.trimEnd(), firstRequest: get})
+  testBrokerCommand({argv, banner: banner.trimEnd(), firstRequest: get})
 
   for (const [options, stdout] of Object.entries({
     '--formatter table': `${banner}type\tname\ttracking_value\nwriter\tb\t3\nwriter\tä\t1\noffset\ta\t7\n`,
@@ -22,17 +22,17 @@ describe('list_stream_tracking', () => {
   })) {
     it(`prints the tracking data with ${options}`, async () => {
       get().reply(200, both)
-      expect(await run(...words, ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(await run(...argv, ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
-  for (const [type, answer, stdout] of [
+  for (const [type, response, stdout] of [
     ['offset', {offsets: {a: 7}}, 'offset\ta\t7\n'],
     ['writer', {writers: {b: 3}}, 'writer\tb\t3\n'],
     ['all', {offsets: {}, writers: {}}, ''],
   ] as const) {
     it(`requests ${type}`, async () => {
-      get(type, specialChars.segment, specialChars.segment).reply(200, answer)
+      get(type, specialChars.segment, specialChars.segment).reply(200, response)
       const names = ['-p', specialChars.name, specialChars.name]
       const options = [`--${type}`, '-s', '--formatter', 'table']
       expect(await run('streams', 'list_stream_tracking', ...names, ...options)).toEqual({
@@ -45,7 +45,7 @@ describe('list_stream_tracking', () => {
 
   it('prints nothing for a stream without tracking data, also as JSON', async () => {
     get().reply(200, {offsets: {}, writers: {}})
-    expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   for (const [status, queue, text] of [
@@ -55,10 +55,10 @@ describe('list_stream_tracking', () => {
   ] as const) {
     it(`reports that ${text} when the broker returns ${status} for a queue of type ${queue}`, async () => {
       get().reply(status, notFound)
-      const asked = management().get('/api/queues/%2F/s').query({columns: 'type'})
-      if (queue) asked.reply(200, {type: queue})
-      else asked.reply(404, notFound)
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr: `Error:\n${text}\n`})
+      const interceptor = management().get('/api/queues/%2F/s').query({columns: 'type'})
+      if (queue) interceptor.reply(200, {type: queue})
+      else interceptor.reply(404, notFound)
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr: `Error:\n${text}\n`})
     })
   }
 
@@ -66,7 +66,7 @@ describe('list_stream_tracking', () => {
     it(`reports that the version lacks this when it returns ${status}`, async () => {
       get().reply(status, notFound)
       mockOverview('3.10.8')
-      const {exitCode, stderr} = await run(...words)
+      const {exitCode, stderr} = await run(...argv)
       expect(exitCode).toBe(69)
       expect(stderr).toBe('Error: RabbitMQ 3.10.8 does not have stream offset listings, added in 3.13.\n')
     })
@@ -75,17 +75,17 @@ describe('list_stream_tracking', () => {
   it('names the settings that disable statistics', async () => {
     get().reply(400, {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'})
     const stderr = expect.stringContaining('does not report stream offsets, because statistics are disabled by')
-    expect(await run(...words)).toMatchObject({exitCode: 69, stderr})
+    expect(await run(...argv)).toMatchObject({exitCode: 69, stderr})
   })
 
   it('prints other errors of the broker', async () => {
     get().reply(400, {error: 'bad_request', reason: 'invalid type'})
     mockOverview()
-    expect(await run(...words)).toMatchObject({exitCode: 65})
+    expect(await run(...argv)).toMatchObject({exitCode: 65})
   })
 
   it('accepts only one option', async () => {
-    const {exitCode, stderr} = await run(...words, '--all', '--writer')
+    const {exitCode, stderr} = await run(...argv, '--all', '--writer')
     expect(exitCode).toBe(64)
     expect(stderr).toContain('Specify only one of --all, --offset, --writer.')
   })

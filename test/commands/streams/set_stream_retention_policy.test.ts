@@ -4,7 +4,7 @@ import {testAction} from '../../helpers/base_commands.js'
 import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['streams', 'set_stream_retention_policy', 's', '7D']
+const argv = ['streams', 'set_stream_retention_policy', 's', '7D']
 const banner = 'Setting retention policy of stream queue s to 7D ...'
 const get = (name = 's', vhost = '%2F') =>
   management().get(`/api/queues/${vhost}/${name}`).query({columns: 'type,arguments'})
@@ -29,7 +29,7 @@ const missing = (status: number) =>
 
 describe('set_stream_retention_policy', () => {
   testAction({
-    argv: words,
+    argv,
     banner,
     firstRequest: get,
     requestsVersion: true,
@@ -45,14 +45,14 @@ describe('set_stream_retention_policy', () => {
   })) {
     it(`succeeds for ${age} if the stream has ${JSON.stringify(queue)}`, async () => {
       mockStream(queue)
-      expect(await run(...words.slice(0, 3), age, '-q')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+      expect(await run(...argv.slice(0, 3), age, '-q')).toEqual({exitCode: 0, stdout: '', stderr: ''})
     })
   }
 
   for (const queue of [{}, {arguments: {'x-max-age': '6D'}}]) {
     it(`names the policy to set if none is in effect, for a stream with ${JSON.stringify(queue)}`, async () => {
       mockStream(queue)
-      expect(await run(...words)).toEqual({
+      expect(await run(...argv)).toEqual({
         exitCode: 69,
         stdout: `${banner}\n`,
         stderr: `${reason}set_policy --apply-to queues -p '/' 's-retention' '^s$' '{"max-age":"7D"}'\n`,
@@ -74,7 +74,7 @@ describe('set_stream_retention_policy', () => {
 
   it('names the effective policy instead of replacing it', async () => {
     mockStream({policy: {'max-age': '6D'}})
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(69)
     expect(stderr).toBe(`${reason}set "max-age" to "7D" in the policy 'p', which applies to it.\n`)
   })
@@ -88,24 +88,24 @@ describe('set_stream_retention_policy', () => {
 
   it('reports that a queue is not a stream', async () => {
     get().reply(200, {type: 'classic', arguments: {}})
-    const {exitCode, stderr} = await run(...words)
+    const {exitCode, stderr} = await run(...argv)
     expect({exitCode, stderr}).toEqual({
       exitCode: 69,
       stderr: "Error: queue 's' is not a stream: retention applies only to streams.\n",
     })
   })
 
-  for (const [release, exitCode, stderr] of [
+  for (const [version, exitCode, stderr] of [
     ['3.10.8', 69, 'Error:\nnot_found\n'],
     ['4.3.6', 65, 'Object (queue, stream, exchange, etc) was not found\n'],
   ] as const) {
     for (const status of [200, 404]) {
-      it(`fails for an unknown stream on ${release}, if the virtual host request returns ${status}`, async () => {
+      it(`fails for an unknown stream on ${version}, if the virtual host request returns ${status}`, async () => {
         get().reply(404, notFound)
         missing(status)
         if (status === 404) mockWhoami(['administrator'])
-        mockOverview(release)
-        expect(await run(...words)).toEqual({exitCode, stdout: `${banner}\n`, stderr})
+        mockOverview(version)
+        expect(await run(...argv)).toEqual({exitCode, stdout: `${banner}\n`, stderr})
       })
     }
   }
@@ -114,7 +114,7 @@ describe('set_stream_retention_policy', () => {
     get().reply(404, notFound)
     missing(404)
     mockWhoami(['management'])
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    expect(await run(...argv)).toMatchObject({exitCode: 77})
   })
 
   for (const args of [[], ['s'], ['s', '7D', 'more']]) {

@@ -12,10 +12,10 @@ const members = (...names: string[]) =>
       names.map((name) => ({name})),
     )
 const check = () => management().get('/api/health/checks/node-is-mirror-sync-critical')
-const words = ['upgrade', 'await_online_synchronized_mirror']
+const argv = ['upgrade', 'await_online_synchronized_mirror']
 const banner = (seconds: number) =>
   `Will wait for a synchronised mirror be online for all classic mirrored queues for ${seconds} seconds...\n`
-const complaint = 'time is up, no synchronised mirror came online for at least some classic mirrored queues'
+const errorMessage = 'time is up, no synchronised mirror came online for at least some classic mirrored queues'
 
 beforeEach(() => void useFakeClock())
 
@@ -25,26 +25,30 @@ describe('upgrade await_online_synchronized_mirror', () => {
     members('rabbit@one', 'rabbit@two')
     check().reply(503, {status: 'failed', reason: 'There are queues without synchronised mirrors'})
     check().reply(200, {status: 'ok'})
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: banner(120), stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner(120), stderr: ''})
   })
 
   it('does not wait on a single node', async () => {
     mockOverview('3.10.8')
     members('rabbit@one')
     const message = 'Target node seems to be the only one in a single node cluster, the command does not apply'
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner(120)}${message}\n`, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: `${banner(120)}${message}\n`, stderr: ''})
   })
 
   it('fails as rabbitmq-upgrade does when the timeout expires', async () => {
     mockOverview('3.10.8')
     members('rabbit@one', 'rabbit@two')
     check().reply(503, {status: 'failed', reason: 'There are queues without synchronised mirrors'}).persist()
-    expect(await run(...words, '-t', '1')).toEqual({exitCode: 69, stdout: banner(1), stderr: `Error:\n${complaint}\n`})
+    expect(await run(...argv, '-t', '1')).toEqual({
+      exitCode: 69,
+      stdout: banner(1),
+      stderr: `Error:\n${errorMessage}\n`,
+    })
   })
 
   it('reports that the version has no mirrors', async () => {
     mockOverview('4.3.6')
-    const {exitCode, stderr} = await run(...words, '-q')
+    const {exitCode, stderr} = await run(...argv, '-q')
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(
       /^Error: RabbitMQ 4\.3\.6 cannot mirror classic queues \(3\.13 was the last version with mirroring\)/,

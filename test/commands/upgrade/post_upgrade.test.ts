@@ -6,8 +6,8 @@ import {run} from '../../helpers/run.js'
 
 const banner = 'Executing post upgrade tasks...\nRebalancing queue masters...\n'
 
-function arrange(release?: string) {
-  mockOverview(release)
+function arrange(version?: string) {
+  mockOverview(version)
   const queues = [{type: 'quorum', leader: 'rabbit@one'}]
   management()
     .get('/api/queues')

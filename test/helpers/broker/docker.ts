@@ -33,10 +33,10 @@ export const createDockerInstallation = (path: string, home: string, image: stri
     const container = basename(settings.home)
     return {
       plan: {
-        processes: [{words: ['docker', ...buildRunArgs(settings, image)], env}],
-        end: {words: ['docker', 'rm', '--force', '--volumes', container], env},
+        processes: [{argv: ['docker', ...buildRunArgs(settings, image)], env}],
+        end: {argv: ['docker', 'rm', '--force', '--volumes', container], env},
       },
-      tools: [{prefix: ['docker', 'exec', '-i', container, 'env'], bin: '', env, isHere: false}],
+      tools: [{prefix: ['docker', 'exec', '-i', container, 'env'], bin: '', env, isLocal: false}],
     }
   },
 })

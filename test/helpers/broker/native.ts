@@ -96,14 +96,14 @@ export const createNativeInstallation = (
       plan: {
         processes: [
           {
-            words: wrap('epmd', '-address', '127.0.0.1', '-port', String(port)),
+            argv: wrap('epmd', '-address', '127.0.0.1', '-port', String(port)),
             env: buildNodeEnv(firstNode, 0, path),
             port,
           },
-          ...envs.map((env) => ({words: wrap(join(bin, 'rabbitmq-server')), env})),
+          ...envs.map((env) => ({argv: wrap(join(bin, 'rabbitmq-server')), env})),
         ],
       },
-      tools: envs.map((env) => ({prefix: wrap('env'), bin, env, isHere: true})),
+      tools: envs.map((env) => ({prefix: wrap('env'), bin, env, isLocal: true})),
     }
   },
 })

@@ -1,6 +1,6 @@
 %% Runs command lines of one tool in one Erlang runtime, because starting the tool takes longer than most of its work.
 %% The tool's own script starts it, so it has the same environment, but `escript:start` never runs. Each command line
-%% arrives from a socket, as a packet of words that end in NUL. The answer is a packet with the exit code, the length of
+%% arrives from a socket, as a packet of arguments that end in NUL. The response is a packet with the exit code, the length of
 %% stdout, stdout and stderr. The runtime ends when the socket closes.
 -module(persistent_cli).
 -export([start/1]).
@@ -15,29 +15,29 @@ start([Port, Directory]) ->
     loop(Socket).
 
 %% In Debian's 4.x, `main` does the work of Elixir's escript, and `main1` is RabbitMQ's own part.
-main(Words) ->
+main(Args) ->
     {module, Module} = code:ensure_loaded('Elixir.RabbitMQCtl'),
     case erlang:function_exported(Module, main1, 1) of
-        true -> Module:main1(Words);
-        false -> Module:main(Words)
+        true -> Module:main1(Args);
+        false -> Module:main(Args)
     end.
 
 loop(Socket) ->
     case gen_tcp:recv(Socket, 0) of
         {ok, Line} ->
-            ok = gen_tcp:send(Socket, answer(lists:droplast(binary:split(Line, <<0>>, [global])))),
+            ok = gen_tcp:send(Socket, respond(lists:droplast(binary:split(Line, <<0>>, [global])))),
             loop(Socket);
         {error, closed} -> halt(0)
     end.
 
-answer(Words) ->
+respond(Args) ->
     Original = whereis(standard_error),
     [Stdout, Stderr] = [spawn_link(fun() -> device([]) end) || _ <- [1, 2]],
     unregister(standard_error),
     register(standard_error, Stderr),
     {Pid, Monitor} = spawn_monitor(fun() ->
         group_leader(Stdout, self()),
-        main(Words)
+        main(Args)
     end),
     Code = receive
         {'DOWN', Monitor, process, Pid, {shutdown, Number}} when is_integer(Number) -> Number;

@@ -52,8 +52,8 @@ function decodeOutcome(response: Buffer): CommandOutcome {
 }
 
 /** Compiles persistent_cli.erl, once per broker and test process, and returns the output directory. */
-function compileModule({folder, tools: {prefix, env}}: BrokerInfo) {
-  const moduleDirectory = join(folder, `resident-${process.pid}`)
+function compileModule({folder: directory, tools: {prefix, env}}: BrokerInfo) {
+  const moduleDirectory = join(directory, `resident-${process.pid}`)
   if (existsSync(join(moduleDirectory, 'persistent_cli.beam'))) return moduleDirectory
   mkdirSync(moduleDirectory, {recursive: true})
   copyFileSync(erlangSource, join(moduleDirectory, 'persistent_cli.erl'))
@@ -93,7 +93,7 @@ export class PersistentCliPool {
   /** @throws Error if the command takes longer than 100 seconds, or the Erlang runtime exits */
   run(broker: BrokerInfo, name: string, args: string[]): Promise<CommandOutcome> {
     // An Erlang runtime in a container could not connect to this process.
-    if (!broker.tools.isHere) return attachBroker(broker).tool(name, args)
+    if (!broker.tools.isLocal) return attachBroker(broker).tool(name, args)
     const key = `${name} ${broker.node}`
     const outcome = (this.#lastRuns.get(key) ?? Promise.resolve()).then(() => this.#run(key, broker, name, args))
     this.#lastRuns.set(

@@ -6,7 +6,7 @@ import {basename} from 'node:path'
 const [, link = '', ...args] = process.argv
 const tool = basename(link)
 // Ansible's modules call the node `rabbit` by default.
-const words = args.map((word) => (word === 'rabbit' ? process.env.RESIDENTS_NODE : word))
+const argv = args.map((arg) => (arg === 'rabbit' ? process.env.RESIDENTS_NODE : arg))
 
 request(process.env.RESIDENTS, {method: 'POST'}, (response) => {
   const parts = []
@@ -17,4 +17,4 @@ request(process.env.RESIDENTS, {method: 'POST'}, (response) => {
     process.stderr.write(stderr)
     process.exitCode = exitCode
   })
-}).end(JSON.stringify({tool, args: words}))
+}).end(JSON.stringify({tool, args: argv}))

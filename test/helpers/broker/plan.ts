@@ -2,7 +2,7 @@ export type Argv = [command: string, ...args: string[]]
 
 /** A command line with its complete environment. */
 export interface ProcessSpec {
-  words: Argv
+  argv: Argv
   env: Record<string, string>
 }
 
@@ -21,7 +21,7 @@ export interface CliTools {
   bin: string
   env: Record<string, string>
   /** Whether the tools can access this machine's data directory and loopback interface. */
-  isHere: boolean
+  isLocal: boolean
 }
 
 export interface NodePorts {

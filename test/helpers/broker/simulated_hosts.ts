@@ -90,9 +90,9 @@ export async function createSimulatedHosts(version: BrokerVersion, size: number)
   writeScript(join(home, 'bin/ssh'), `host=$1; shift; exec ${shellQuote(home)}/"$host"/shell "$*"`)
   writeScript(join(home, 'bin/rmqctl'), `exec ${shellJoin([process.execPath, program])} "$@"`)
   const [epmd, ...nodes] = plan.processes
-  const services = nodes.map(({words, ...command}, i) => ({
+  const services = nodes.map(({argv, ...command}, i) => ({
     ...command,
-    words: ['sh', '-c', serviceScript, settings[i]?.directory, ...words],
+    argv: ['sh', '-c', serviceScript, settings[i]?.directory, ...argv],
   }))
   writeFileSync(join(home, 'plan.json'), JSON.stringify({...plan, processes: [epmd, ...services]}), {mode: 0o600})
   const supervisor = spawn(process.execPath, [fileURLToPath(new URL('supervisor.js', import.meta.url)), home], {

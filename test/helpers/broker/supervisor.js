@@ -9,12 +9,12 @@ import {join} from 'node:path'
 import {createInterface} from 'node:readline'
 import {setTimeout as sleep} from 'node:timers/promises'
 
-const folder = process.argv[2]
+const directory = process.argv[2]
 /** @type {import('./plan.js').Plan} */
-const plan = JSON.parse(readFileSync(join(folder, 'plan.json'), 'utf8'))
-const output = openSync(join(folder, 'output.log'), 'a')
+const plan = JSON.parse(readFileSync(join(directory, 'plan.json'), 'utf8'))
+const output = openSync(join(directory, 'output.log'), 'a')
 const children = []
-let ending = false
+let isShuttingDown = false
 
 async function listens(port) {
   const socket = connect(port, '127.0.0.1')
@@ -26,16 +26,17 @@ async function listens(port) {
   return open
 }
 
-function start({words: [command, ...args], env}) {
+function start({argv: [command, ...args], env}) {
   // Each process gets its own session, so that Ctrl-C in a terminal does not reach it, and a wrapper script can be killed
   // with it.
-  const child = spawn(command, args, {cwd: folder, env, detached: true, stdio: ['ignore', output, output]})
+  const child = spawn(command, args, {cwd: directory, env, detached: true, stdio: ['ignore', output, output]})
   const exited = new Promise((resolve) => {
     child.on('error', resolve).on('exit', resolve)
   })
   children.push({child, exited})
   exited.then((how) => {
-    if (!ending) process.stdout.write(`${command} ended: ${how instanceof Error ? how.message : `exit code ${how}`}\n`)
+    if (!isShuttingDown)
+      process.stdout.write(`${command} ended: ${how instanceof Error ? how.message : `exit code ${how}`}\n`)
   })
   return child
 }
@@ -49,13 +50,13 @@ function kill(child) {
 }
 
 async function end() {
-  if (ending) return
-  ending = true
+  if (isShuttingDown) return
+  isShuttingDown = true
   if (plan.end)
-    spawnSync(plan.end.words[0], plan.end.words.slice(1), {env: plan.end.env, stdio: ['ignore', output, output]})
+    spawnSync(plan.end.argv[0], plan.end.argv.slice(1), {env: plan.end.env, stdio: ['ignore', output, output]})
   for (const {child} of children) if (child.pid) kill(child)
   await Promise.all(children.map(({exited}) => exited))
-  rmSync(folder, {recursive: true, force: true, maxRetries: 10})
+  rmSync(directory, {recursive: true, force: true, maxRetries: 10})
   process.exit()
 }
 
@@ -67,7 +68,8 @@ createInterface({input: process.stdin})
 for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM']) process.on(signal, end)
 
 for (const step of plan.processes) {
-  if (ending) break
+  if (isShuttingDown) break
   const child = start(step)
-  while (step.port && !ending && child.pid && child.exitCode === null && !(await listens(step.port))) await sleep(20)
+  while (step.port && !isShuttingDown && child.pid && child.exitCode === null && !(await listens(step.port)))
+    await sleep(20)
 }

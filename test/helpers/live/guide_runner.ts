@@ -74,6 +74,6 @@ export const toOutputPattern = (output: string) =>
     output
       .trim()
       .split(/\s+/)
-      .map((word) => word.replaceAll(/[^\w…]/g, '\\$&').replaceAll('…', '[^]*?'))
+      .map((arg) => arg.replaceAll(/[^\w…]/g, '\\$&').replaceAll('…', '[^]*?'))
       .join('\\s+'),
   )

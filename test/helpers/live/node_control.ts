@@ -126,13 +126,13 @@ require('node:http')
 `
 
 /** The harness knows 4.3 by its series, and all other versions in full. */
-const findInstalledVersion = ({release}: Broker): BrokerVersion =>
-  matrixVersions.find((version) => matchesVersion(version, release)) ?? release
+const findInstalledVersion = ({release: brokerVersion}: Broker): BrokerVersion =>
+  matrixVersions.find((version) => matchesVersion(version, brokerVersion)) ?? brokerVersion
 
 /** Returns the OS process ID of a node from its PID file, or `undefined` if it is not running. It may be frozen. */
-export function findRunningPid({folder, node}: Broker): number | undefined {
+export function findRunningPid({folder: directory, node}: Broker): number | undefined {
   try {
-    const pid = Number(readFileSync(join(folder, node.replace(/@.*/, ''), 'mnesia', `${node}.pid`), 'utf8'))
+    const pid = Number(readFileSync(join(directory, node.replace(/@.*/, ''), 'mnesia', `${node}.pid`), 'utf8'))
     return pid > 0 && existsSync(`/proc/${pid}`) ? pid : undefined
   } catch {
     return undefined

@@ -215,7 +215,7 @@ export function toSortedRows(stdout: string, formatter = 'table'): string[] {
 export function diffRows(actual: string[], expected: string[]) {
   const subtract = (rows: string[], excluded: string[]) => rows.filter((row) => !excluded.includes(row))
   const isEqual = JSON.stringify(actual) === JSON.stringify(expected)
-  return {isEqual, ours: subtract(actual, expected), theirs: subtract(expected, actual)}
+  return {isEqual, onlyActual: subtract(actual, expected), onlyExpected: subtract(expected, actual)}
 }
 
-export const noDifference = {isEqual: true, ours: [], theirs: []}
+export const noDifference = {isEqual: true, onlyActual: [], onlyExpected: []}

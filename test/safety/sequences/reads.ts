@@ -14,8 +14,8 @@ const isFromStatistics = (resource: ResourceName, fields: string[]) =>
 const someOf = (names: string) => fc.shuffledSubarray(names.split(' '), {minLength: 1})
 
 /** Each read of the statistics takes ten seconds. */
-const mostly = <T>(usual: fc.Arbitrary<T>, rare: fc.Arbitrary<T>) =>
-  fc.oneof({arbitrary: usual, weight: 9}, {arbitrary: rare, weight: 1})
+const mostly = <T>(common: fc.Arbitrary<T>, rare: fc.Arbitrary<T>) =>
+  fc.oneof({arbitrary: common, weight: 9}, {arbitrary: rare, weight: 1})
 
 const queueColumns =
   'type durable arguments state policy operator_policy effective_policy_definition messages messages_ready messages_unacknowledged'

@@ -3,7 +3,7 @@ import {expect, it} from 'vitest'
 
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {reset, steps} from './steps.js'
-import {Twins} from './twins.js'
+import {BrokerPair} from './twins.js'
 
 const minStepCount = Number(process.env.RMQCTL_TEST_STEPS ?? 60)
 const firstSeed = Number(process.env.RMQCTL_TEST_SEED ?? Date.now() % 1e6)
@@ -16,16 +16,16 @@ it('random sequences of commands and AMQP actions have the results of rabbitmqct
     onTestFinished(node.stop)
     return node
   }
-  const twins = new Twins(await start(), await start())
+  const brokerPair = new BrokerPair(await start(), await start())
   const property = fc.asyncProperty(fc.commands(steps, {maxCommands: 150, size: 'max'}), (sequence) =>
-    fc.asyncModelRun(async () => ({model: await reset(twins), real: twins}), sequence),
+    fc.asyncModelRun(async () => ({model: await reset(brokerPair), real: brokerPair}), sequence),
   )
   // A stale read does not recur reliably, so a failure is not shrunk.
-  for (let seed = firstSeed; twins.counts.steps < minStepCount; seed++) {
+  for (let seed = firstSeed; brokerPair.counts.steps < minStepCount; seed++) {
     await fc.assert(property, {seed, numRuns: 1, unbiased: true, endOnFailure: true})
     console.log(
-      `Seeds ${firstSeed} to ${seed}: ${twins.counts.steps} steps, ${twins.counts.waits} with wait_for_statistics`,
+      `Seeds ${firstSeed} to ${seed}: ${brokerPair.counts.steps} steps, ${brokerPair.counts.waits} with wait_for_statistics`,
     )
   }
-  expect(twins.counts.waits).toBeLessThan(twins.counts.steps / 2)
+  expect(brokerPair.counts.waits).toBeLessThan(brokerPair.counts.steps / 2)
 })

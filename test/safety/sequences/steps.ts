@@ -6,7 +6,7 @@ import {hasStaleCounts} from '../../../src/client/api/queue_counts.js'
 import {evalErlang} from '../../helpers/live/tools.js'
 import {type Model, passwords, queueNames, typeOf, usernames, type VhostModel, vhostNames} from './model.js'
 import {type Reader, readers} from './reads.js'
-import type {Twins} from './twins.js'
+import type {BrokerPair} from './twins.js'
 
 /** The random values of a step. Each action uses some of them. */
 const operands = fc.record({
@@ -24,18 +24,18 @@ type Operands = typeof operands extends fc.Arbitrary<infer Value> ? Value : neve
 interface Action {
   describe(operands: Operands): string
   isValid?: (operands: Operands, model: Model) => boolean
-  run(operands: Operands, model: Model, twins: Twins): Promise<void>
+  run(operands: Operands, model: Model, brokerPair: BrokerPair): Promise<void>
 }
 
 /** An action, then at once a read with both tools, then a comparison of the definitions. */
-const step = (reader: Reader, action: Action): fc.Arbitrary<fc.AsyncCommand<Model, Twins>> =>
+const step = (reader: Reader, action: Action): fc.Arbitrary<fc.AsyncCommand<Model, BrokerPair>> =>
   fc.tuple(operands, reader).map(([values, chooseRead]) => ({
     check: (model) => action.isValid?.(values, model) ?? true,
-    async run(model, twins) {
-      await action.run(values, model, twins)
-      await twins.read(chooseRead(values.vhost, model))
-      await twins.compareDefinitions()
-      twins.counts.steps++
+    async run(model, brokerPair) {
+      await action.run(values, model, brokerPair)
+      await brokerPair.read(chooseRead(values.vhost, model))
+      await brokerPair.compareDefinitions()
+      brokerPair.counts.steps++
     },
     toString: () => `\n${action.describe(values)}`,
   }))
@@ -43,8 +43,8 @@ const step = (reader: Reader, action: Action): fc.Arbitrary<fc.AsyncCommand<Mode
 /** A command, which may fail, for example for lack of a user. @param onSuccess updates the model */
 const command = (toArgs: (operands: Operands) => string[], onSuccess?: Action['run']): Action => ({
   describe: (values) => toArgs(values).join(' '),
-  async run(values, model, twins) {
-    if (await twins.write(toArgs(values))) await onSuccess?.(values, model, twins)
+  async run(values, model, brokerPair) {
+    if (await brokerPair.write(toArgs(values))) await onSuccess?.(values, model, brokerPair)
   },
 })
 
@@ -69,36 +69,36 @@ const amqpAction = (
 })
 
 /** The broker records and ends a connection after it has replied. Until then, even two calls of rabbitmqctl disagree. */
-async function awaitConnectionCount(model: Model, twins: Twins): Promise<void> {
+async function awaitConnectionCount(model: Model, brokerPair: BrokerPair): Promise<void> {
   const count = [...model.vhosts.values()].flatMap(({clients}) => clients).length
   const expression = '{length(rabbit_networking:connections()), length(rabbit_connection_tracking:list())}'
-  for (const broker of twins.brokers)
+  for (const broker of brokerPair.brokers)
     await expect.poll(() => evalErlang(broker, expression)).toBe(`{${count},${count}}`)
 }
 
 const connect: Action = {
   describe: ({vhost}) => `AMQP connect ${vhost}`,
   isValid: (values, model) => hasVhost(values, model) && vhostOf(values, model).clients.length < 2,
-  async run(values, model, twins) {
-    vhostOf(values, model).clients.push(await twins.connect(values.vhost))
-    await awaitConnectionCount(model, twins)
+  async run(values, model, brokerPair) {
+    vhostOf(values, model).clients.push(await brokerPair.connect(values.vhost))
+    await awaitConnectionCount(model, brokerPair)
   },
 }
 
 const disconnect: Action = {
   describe: ({vhost}) => `AMQP disconnect ${vhost}`,
   isValid: hasClient,
-  async run(values, model, twins) {
+  async run(values, model, brokerPair) {
     for (const {connection} of vhostOf(values, model).clients.pop() ?? []) await connection.close()
-    await awaitConnectionCount(model, twins)
+    await awaitConnectionCount(model, brokerPair)
   },
 }
 
 const closeAll = command(
   ({vhost}) => ['close_all_connections', '-p', vhost, 'bye'],
-  async ({vhost}, model, twins) => {
+  async ({vhost}, model, brokerPair) => {
     model.vhosts.get(vhost)?.clients.splice(0)
-    await awaitConnectionCount(model, twins)
+    await awaitConnectionCount(model, brokerPair)
   },
 )
 
@@ -133,38 +133,38 @@ const bind = amqpAction('bind', hasQueue, (channel, {queue, count}) =>
 
 const alarm = '{resource_limit, memory, node()}'
 
-async function setAlarm(isRaised: boolean, model: Model, twins: Twins): Promise<void> {
+async function setAlarm(isRaised: boolean, model: Model, brokerPair: BrokerPair): Promise<void> {
   model.hasAlarm = isRaised
   const call = isRaised ? `set_alarm({${alarm}, []})` : `clear_alarm(${alarm})`
-  for (const broker of twins.brokers) await evalErlang(broker, `rabbit_alarm:${call}`)
+  for (const broker of brokerPair.brokers) await evalErlang(broker, `rabbit_alarm:${call}`)
 }
 
 const changeAlarm: Action = {
   describe: ({count}) => (count <= 3 ? 'raise an alarm' : 'clear the alarm'),
-  run: ({count}, model, twins) => setAlarm(count <= 3, model, twins),
+  run: ({count}, model, brokerPair) => setAlarm(count <= 3, model, brokerPair),
 }
 
 /** Adds a virtual host that the AMQP clients may use. */
-async function addVhost(vhost: string, model: Model, twins: Twins): Promise<void> {
-  await twins.write(['add_vhost', vhost])
-  await twins.read({args: ['list_permissions', '-p', vhost]})
-  await twins.write(['set_permissions', '-p', vhost, 'guest', '.*', '.*', '.*'])
+async function addVhost(vhost: string, model: Model, brokerPair: BrokerPair): Promise<void> {
+  await brokerPair.write(['add_vhost', vhost])
+  await brokerPair.read({args: ['list_permissions', '-p', vhost]})
+  await brokerPair.write(['set_permissions', '-p', vhost, 'guest', '.*', '.*', '.*'])
   if (!model.vhosts.has(vhost)) model.vhosts.set(vhost, {queues: new Set(), clients: []})
 }
 
 const deleteVhost = command(
   ({vhost}) => ['delete_vhost', vhost],
-  async ({vhost}, model, twins) => {
+  async ({vhost}, model, brokerPair) => {
     model.vhosts.delete(vhost)
-    await awaitConnectionCount(model, twins)
+    await awaitConnectionCount(model, brokerPair)
   },
 )
 
 const deleteQueue: Action = {
   describe: ({vhost, queue}) => `delete_queue -p ${vhost} ${queue}`,
-  async run({vhost, queue}, model, twins) {
+  async run({vhost, queue}, model, brokerPair) {
     // The output has the count.
-    await twins.write(['delete_queue', '-p', vhost, queue], hasStaleCounts({type: typeOf(queue)}))
+    await brokerPair.write(['delete_queue', '-p', vhost, queue], hasStaleCounts({type: typeOf(queue)}))
     model.vhosts.get(vhost)?.queues.delete(queue)
   },
 }
@@ -194,7 +194,10 @@ export const steps = [
   ...stepsFor(readers.policies, ...policyActions('policy'), ...policyActions('operator_policy')),
   ...stepsFor(
     readers.vhosts,
-    {describe: ({vhost}) => `add_vhost ${vhost}`, run: ({vhost}, model, twins) => addVhost(vhost, model, twins)},
+    {
+      describe: ({vhost}) => `add_vhost ${vhost}`,
+      run: ({vhost}, model, brokerPair) => addVhost(vhost, model, brokerPair),
+    },
     {...deleteVhost, isValid: ({count}) => count <= 2},
     command(({vhost, tags}) => ['set_vhost_tags', vhost, ...tags]),
   ),
@@ -225,16 +228,17 @@ export const steps = [
 ]
 
 /** Resets both brokers to one user, and virtual hosts that each have a client and a queue. */
-export async function reset(twins: Twins): Promise<Model> {
+export async function reset(brokerPair: BrokerPair): Promise<Model> {
   const model: Model = {vhosts: new Map(), hasAlarm: false}
-  await setAlarm(false, model, twins)
-  for (const user of usernames) await twins.write(['delete_user', user])
-  await twins.write(['add_user', 'alice', 's3cret'])
-  for (const vhost of vhostNames) await twins.write(['delete_vhost', vhost])
-  await awaitConnectionCount(model, twins)
+  await setAlarm(false, model, brokerPair)
+  for (const user of usernames) await brokerPair.write(['delete_user', user])
+  await brokerPair.write(['add_user', 'alice', 's3cret'])
+  for (const vhost of vhostNames) await brokerPair.write(['delete_vhost', vhost])
+  await awaitConnectionCount(model, brokerPair)
   for (const vhost of vhostNames) {
-    await addVhost(vhost, model, twins)
-    for (const action of [connect, declare]) await action.run({vhost, queue: 'classic.a'} as Operands, model, twins)
+    await addVhost(vhost, model, brokerPair)
+    for (const action of [connect, declare])
+      await action.run({vhost, queue: 'classic.a'} as Operands, model, brokerPair)
   }
   return model
 }

@@ -23,7 +23,7 @@ export type Client = {connection: amqp.ChannelModel; channel: amqp.ConfirmChanne
  * Two brokers that go through the same steps: rmqctl changes the subject, and rabbitmqctl the reference. The subject is
  * changed last, so that the next read follows at once.
  */
-export class Twins {
+export class BrokerPair {
   readonly counts = {steps: 0, waits: 0}
 
   constructor(

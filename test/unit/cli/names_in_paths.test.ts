@@ -27,14 +27,14 @@ const withoutPath = [
 /** These commands have their own error for an empty name, which their own tests check. */
 const withOwnError = ['add_user username', 'delete_queue queue_name', 'streams:add_super_stream name']
 
-const answers = {
+const responses = {
   nodes: [{name: 'rabbit@one', running: true}],
   overview: {node: 'rabbit@one', rabbitmq_version: '4.2.0'},
   vhosts: [{name: '/'}],
 }
 
 /** The requests that some commands make before they need the name. */
-const firstRequests: Record<string, Array<keyof typeof answers>> = {
+const firstRequests: Record<string, Array<keyof typeof responses>> = {
   'diagnostics:check_for_quorum_queues_without_an_elected_leader': ['overview'],
   'diagnostics:list_policies_that_match': ['overview'],
   'queues:add_member': ['nodes', 'overview'],
@@ -59,19 +59,19 @@ const cases = Object.values(commands)
   .flatMap(({id, args, flags}) => {
     const names = Object.keys(args)
     return [...names.filter((name) => namesOfObjects.includes(name)), ...(flags.vhost ? ['--vhost'] : [])]
-      .filter((place) => !withoutPath.includes(`${id} ${place}`))
-      .flatMap((place) => unaddressable.map((value) => ({id, names, place, value})))
+      .filter((parameter) => !withoutPath.includes(`${id} ${parameter}`))
+      .flatMap((parameter) => unaddressable.map((value) => ({id, names, parameter, value})))
   })
 
-it.each(cases)("$id refuses the $parameter '$value' before it sends it", async ({id, names, place, value}) => {
-  const words = names.map((name) => (name === place ? value : (valid[name] ?? 'x')))
-  const vhost = place === '--vhost' ? ['-p', value] : []
-  for (const more of options[id] ?? [[]]) {
+it.each(cases)("$id refuses the $parameter '$value' before it sends it", async ({id, names, parameter, value}) => {
+  const argv = names.map((name) => (name === parameter ? value : (valid[name] ?? 'x')))
+  const vhost = parameter === '--vhost' ? ['-p', value] : []
+  for (const extra of options[id] ?? [[]]) {
     for (const path of firstRequests[id] ?? [])
-      management().get(`/api/${path}`).query(true).optionally().reply(200, answers[path])
-    const {exitCode, stdout, stderr} = await run('-q', ...id.split(':'), ...words, ...vhost, ...more)
+      management().get(`/api/${path}`).query(true).optionally().reply(200, responses[path])
+    const {exitCode, stdout, stderr} = await run('-q', ...id.split(':'), ...argv, ...vhost, ...extra)
     expect(stdout).toBe('')
-    if (value === '' && withOwnError.includes(`${id} ${place}`)) expect(exitCode).toBeGreaterThan(0)
+    if (value === '' && withOwnError.includes(`${id} ${parameter}`)) expect(exitCode).toBeGreaterThan(0)
     else {
       expect(exitCode).toBe(65)
       expect(stderr).toContain(`Error: "${value}" cannot be addressed over the management API`)

@@ -86,11 +86,11 @@ describe.skipIf(process.platform === 'win32')('an interruption', () => {
   })
 
   it('of a list prints nothing', async () => {
-    const asked = latch()
-    const port = await servers.http(asked.resolve)
+    const requested = latch()
+    const port = await servers.http(requested.resolve)
     const child = start(['list_users', '--url', `http://127.0.0.1:${port}`])
     const ended = outcomeOf(child)
-    await asked.promise
+    await requested.promise
     child.kill('SIGINT')
     expect(await ended).toMatchObject({signal: 'SIGINT', stderr: ''})
   })
@@ -106,11 +106,11 @@ describe.skipIf(process.platform === 'win32')('an interruption', () => {
       stuck = latch()
       const script = '"$@" & echo $!; wait $!; echo $?'
       // A shell makes its background processes ignore SIGINT, unless job control is on (`-m`).
-      const words = ['-mc', script, 'sh', process.execPath, program, 'set_vhost_limits', '{}', '--url', url]
-      const child = spawn('bash', words, {env, stdio: ['ignore', 'pipe', 'ignore']})
+      const argv = ['-mc', script, 'sh', process.execPath, program, 'set_vhost_limits', '{}', '--url', url]
+      const child = spawn('bash', argv, {env, stdio: ['ignore', 'pipe', 'ignore']})
       let text = ''
-      child.stdout.setEncoding('utf8').on('data', (more) => {
-        text += more
+      child.stdout.setEncoding('utf8').on('data', (extra) => {
+        text += extra
       })
       await stuck.promise
       await expect.poll(() => text).toContain('\n')
@@ -123,8 +123,8 @@ describe.skipIf(process.platform === 'win32')('an interruption', () => {
 
 describe.skipIf(process.platform === 'win32')('an output', () => {
   const inShell = (script: string) => {
-    const words = ['-c', `${script}; exit 0`, 'bash', process.execPath, program]
-    const child = spawn('bash', words, {env, stdio: ['ignore', 'pipe', 'pipe']})
+    const argv = ['-c', `${script}; exit 0`, 'bash', process.execPath, program]
+    const child = spawn('bash', argv, {env, stdio: ['ignore', 'pipe', 'pipe']})
     return outcomeOf(child)
   }
 

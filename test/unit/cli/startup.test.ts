@@ -20,24 +20,24 @@ const recorder = `
 
 describe('a start of list_queues', () => {
   const servers = new Servers()
-  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-start-'))
+  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-start-'))
   let loaded: {sizes: number[]; modules: string[]}
 
   beforeAll(async () => {
-    const file = join(folder, 'recorder.cjs')
+    const file = join(directory, 'recorder.cjs')
     writeFileSync(file, recorder)
     const port = await servers.http((_request, response) => {
       response.writeHead(200, brokerHeaders).end('[{"name":"orders","messages":1}]')
     })
-    const LOADED = join(folder, 'loaded.json')
-    const env = {HOME: folder, RMQCTL_URL: `http://127.0.0.1:${port}`, LOADED}
+    const LOADED = join(directory, 'loaded.json')
+    const env = {HOME: directory, RMQCTL_URL: `http://127.0.0.1:${port}`, LOADED}
     const child = spawn(process.execPath, ['--require', file, program, 'list_queues'], {env, stdio: 'ignore'})
     expect(await once(child, 'exit')).toEqual([0, null])
     loaded = JSON.parse(readFileSync(LOADED, 'utf8'))
   }, 60_000)
   afterAll(async () => {
     await servers.close()
-    rmSync(folder, {recursive: true})
+    rmSync(directory, {recursive: true})
   })
 
   it('reads at most 60 files with 920 KB', () => {

@@ -9,12 +9,12 @@ import {resolveSettings} from '../../../src/config/resolve.js'
 import {CertificateAuthority} from '../../helpers/certificates.js'
 import {createTestContext} from '../../helpers/context.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-credentials-'))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-credentials-'))
 const ca = new CertificateAuthority()
 const client = ca.sign('client', 'DNS:client')
-afterAll(() => [folder, ca.directory].forEach((each) => void rmSync(each, {recursive: true})))
+afterAll(() => [directory, ca.directory].forEach((each) => void rmSync(each, {recursive: true})))
 
-interface Said {
+interface LayerSettings {
   url?: string
   username?: string
   password?: string
@@ -23,18 +23,21 @@ type LayerName = 'flags' | '--profile' | 'environment' | 'default'
 
 /** Reads the settings of each layer, with more flags, variables and keys. */
 async function resolve(
-  said: Partial<Record<LayerName, Said>>,
-  more: {flags?: ConnectionFlags; env?: NodeJS.ProcessEnv; keys?: string} = {},
+  settings: Partial<Record<LayerName, LayerSettings>>,
+  extra: {flags?: ConnectionFlags; env?: NodeJS.ProcessEnv; keys?: string} = {},
 ) {
-  const table = (name: string, values: Said = {}) =>
+  const table = (name: string, values: LayerSettings = {}) =>
     [`[${name}]`, ...Object.entries(values).map(([key, value]) => `${key} = "${value}"`)].join('\n')
-  const config = join(folder, 'config.toml')
-  writeFileSync(config, [table('named', said['--profile']), table('default', said.default), more.keys].join('\n'))
-  const {url, ...flags} = said.flags ?? {}
-  const env = Object.entries(said.environment ?? {}).map(([key, value]) => [`RMQCTL_${key.toUpperCase()}`, value])
+  const config = join(directory, 'config.toml')
+  writeFileSync(
+    config,
+    [table('named', settings['--profile']), table('default', settings.default), extra.keys].join('\n'),
+  )
+  const {url, ...flags} = settings.flags ?? {}
+  const env = Object.entries(settings.environment ?? {}).map(([key, value]) => [`RMQCTL_${key.toUpperCase()}`, value])
   return resolveSettings(
-    {config, ...flags, ...(url && {url: [url]}), ...(said['--profile'] && {profile: ['named']}), ...more.flags},
-    createTestContext({...Object.fromEntries(env), ...more.env}),
+    {config, ...flags, ...(url && {url: [url]}), ...(settings['--profile'] && {profile: ['named']}), ...extra.flags},
+    createTestContext({...Object.fromEntries(env), ...extra.env}),
   )
 }
 
@@ -77,9 +80,9 @@ describe('credentials and a URL in different layers', () => {
     ['default', '--profile', 'guest:guest'],
     ['default', 'environment', 'guest:guest'],
   ]
-  for (const [mine, theirs, sent] of cases) {
-    it(`${sent === 'guest:guest' ? 'are not used together' : 'are used together'}: ${mine} and ${theirs}`, async () =>
-      expect(await showLogins({[mine]: alice, [theirs]: {url: 'http://mq'}})).toBe(`${sent}@mq`))
+  for (const [secretLayer, urlLayer, sent] of cases) {
+    it(`${sent === 'guest:guest' ? 'are not used together' : 'are used together'}: ${secretLayer} and ${urlLayer}`, async () =>
+      expect(await showLogins({[secretLayer]: alice, [urlLayer]: {url: 'http://mq'}})).toBe(`${sent}@mq`))
   }
 
   // The lower layer has its own URL, so its credentials are for that one.
@@ -87,12 +90,12 @@ describe('credentials and a URL in different layers', () => {
   for (const [index, upper] of order.entries()) {
     for (const lower of order.slice(index + 1)) {
       it(`are not used together if the lower layer has its own URL: ${upper} over ${lower}`, async () => {
-        const own = {url: 'http://own', ...bob}
-        expect(await showLogins({[upper]: {url: 'http://mq'}, [lower]: own})).toBe('guest:guest@mq')
+        const withUrl = {url: 'http://own', ...bob}
+        expect(await showLogins({[upper]: {url: 'http://mq'}, [lower]: withUrl})).toBe('guest:guest@mq')
         expect(await showLogins({[upper]: {url: 'http://mq'}, [lower]: {url: 'http://bob:b-secret@own'}})).toBe(
           'guest:guest@mq',
         )
-        expect(await showLogins({[upper]: {url: 'http://mq', ...alice}, [lower]: own})).toBe('alice:a-secret@mq')
+        expect(await showLogins({[upper]: {url: 'http://mq', ...alice}, [lower]: withUrl})).toBe('alice:a-secret@mq')
       })
     }
   }
@@ -105,9 +108,9 @@ describe('credentials without any URL', () => {
   }
 
   it('of a profile are not used for the host of --node, but those of the environment are', async () => {
-    const more = {flags: {node: 'rabbit@mq'}}
-    expect(await showLogins({default: alice}, more)).toBe('guest:guest@mq:15672')
-    expect(await showLogins({environment: alice}, more)).toBe('alice:a-secret@mq:15672')
+    const extra = {flags: {node: 'rabbit@mq'}}
+    expect(await showLogins({default: alice}, extra)).toBe('guest:guest@mq:15672')
+    expect(await showLogins({environment: alice}, extra)).toBe('alice:a-secret@mq:15672')
   })
 })
 
@@ -143,7 +146,7 @@ describe('a password', () => {
   })
 
   it('is the first line of a file, which is not read if another password takes precedence', async () => {
-    const file = join(folder, 'password')
+    const file = join(directory, 'password')
     writeFileSync(file, 'pässword with spaces \r\nsecond')
     expect(await showLogins({flags: {username: 'bob'}}, {env: {RMQCTL_PASSWORD_FILE: file}})).toBe(
       'bob:pässword with spaces @localhost:15672',
@@ -195,34 +198,34 @@ describe('TLS settings', () => {
   const tls = async (...args: Parameters<typeof resolve>) => (await resolve(...args)).targets[0]?.tls
 
   it('that turn off verification are used only for the URL of their layer', async () => {
-    const more = {keys: 'insecure = true'}
-    expect(await tls(lab, more)).toMatchObject({rejectUnauthorized: false})
-    expect(await tls({...lab, flags: {url: 'https://prod'}}, more)).toMatchObject({rejectUnauthorized: true})
-    expect(await tls({...lab, environment: {url: 'https://prod'}}, more)).toMatchObject({rejectUnauthorized: true})
+    const extra = {keys: 'insecure = true'}
+    expect(await tls(lab, extra)).toMatchObject({rejectUnauthorized: false})
+    expect(await tls({...lab, flags: {url: 'https://prod'}}, extra)).toMatchObject({rejectUnauthorized: true})
+    expect(await tls({...lab, environment: {url: 'https://prod'}}, extra)).toMatchObject({rejectUnauthorized: true})
     expect(await tls(lab, {env: {RMQCTL_INSECURE: 'true'}})).toMatchObject({rejectUnauthorized: false})
-    expect(await tls(lab, {...more, env: {RMQCTL_INSECURE: '0'}})).toMatchObject({rejectUnauthorized: true})
-    expect(await tls(lab, {...more, flags: {insecure: false}})).toMatchObject({rejectUnauthorized: true})
+    expect(await tls(lab, {...extra, env: {RMQCTL_INSECURE: '0'}})).toMatchObject({rejectUnauthorized: true})
+    expect(await tls(lab, {...extra, flags: {insecure: false}})).toMatchObject({rejectUnauthorized: true})
     expect(await tls(lab, {env: {NODE_TLS_REJECT_UNAUTHORIZED: '0'}})).toMatchObject({rejectUnauthorized: true})
   })
 
   it('with a client certificate are used only for the URL of their layer', async () => {
-    const more = {keys: `cert = "${client.cert}"\nkey = "${client.key}"`}
-    expect(await tls(lab, more)).toHaveProperty('cert')
-    expect(await tls({...lab, flags: {url: 'https://prod'}}, more)).not.toHaveProperty('cert')
+    const extra = {keys: `cert = "${client.cert}"\nkey = "${client.key}"`}
+    expect(await tls(lab, extra)).toHaveProperty('cert')
+    expect(await tls({...lab, flags: {url: 'https://prod'}}, extra)).not.toHaveProperty('cert')
   })
 
   it('take a key from the layer of the certificate', async () => {
-    const more = {flags: {cert: client.cert, key: client.key}, keys: 'cert = "/nope"\nkey = "/nope"'}
-    expect(await tls(lab, more)).toHaveProperty('key')
+    const extra = {flags: {cert: client.cert, key: client.key}, keys: 'cert = "/nope"\nkey = "/nope"'}
+    expect(await tls(lab, extra)).toHaveProperty('key')
     expect(await tls(lab, {flags: {cert: client.cert}, env: {RMQCTL_KEY: client.key}})).toHaveProperty('key')
-    await expect(tls(lab, {flags: {cert: client.cert}, keys: more.keys})).rejects.toThrow(
+    await expect(tls(lab, {flags: {cert: client.cert}, keys: extra.keys})).rejects.toThrow(
       /client.pem of --cert has no valid PEM private key/,
     )
   })
 
   it('with CA certificates are used only for the URL of their profile', async () => {
-    const more = {keys: `cacert = "${ca.cert}"`}
-    expect(await tls(lab, more)).toHaveProperty('ca')
-    expect(await tls({...lab, flags: {url: 'https://prod'}}, more)).not.toHaveProperty('ca')
+    const extra = {keys: `cacert = "${ca.cert}"`}
+    expect(await tls(lab, extra)).toHaveProperty('ca')
+    expect(await tls({...lab, flags: {url: 'https://prod'}}, extra)).not.toHaveProperty('ca')
   })
 })

@@ -10,8 +10,8 @@ import {brokerHeaders} from '../../helpers/connections.js'
 import {createTestContext} from '../../helpers/context.js'
 import {findUnusedPort, Servers} from '../../helpers/servers.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-bindings-'))
-writeFileSync(join(folder, 'secret'), 's3cret\n')
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-bindings-'))
+writeFileSync(join(directory, 'secret'), 's3cret\n')
 
 /** Two brokers that record the header `authorization`. */
 const servers = new Servers()
@@ -28,7 +28,7 @@ beforeEach(() => {
 })
 afterAll(async () => {
   await servers.close()
-  rmSync(folder, {recursive: true})
+  rmSync(directory, {recursive: true})
 })
 
 type Values = Partial<Record<string, string | readonly string[]>>
@@ -36,15 +36,15 @@ const layers = ['flags', '--profile', 'environment', 'RMQCTL_PROFILE', 'default'
 type LayerName = (typeof layers)[number]
 
 /** Sends one request with these settings in each layer. RMQCTL_PROFILE and `default` cannot be used together. */
-async function sendRequest(said: Partial<Record<LayerName, Values>>): Promise<void> {
-  const {flags = {}, environment = {}} = said
+async function sendRequest(values: Partial<Record<LayerName, Values>>): Promise<void> {
+  const {flags = {}, environment = {}} = values
   const table = (name: string, values: Values = {}) =>
     [`[${name}]`, ...Object.entries(values).map(([key, value]) => `${key} = ${JSON.stringify(value)}`)].join('\n')
-  const config = join(folder, 'config.toml')
+  const config = join(directory, 'config.toml')
   const tables = [
-    table('upper', said['--profile']),
-    table('lower', said.RMQCTL_PROFILE),
-    table('default', said.default),
+    table('upper', values['--profile']),
+    table('lower', values.RMQCTL_PROFILE),
+    table('default', values.default),
   ]
   writeFileSync(config, tables.join('\n'), {mode: 0o600})
   const env = Object.entries(environment).map(([key, value]) => [`RMQCTL_${key.toUpperCase()}`, `${value}`])
@@ -52,8 +52,8 @@ async function sendRequest(said: Partial<Record<LayerName, Values>>): Promise<vo
     Object.entries(flags).map(([key, value]) => [key.replaceAll('_', '-'), value]),
   )
   const settings = await resolveSettings(
-    {config, ...others, ...(url && {url: [url].flat()}), ...(said['--profile'] && {profile: ['upper']})},
-    createTestContext({...Object.fromEntries(env), ...(said.RMQCTL_PROFILE && {RMQCTL_PROFILE: 'lower'})}),
+    {config, ...others, ...(url && {url: [url].flat()}), ...(values['--profile'] && {profile: ['upper']})},
+    createTestContext({...Object.fromEntries(env), ...(values.RMQCTL_PROFILE && {RMQCTL_PROFILE: 'lower'})}),
   )
   const client = HttpClient.connect({...settings, retries: 0})
   await client.get('/overview').finally(() => client.close())
@@ -67,7 +67,7 @@ const alice = basic('alice:s3cret')
 const secrets: Array<[name: string, values: Values, authorization: string, onlyIn?: 'profile']> = [
   ['a password', {username: 'alice', password: 's3cret'}, alice],
   ['a password alone', {password: 's3cret'}, basic('guest:s3cret')],
-  ['a password file', {username: 'alice', password_file: join(folder, 'secret')}, alice],
+  ['a password file', {username: 'alice', password_file: join(directory, 'secret')}, alice],
   ['a token', {token: 's3cret'}, 'Bearer s3cret'],
   ['a password command', {username: 'alice', password_command: ['echo', 's3cret']}, alice, 'profile'],
   ['a token command', {token_command: 'echo s3cret'}, 'Bearer s3cret', 'profile'],
@@ -78,22 +78,22 @@ const areTogether = (one: LayerName, other: LayerName) =>
 
 for (const [name, secret, authorization, onlyIn] of secrets) {
   describe(name, () => {
-    for (const mine of layers.filter((layer) => !onlyIn || isProfile(layer))) {
-      it(`of ${mine} is used for a URL of ${mine}`, async () => {
-        await sendRequest({[mine]: {url: `http://${here}`, ...secret}})
+    for (const secretLayer of layers.filter((layer) => !onlyIn || isProfile(layer))) {
+      it(`of ${secretLayer} is used for a URL of ${secretLayer}`, async () => {
+        await sendRequest({[secretLayer]: {url: `http://${here}`, ...secret}})
         expect(sent).toEqual([['here', authorization]])
       })
 
-      for (const theirs of layers.filter((layer) => layer !== mine && areTogether(layer, mine))) {
-        const serves = !isProfile(mine)
-        it(`of ${mine} ${serves ? 'is used' : 'is not used'} for a URL of ${theirs}`, async () => {
-          await sendRequest({[mine]: secret, [theirs]: {url: `http://${here}`}})
+      for (const urlLayer of layers.filter((layer) => layer !== secretLayer && areTogether(layer, secretLayer))) {
+        const serves = !isProfile(secretLayer)
+        it(`of ${secretLayer} ${serves ? 'is used' : 'is not used'} for a URL of ${urlLayer}`, async () => {
+          await sendRequest({[secretLayer]: secret, [urlLayer]: {url: `http://${here}`}})
           expect(sent).toEqual([['here', serves ? authorization : guest]])
         })
 
-        it(`of ${mine} with its own URL is not sent to the URL of ${theirs}`, async () => {
-          await sendRequest({[mine]: {url: `http://${there}`, ...secret}, [theirs]: {url: `http://${here}`}})
-          const isAbove = layers.indexOf(mine) < layers.indexOf(theirs)
+        it(`of ${secretLayer} with its own URL is not sent to the URL of ${urlLayer}`, async () => {
+          await sendRequest({[secretLayer]: {url: `http://${there}`, ...secret}, [urlLayer]: {url: `http://${here}`}})
+          const isAbove = layers.indexOf(secretLayer) < layers.indexOf(urlLayer)
           expect(sent).toEqual([isAbove ? ['there', authorization] : ['here', guest]])
         })
       }
@@ -102,26 +102,32 @@ for (const [name, secret, authorization, onlyIn] of secrets) {
 }
 
 describe('a user and a password in a URL', () => {
-  for (const mine of layers) {
-    for (const theirs of layers.slice(0, layers.indexOf(mine)).filter((layer) => areTogether(layer, mine))) {
-      it(`of ${mine} are not sent to the URL of ${theirs}`, async () => {
-        await sendRequest({[mine]: {url: `http://alice:s3cret@${there}`}, [theirs]: {url: `http://${here}`}})
+  for (const secretLayer of layers) {
+    for (const urlLayer of layers
+      .slice(0, layers.indexOf(secretLayer))
+      .filter((layer) => areTogether(layer, secretLayer))) {
+      it(`of ${secretLayer} are not sent to the URL of ${urlLayer}`, async () => {
+        await sendRequest({[secretLayer]: {url: `http://alice:s3cret@${there}`}, [urlLayer]: {url: `http://${here}`}})
         expect(sent).toEqual([['here', guest]])
       })
     }
 
-    it(`of ${mine} are not sent to the next URL of the same list`, async () => {
+    it(`of ${secretLayer} are not sent to the next URL of the same list`, async () => {
       const dead = `127.0.0.1:${await findUnusedPort()}`
       const urls = [`http://alice:s3cret@${dead}`, `http://${here}`]
-      await sendRequest({[mine]: {url: mine === 'environment' ? urls.join(',') : urls}})
+      await sendRequest({[secretLayer]: {url: secretLayer === 'environment' ? urls.join(',') : urls}})
       expect(sent).toEqual([['here', guest]])
     })
 
-    it(`of ${mine} are used for their URL, and those of the layer for the others`, async () => {
+    it(`of ${secretLayer} are used for their URL, and those of the layer for the others`, async () => {
       const dead = `127.0.0.1:${await findUnusedPort()}`
       const urls = [`http://bob:other@${dead}`, `http://${here}`]
       await sendRequest({
-        [mine]: {url: mine === 'environment' ? urls.join(',') : urls, username: 'alice', password: 's3cret'},
+        [secretLayer]: {
+          url: secretLayer === 'environment' ? urls.join(',') : urls,
+          username: 'alice',
+          password: 's3cret',
+        },
       })
       expect(sent).toEqual([['here', alice]])
     })

@@ -13,7 +13,7 @@ function drawing(seed: number) {
   }
 }
 
-const words = [
+const samples = [
   'a',
   'b"c',
   "it's",
@@ -34,11 +34,11 @@ const words = [
 
 /** Makes a TOML text with comments, empty lines and unusual spaces. */
 function textOf(draw: (below: number) => number): string {
-  const word = () => words[draw(words.length)] ?? ''
+  const sample = () => samples[draw(samples.length)] ?? ''
   const eol = draw(4) === 0 ? '\r\n' : '\n'
   const scalar = () => {
-    const text = JSON.stringify(word()).replaceAll('\u007f', '\\u007F')
-    const literal = `'${word().replaceAll(/['\n\u007f]/g, '')}'`
+    const text = JSON.stringify(sample()).replaceAll('\u007f', '\\u007F')
+    const literal = `'${sample().replaceAll(/['\n\u007f]/g, '')}'`
     return [text, literal, '1', 'true', '1979-05-27', `"""\\"${eol}[q]${eol}""""`, `'''${eol}# q''''`][draw(7)] ?? '0'
   }
   const value = () => {
@@ -70,7 +70,7 @@ describe('edits of a TOML document', () => {
       const draw = drawing(seed)
       const text = textOf(draw)
       const name = `p${draw(5)}`
-      const value = words[draw(words.length)] ?? ''
+      const value = samples[draw(samples.length)] ?? ''
       const before: Record<string, Record<string, unknown>> = JSON.parse(JSON.stringify(parse(text)))
       const {k1: _gone, ...kept} = before[name] ?? {}
       const edited = upsertProfile(

@@ -34,14 +34,14 @@ describe('a proxy', () => {
       expect(findProxy(new URL(url), undefined, env)?.source).toBe(variable))
   }
 
-  const said = (value: string): SourcedValue<string> => ({value, source: '--proxy', layer: createFlagLayer({})})
-  const found = (text: string, env: NodeJS.ProcessEnv = {}) => findProxy(new URL('http://mq'), said(text), env)
+  const fromFlag = (value: string): SourcedValue<string> => ({value, source: '--proxy', layer: createFlagLayer({})})
+  const found = (text: string, env: NodeJS.ProcessEnv = {}) => findProxy(new URL('http://mq'), fromFlag(text), env)
 
   it('of a setting overrides the environment, for the same hosts', () => {
     expect(found('http://other:1', {http_proxy: proxy})).toEqual({url: new URL('http://other:1'), source: '--proxy'})
     expect(found('', {http_proxy: proxy})).toBeUndefined()
     expect(found(proxy, {NO_PROXY: 'mq'})).toBeUndefined()
-    expect(findProxy(new URL('http://127.0.0.1'), said(proxy), {})).toBeUndefined()
+    expect(findProxy(new URL('http://127.0.0.1'), fromFlag(proxy), {})).toBeUndefined()
   })
 
   it('may lack its scheme, and has user and password apart from its URL', () => {

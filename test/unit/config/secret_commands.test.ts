@@ -7,16 +7,16 @@ import {resolveSettings} from '../../../src/config/resolve.js'
 import {ToolError} from '../../../src/lib/errors.js'
 import {createTestContext} from '../../helpers/context.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-commands-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-commands-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
-const config = join(folder, 'config.toml')
-const trail = join(folder, 'trail')
+const config = join(directory, 'config.toml')
+const callLog = join(directory, 'trail')
 
 /** Writes a script that records its call and then runs `body`. */
 function script(name: string, body: string): string {
-  const path = join(folder, name)
-  writeFileSync(path, `#!/bin/sh\necho ran >> '${trail}'\n${body}\n`)
+  const path = join(directory, name)
+  writeFileSync(path, `#!/bin/sh\necho ran >> '${callLog}'\n${body}\n`)
   chmodSync(path, 0o755)
   return path
 }
@@ -24,11 +24,11 @@ function script(name: string, body: string): string {
 function resolve(keys: string, env: NodeJS.ProcessEnv = {}, mode = 0o600) {
   writeFileSync(config, `[default]\n${keys}\n`)
   chmodSync(config, mode)
-  rmSync(trail, {force: true})
+  rmSync(callLog, {force: true})
   return resolveSettings({}, createTestContext({RMQCTL_CONFIG: config, ...env}))
 }
 
-const runs = () => (existsSync(trail) ? readFileSync(trail, 'utf8').split('\n').length - 1 : 0)
+const runs = () => (existsSync(callLog) ? readFileSync(callLog, 'utf8').split('\n').length - 1 : 0)
 
 /** Reads the credentials for the first URL. */
 const login = async (...args: Parameters<typeof resolve>) => (await resolve(...args)).targets[0]?.login.getCredentials()
@@ -66,23 +66,26 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
   })
 
   it('gets its arguments unchanged, without a shell', async () => {
-    const words = script('words', `for word; do printf '<%s>' "$word"; done`)
+    const printArgs = script('words', `for word; do printf '<%s>' "$word"; done`)
     const password = async (value: string) => login(`password_command = ${value}`)
     const expected = {username: 'guest', password: '<a b><$HOME;x|*><é">'}
-    expect(await password(`'''${words} "a b" '$HOME;x|*' é\\"'''`)).toMatchObject(expected)
-    expect(await password(`['${words}', 'a b', '$HOME;x|*', 'é"']`)).toMatchObject(expected)
-    expect(await password(`["./words", "${trail}"]`)).toHaveProperty('password', `<${trail}>`)
+    expect(await password(`'''${printArgs} "a b" '$HOME;x|*' é\\"'''`)).toMatchObject(expected)
+    expect(await password(`['${printArgs}', 'a b', '$HOME;x|*', 'é"']`)).toMatchObject(expected)
+    expect(await password(`["./words", "${callLog}"]`)).toHaveProperty('password', `<${callLog}>`)
     expect(await password('["printf", "%s", "x"]')).toHaveProperty('password', 'x')
   })
 
   it("gets an empty stdin, and none of rmqctl's passwords in its environment", async () => {
-    const looks = script('looks', 'cat; case $(env) in *s3cret*) echo 1;; *) echo 0;; esac')
+    const inspector = script('looks', 'cat; case $(env) in *s3cret*) echo 1;; *) echo 0;; esac')
     const env = {...process.env, RMQCTL_CONFIG: config}
-    expect(await login(`password_command = "${looks}"\nkey_passphrase = "s3cret"`, env)).toHaveProperty('password', '0')
+    expect(await login(`password_command = "${inspector}"\nkey_passphrase = "s3cret"`, env)).toHaveProperty(
+      'password',
+      '0',
+    )
   })
 
-  const unfit = ['a; b', 'a | b', 'a > b', 'a && b', 'a *.x', 'a $HOME', 'a "$HOME"', 'a $(b)', 'a `b`', 'a "`b`"']
-  for (const text of [...unfit, 'a # b', 'a "b', "a 'b", 'a b\\', '', ' ']) {
+  const invalid = ['a; b', 'a | b', 'a > b', 'a && b', 'a *.x', 'a $HOME', 'a "$HOME"', 'a $(b)', 'a `b`', 'a "`b`"']
+  for (const text of [...invalid, 'a # b', 'a "b', "a 'b", 'a b\\', '', ' ']) {
     it(`of ${JSON.stringify(text)} is refused`, async () => {
       const error = await login(`password_command = ${JSON.stringify(text)}`).catch((thrown: unknown) => thrown)
       expect(error).toMatchObject({

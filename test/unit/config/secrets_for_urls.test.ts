@@ -14,11 +14,11 @@ const ca = new CertificateAuthority()
 const server = ca.sign('server', 'IP:127.0.0.1')
 const client = ca.sign('s3cret-client', 'DNS:client')
 const servers = new Servers()
-const resident = new PersistentProcess(process.execPath)
+const persistent = new PersistentProcess(process.execPath)
 afterAll(async () => {
-  await resident.close()
+  await persistent.close()
   await servers.close()
-  for (const folder of [home, ca.directory]) rmSync(folder, {recursive: true})
+  for (const directory of [home, ca.directory]) rmSync(directory, {recursive: true})
 })
 
 /** Two hosts that record the credentials that they get. */
@@ -27,8 +27,8 @@ beforeAll(async () => {
   const options = {...readPair(server), ca: readPair(ca).cert, requestCert: true, rejectUnauthorized: false}
   for (const host of [hosts.here, hosts.there]) {
     const port = await servers.https(options, ({socket, headers, url = ''}, response) => {
-      const [scheme, words = ''] = (headers.authorization ?? '').split(' ')
-      const login = scheme === 'Basic' ? Buffer.from(words, 'base64').toString() : words
+      const [scheme, encoded = ''] = (headers.authorization ?? '').split(' ')
+      const login = scheme === 'Basic' ? Buffer.from(encoded, 'base64').toString() : encoded
       const {subject} = (socket as TLSSocket).getPeerCertificate()
       host.received.push(subject ? `${login} with ${subject.CN}` : login)
       response.setHeader('content-type', 'application/json')
@@ -60,63 +60,65 @@ writeFileSync(passwordFile, 's3cret\n')
 const printing = (text: string) => `sh -c 'touch ${ran}; echo ${text}'`
 
 /** The settings of each secret, and the header that it causes. */
-const secrets: Record<string, {said: Record<string, string>; sent: string}> = {
-  password: {said: {username: 'alice', password: 's3cret'}, sent: 'alice:s3cret'},
-  'password alone': {said: {password: 's3cret'}, sent: 'guest:s3cret'},
-  'password file': {said: {username: 'alice', password_file: passwordFile}, sent: 'alice:s3cret'},
-  'password command': {said: {username: 'alice', password_command: printing('s3cret')}, sent: 'alice:s3cret'},
-  token: {said: {token: 's3cret-token'}, sent: 's3cret-token'},
-  'token command': {said: {token_command: printing('s3cret-token')}, sent: 's3cret-token'},
-  'client certificate': {said: {cert: client.cert, key: client.key}, sent: 'guest:guest with s3cret-client'},
+const secrets: Record<string, {settings: Record<string, string>; sent: string}> = {
+  password: {settings: {username: 'alice', password: 's3cret'}, sent: 'alice:s3cret'},
+  'password alone': {settings: {password: 's3cret'}, sent: 'guest:s3cret'},
+  'password file': {settings: {username: 'alice', password_file: passwordFile}, sent: 'alice:s3cret'},
+  'password command': {settings: {username: 'alice', password_command: printing('s3cret')}, sent: 'alice:s3cret'},
+  token: {settings: {token: 's3cret-token'}, sent: 's3cret-token'},
+  'token command': {settings: {token_command: printing('s3cret-token')}, sent: 's3cret-token'},
+  'client certificate': {settings: {cert: client.cert, key: client.key}, sent: 'guest:guest with s3cret-client'},
 }
 
-const canSay = (layer: LayerName, kind: string) =>
+const supportsSecret = (layer: LayerName, kind: string) =>
   !kind.endsWith('command') || !['flags', 'environment'].includes(layer)
 
-type Said = Record<string, string>
+type LayerSettings = Record<string, string>
 
 /** Runs a command with these settings in the layers. */
-async function list(all: Partial<Record<LayerName, Said>>) {
+async function list(all: Partial<Record<LayerName, LayerSettings>>) {
   const args = ['-q', 'list_vhosts']
   const env: Record<string, string> = {HOME: home, RMQCTL_CONFIG: join(home, 'config.toml'), SSL_CERT_FILE: ca.cert}
   let toml = ''
-  for (const [layer, said] of Object.entries(all) as Array<[LayerName, Said]>) {
+  for (const [layer, settings] of Object.entries(all) as Array<[LayerName, LayerSettings]>) {
     const name = layer === 'default' ? layer : `p${ranks[layer]}`
     if (layer === 'flags') {
-      for (const [key, value] of Object.entries(said)) args.push(`--${key.replaceAll('_', '-')}`, value)
+      for (const [key, value] of Object.entries(settings)) args.push(`--${key.replaceAll('_', '-')}`, value)
     } else if (layer === 'environment') {
-      for (const [key, value] of Object.entries(said)) env[`RMQCTL_${key.toUpperCase()}`] = value
+      for (const [key, value] of Object.entries(settings)) env[`RMQCTL_${key.toUpperCase()}`] = value
     } else {
       if (layer.startsWith('--profile')) args.push('--profile', name)
       if (layer.startsWith('RMQCTL_PROFILE')) env.RMQCTL_PROFILE = name
-      toml += tableOf(name, said)
+      toml += tableOf(name, settings)
     }
   }
   writeFileSync(join(home, 'config.toml'), toml, {mode: 0o600})
-  const outcome = await resident.run({program: 'rmqctl', args, env})
+  const outcome = await persistent.run({program: 'rmqctl', args, env})
   expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
   return {here: [...new Set(hosts.here.received)], there: [...new Set(hosts.there.received)], hasRun: existsSync(ran)}
 }
 
-const tableOf = (name: string, said: Said) =>
-  `[${name}]\n${Object.entries(said)
+const tableOf = (name: string, settings: LayerSettings) =>
+  `[${name}]\n${Object.entries(settings)
     .map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`)
     .join('')}`
 
 /** Pairs of layers that can be used together, with the secrets that the first can have. */
-const pairs = layers.flatMap((mine) =>
-  layers.flatMap((theirs) =>
-    ranks[mine] === ranks[theirs]
+const pairs = layers.flatMap((secretLayer) =>
+  layers.flatMap((urlLayer) =>
+    ranks[secretLayer] === ranks[urlLayer]
       ? []
-      : Object.keys(secrets).flatMap((kind) => (canSay(mine, kind) ? [{mine, theirs, kind}] : [])),
+      : Object.keys(secrets).flatMap((kind) =>
+          supportsSecret(secretLayer, kind) ? [{secretLayer, urlLayer, kind}] : [],
+        ),
   ),
 )
 
 describe('a secret of one layer and the URL of another', () => {
-  it.each(pairs)('$kind of $secretLayer, URL of $urlLayer', async ({mine, theirs, kind}) => {
-    const {said, sent} = secrets[kind] ?? {said: {}, sent: ''}
-    const isFree = mine === 'flags' || mine === 'environment'
-    expect(await list({[mine]: said, [theirs]: {url: hosts.here.url}})).toEqual({
+  it.each(pairs)('$kind of $secretLayer, URL of $urlLayer', async ({secretLayer, urlLayer, kind}) => {
+    const {settings, sent} = secrets[kind] ?? {settings: {}, sent: ''}
+    const isFree = secretLayer === 'flags' || secretLayer === 'environment'
+    expect(await list({[secretLayer]: settings, [urlLayer]: {url: hosts.here.url}})).toEqual({
       here: [isFree ? sent : 'guest:guest'],
       there: [],
       hasRun: false,
@@ -125,21 +127,23 @@ describe('a secret of one layer and the URL of another', () => {
 })
 
 describe('a secret with the URL of its layer, and the URL of another', () => {
-  it.each(pairs)('$kind of $secretLayer, URL of $urlLayer', async ({mine, theirs, kind}) => {
-    const {said, sent} = secrets[kind] ?? {said: {}, sent: ''}
-    const isAbove = ranks[mine] < ranks[theirs]
-    expect(await list({[mine]: {...said, url: hosts.there.url}, [theirs]: {url: hosts.here.url}})).toEqual({
-      here: isAbove ? [] : ['guest:guest'],
-      there: isAbove ? [sent] : [],
-      hasRun: isAbove && kind.endsWith('command'),
-    })
+  it.each(pairs)('$kind of $secretLayer, URL of $urlLayer', async ({secretLayer, urlLayer, kind}) => {
+    const {settings, sent} = secrets[kind] ?? {settings: {}, sent: ''}
+    const isAbove = ranks[secretLayer] < ranks[urlLayer]
+    expect(await list({[secretLayer]: {...settings, url: hosts.there.url}, [urlLayer]: {url: hosts.here.url}})).toEqual(
+      {
+        here: isAbove ? [] : ['guest:guest'],
+        there: isAbove ? [sent] : [],
+        hasRun: isAbove && kind.endsWith('command'),
+      },
+    )
   })
 
   const named = pairs.filter(({kind}) => kind === 'password')
-  it.each(named)('user and password in the URL of $secretLayer, URL of $urlLayer', async ({mine, theirs}) => {
-    const isAbove = ranks[mine] < ranks[theirs]
+  it.each(named)('user and password in the URL of $secretLayer, URL of $urlLayer', async ({secretLayer, urlLayer}) => {
+    const isAbove = ranks[secretLayer] < ranks[urlLayer]
     const url = hosts.there.url.replace('//', '//alice:s3cret@')
-    expect(await list({[mine]: {url}, [theirs]: {url: hosts.here.url}})).toEqual({
+    expect(await list({[secretLayer]: {url}, [urlLayer]: {url: hosts.here.url}})).toEqual({
       here: isAbove ? [] : ['guest:guest'],
       there: isAbove ? ['alice:s3cret'] : [],
       hasRun: false,

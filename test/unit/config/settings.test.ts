@@ -10,12 +10,12 @@ import {ToolError} from '../../../src/lib/errors.js'
 import {CertificateAuthority} from '../../helpers/certificates.js'
 import {createTestContext} from '../../helpers/context.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-settings-'))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-settings-'))
 const ca = new CertificateAuthority()
-afterAll(() => [folder, ca.directory].forEach((each) => void rmSync(each, {recursive: true})))
+afterAll(() => [directory, ca.directory].forEach((each) => void rmSync(each, {recursive: true})))
 
 const write = (name: string, text: string) => {
-  const path = join(folder, name)
+  const path = join(directory, name)
   writeFileSync(path, text)
   return path
 }
@@ -75,7 +75,7 @@ describe('a node', () => {
   const url = async (flags: ConnectionFlags, env: NodeJS.ProcessEnv = {}, toml = '') =>
     (await resolve(flags, env, toml)).targets[0]?.url.href
 
-  const named = async (...said: Parameters<typeof resolve>) => (await resolve(...said)).node?.name
+  const named = async (...settings: Parameters<typeof resolve>) => (await resolve(...settings)).node?.name
 
   it('gets the short name of this host if it has no host', async () => {
     expect(await named({node: 'foo'})).toBe(`foo@${short}`)
@@ -139,7 +139,7 @@ describe('a node', () => {
 
 describe('a configuration file', () => {
   it('is looked for in the user’s config directory, and may be missing', async () => {
-    const home = mkdtempSync(join(folder, 'home-'))
+    const home = mkdtempSync(join(directory, 'home-'))
     const {mkdirSync} = await import('node:fs')
     for (const [path, vhost] of [
       ['.config', 'home'],

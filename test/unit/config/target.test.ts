@@ -90,7 +90,7 @@ describe('with production in the default profile', async () => {
   }
   const [production, staging] = [await startCluster('production'), await startCluster('staging')]
   const unreachable = `http://127.0.0.1:${await findUnusedPort()}`
-  const [script, marker] = [join(config.folder, 'via'), join(config.folder, 'ran')]
+  const [script, marker] = [join(config.directory, 'via'), join(config.directory, 'ran')]
   writeFileSync(script, `#!/bin/sh\ntouch '${marker}'\n`, {mode: 0o755})
   const rmqctl = (args: string[], stdin = '') => runProcess(args, {env: {RMQCTL_CONFIG: config.file}, stdin})
 

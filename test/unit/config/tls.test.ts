@@ -11,12 +11,12 @@ import {createTestContext} from '../../helpers/context.js'
 const ca = new CertificateAuthority()
 const client = ca.sign('client', 'DNS:client')
 const other = ca.sign('other', 'DNS:other')
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-tls-'))
-afterAll(() => [ca.directory, folder].forEach((each) => void rmSync(each, {recursive: true})))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-tls-'))
+afterAll(() => [ca.directory, directory].forEach((each) => void rmSync(each, {recursive: true})))
 
 const file = (value: string, source: string) => ({value, source})
 const write = (name: string, ...parts: string[]) => {
-  const path = join(folder, name)
+  const path = join(directory, name)
   writeFileSync(path, parts.join('\n'))
   return path
 }
@@ -52,7 +52,7 @@ describe('TLS', () => {
     expect(tls.key).toContain('PRIVATE KEY')
   })
 
-  const encrypted = join(folder, 'encrypted.key')
+  const encrypted = join(directory, 'encrypted.key')
   encryptKey(client.key, 's3cret', encrypted)
   it('accepts an encrypted key with its passphrase', async () => {
     const passphrase = file('s3cret', 'RMQCTL_KEY_PASSPHRASE')

@@ -4,7 +4,7 @@ import {fillTemplate, hasNodePlaceholder, parseTemplate} from '../../../src/conf
 import {ToolError} from '../../../src/lib/errors.js'
 
 const parse = (value: string) => parseTemplate({value, source: '--via', layer: createFlagLayer({via: value})})
-const places = {node: 'rabbit@mq1', host: 'mq1'}
+const placeholders = {node: 'rabbit@mq1', host: 'mq1'}
 
 /** Returns the error message for a template, and the name of its exit code. */
 function refusal(value: string) {
@@ -19,7 +19,7 @@ describe('a template', () => {
   const command = ['rabbitmqctl', 'eval', "it's $(all) one; word", '']
   const quoted = `rabbitmqctl eval 'it'\\''s $(all) one; word' ''`
 
-  for (const [template, words] of [
+  for (const [template, argv] of [
     ['sudo', ['sudo', ...command]],
     ['kubectl exec -i -n mq {host} --', ['kubectl', 'exec', '-i', '-n', 'mq', 'mq1', '--', ...command]],
     ['docker exec -i "my {node}"', ['docker', 'exec', '-i', 'my rabbit@mq1', ...command]],
@@ -28,7 +28,7 @@ describe('a template', () => {
     ['sh -c {command}', ['sh', '-c', quoted]],
   ] as const) {
     it(`${template} is split into arguments without a shell`, () => {
-      expect(fillTemplate(parse(template), places, command)).toEqual(words)
+      expect(fillTemplate(parse(template), placeholders, command)).toEqual(argv)
     })
   }
 

@@ -22,12 +22,12 @@ import {afterAll, describe, expect, it} from 'vitest'
 import {rewriteFile} from '../../../src/config/file/writing.js'
 import {Shutdown} from '../../../src/output/signals.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
 
 const fresh = (name: string, text?: string) => {
-  const file = join(mkdtempSync(join(folder, 'case-')), name)
+  const file = join(mkdtempSync(join(directory, 'case-')), name)
   if (text !== undefined) writeFileSync(file, text, {mode: 0o644})
   return file
 }
@@ -90,7 +90,7 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
 
 describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 60_000}, () => {
   /** Adds a line to a file in a separate process, which holds the lock until its stdin ends. */
-  const script = join(folder, 'writer.mts')
+  const script = join(directory, 'writer.mts')
   const source = new URL('../../../src/config/file/writing.ts', import.meta.url)
   writeFileSync(
     script,
@@ -103,7 +103,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     }, 40_000)`,
   )
 
-  async function holder(file: string) {
+  async function startLockHolder(file: string) {
     const child = spawn(process.execPath, ['--import', 'tsx', script, file], {stdio: ['pipe', 'pipe', 'inherit']})
     await once(child.stdout, 'data')
     return {child, closed: once(child, 'close')}
@@ -120,7 +120,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
   for (const signal of ['SIGKILL', 'SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     it(`does not block several others if ${signal} killed the writer`, async () => {
       const file = fresh('x', 'old\n')
-      const {child, closed} = await holder(file)
+      const {child, closed} = await startLockHolder(file)
       child.kill(signal)
       expect(await closed).toEqual([null, signal])
       expect(left(file)).toEqual(signal === 'SIGKILL' ? ['x', 'x.lock'] : ['x'])
@@ -142,7 +142,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
 
   it('is waited for while the writer is active', async () => {
     const file = fresh('x', 'old\n')
-    const {child, closed} = await holder(file)
+    const {child, closed} = await startLockHolder(file)
     await expect(rewriteFile(new Shutdown(), file, () => 'new', 50)).rejects.toMatchObject({
       exit: 'temporary',
       message: expect.stringContaining(`remove ${file}.lock`),
@@ -155,7 +155,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
 
   it('is lost by a writer that was stopped for long, which then starts again', async () => {
     const file = fresh('x', 'old\n')
-    const {child, closed} = await holder(file)
+    const {child, closed} = await startLockHolder(file)
     child.kill('SIGSTOP')
     await rewriteFile(new Shutdown(), file, (text) => `${text}quick\n`, 20_000)
     child.kill('SIGCONT')
@@ -165,11 +165,11 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     expect(left(file)).toEqual(['x'])
   })
 
-  for (const [whose, name] of [
+  for (const [description, name] of [
     ['whose number another process has by now', `${process.pid}@${hostname()}`],
     ['of another machine', '1@elsewhere'],
   ] as const) {
-    it(`${whose} is taken over when it is older than any write could take`, async () => {
+    it(`${description} is taken over when it is older than any write could take`, async () => {
       const file = fresh('x', 'old')
       leave(file, name, 60_000)
       await rewriteFile(new Shutdown(), file, () => 'new', 40_000)

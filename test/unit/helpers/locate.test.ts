@@ -22,12 +22,12 @@ import type {BrokerVersion} from '../../helpers/broker/versions.js'
 
 let root: string
 let machine: Machine
-let said: string[]
+let logLines: string[]
 
 beforeEach(({skip}) => {
   root = mkdtempSync(join(tmpdir(), 'rmqctl-locate-'))
   skip(process.platform === 'win32', 'the stand-ins for programs are shell scripts')
-  said = []
+  logLines = []
   machine = {
     path: join(root, 'bin'),
     isRoot: false,
@@ -75,9 +75,9 @@ function apt(version = '3.10.8') {
   )
 }
 
-const say = (line: string) => said.push(line)
-const locateHere = (release?: BrokerVersion) => locateInstallation(say, release, machine)
-const toolsOf = (release?: BrokerVersion) => locateHere(release).launch(nodes()).tools[0]
+const recordLine = (line: string) => logLines.push(line)
+const locateHere = (version?: BrokerVersion) => locateInstallation(recordLine, version, machine)
+const toolsOf = (version?: BrokerVersion) => locateHere(version).launch(nodes()).tools[0]
 const log = () => readFileSync(join(root, 'log'), 'utf8').trimEnd().split('\n')
 
 const nodes = (size = 1) =>
@@ -95,7 +95,7 @@ describe('any version', () => {
     rabbitmq('own', '4.1.3')
     symlinkSync(join(root, 'own/sbin/rabbitmq-server'), join(root, 'bin/rabbitmq-server'))
     expect(locateHere().version).toBe('4.1.3')
-    expect(said).toEqual([])
+    expect(logLines).toEqual([])
   })
 
   it('is that of a package if the PATH has only its wrapper', () => {
@@ -114,7 +114,7 @@ describe('any version', () => {
     expect(log()).toEqual([
       `${machine.cacheDirectory}/conda-forge-rabbitmq-4.2.5@${process.pid}/root --override-channels -c conda-forge rabbitmq-server=4.2.5`,
     ])
-    expect(said).toEqual([expect.stringContaining(join(root, 'cache'))])
+    expect(logLines).toEqual([expect.stringContaining(join(root, 'cache'))])
   })
 
   it('is the package of the distribution, unpacked in the cache, if micromamba fails', () => {
@@ -135,16 +135,16 @@ describe('any version', () => {
     const {listenAddress, launch} = locateHere()
     const {plan, tools} = launch(nodes())
     expect(log()).toEqual(['version', expect.stringContaining('image inspect'), 'pull rabbitmq:4.2.5-management'])
-    expect(said).toEqual(['Pulling the Docker image rabbitmq:4.2.5-management …'])
+    expect(logLines).toEqual(['Pulling the Docker image rabbitmq:4.2.5-management …'])
     expect(listenAddress).toBe('0.0.0.0')
-    expect(plan.processes.map(({words}) => words.join(' '))).toEqual([
+    expect(plan.processes.map(({argv}) => argv.join(' '))).toEqual([
       'docker run --rm --name rmqctl-x7f3 --env RABBITMQ_NODENAME=rmqctl-x7f3-1@localhost' +
         ' --volume /tmp/rmqctl-x7f3/rmqctl-x7f3-1/rabbitmq.conf:/etc/rabbitmq/rabbitmq.conf' +
         ' --volume /tmp/rmqctl-x7f3/rmqctl-x7f3-1/advanced.config:/etc/rabbitmq/advanced.config' +
         ' --volume /tmp/rmqctl-x7f3/rmqctl-x7f3-1/enabled_plugins:/etc/rabbitmq/enabled_plugins' +
         ' --publish 127.0.0.1:1:1 --publish 127.0.0.1:2:2 --publish 127.0.0.1:3:3 rabbitmq:4.2.5-management',
     ])
-    expect(plan.end?.words.join(' ')).toBe('docker rm --force --volumes rmqctl-x7f3')
+    expect(plan.end?.argv.join(' ')).toBe('docker rm --force --volumes rmqctl-x7f3')
     expect(tools).toMatchObject([{prefix: ['docker', 'exec', '-i', 'rmqctl-x7f3', 'env'], bin: ''}])
   })
 
@@ -178,13 +178,13 @@ describe('a version of the matrix', () => {
     expect(() => locateHere('4.0.5')).toThrow(
       /no tree of Debian trixie.*\nInstall it with: npm run test:setup -- 4.0.5$/,
     )
-    expect(said).toEqual([])
+    expect(logLines).toEqual([])
     expect(locateHere('3.10.8').version).toBe('3.10.8')
   })
 
   it('comes from Docker if there is no other source', () => {
     tool('bin/docker')
-    expect(locateHere('4.0.5').launch(nodes()).plan.processes[0]?.words.at(-1)).toBe('rabbitmq:4.0.5-management')
+    expect(locateHere('4.0.5').launch(nodes()).plan.processes[0]?.argv.at(-1)).toBe('rabbitmq:4.0.5-management')
   })
 })
 
@@ -193,7 +193,7 @@ describe('a cluster', () => {
     rabbitmq('packaged', '3.12.1')
     const {plan, tools} = locateHere().launch(nodes(2))
     const server = join(root, 'packaged/sbin/rabbitmq-server')
-    expect(plan.processes.map(({words, port}) => [words.join(' '), port])).toEqual([
+    expect(plan.processes.map(({argv, port}) => [argv.join(' '), port])).toEqual([
       ['epmd -address 127.0.0.1 -port 9', 9],
       [server, undefined],
       [server, undefined],
@@ -218,20 +218,20 @@ describe('a Debian chroot', () => {
     debootstrap(`mkdir -p $4/${made}-4.0.5`)
   })
 
-  function install(suite = 'trixie', release = '4.0.5') {
-    createDebianChroot(suite, say, machine)
-    return locateHere(release)
+  function install(suite = 'trixie', version = '4.0.5') {
+    createDebianChroot(suite, recordLine, machine)
+    return locateHere(version)
   }
 
   it('is installed once, in the cache, and entered by every process and tool', () => {
     const tree = join(root, 'cache/debian-trixie')
     install()
     const {plan, tools} = install().launch(nodes())
-    expect(said).toEqual([expect.stringContaining(tree)])
+    expect(logLines).toEqual([expect.stringContaining(tree)])
     expect(log()).toEqual(['--variant=minbase --include=rabbitmq-server trixie'])
 
     const enter = ['unshare', '--mount', 'sh', '-c', expect.stringContaining('exec chroot'), tree, tmpdir()]
-    expect(plan.processes.map(({words}) => words)).toEqual([
+    expect(plan.processes.map(({argv}) => argv)).toEqual([
       [...enter, 'epmd', '-address', '127.0.0.1', '-port', '9'],
       [...enter, '/usr/lib/rabbitmq/bin/rabbitmq-server'],
     ])
@@ -239,15 +239,15 @@ describe('a Debian chroot', () => {
   })
 
   it.each([
-    {says: 'needs root', prepare: () => (machine.isRoot = false)},
-    {says: 'unshare is not installed', prepare: () => rmSync(join(root, 'bin/unshare'))},
-    {says: 'does not let root mount', prepare: () => tool('bin/unshare', 'exit 1')},
-    {says: 'debootstrap failed', prepare: () => debootstrap('exit 1')},
-    {says: 'has no RabbitMQ', prepare: () => debootstrap('')},
-    {says: 'found RabbitMQ 4.0.51', prepare: () => debootstrap(`mkdir -p $4/${made}-4.0.51`)},
-  ])('explains why it cannot be used: $message', ({says, prepare}) => {
+    {message: 'needs root', prepare: () => (machine.isRoot = false)},
+    {message: 'unshare is not installed', prepare: () => rmSync(join(root, 'bin/unshare'))},
+    {message: 'does not let root mount', prepare: () => tool('bin/unshare', 'exit 1')},
+    {message: 'debootstrap failed', prepare: () => debootstrap('exit 1')},
+    {message: 'has no RabbitMQ', prepare: () => debootstrap('')},
+    {message: 'found RabbitMQ 4.0.51', prepare: () => debootstrap(`mkdir -p $4/${made}-4.0.51`)},
+  ])('explains why it cannot be used: $message', ({message, prepare}) => {
     prepare()
-    expect(install).toThrow(says)
+    expect(install).toThrow(message)
   })
 
   it('may have any patch version if its Debian suite moves on, but of the same series', () => {
@@ -267,11 +267,11 @@ describe('an entry of the cache', () => {
   const content = () => readFileSync(join(entry(), 'file'), 'utf8')
 
   it('is installed again after a run that was killed, whose files are removed', () => {
-    const [ofKilled, ofRunning] = [`${entry()}@${2 ** 22 + 1}`, `${entry()}@${process.ppid}`]
-    for (const directory of [ofKilled, ofRunning]) mkdirSync(directory, {recursive: true})
+    const [killedEntry, runningEntry] = [`${entry()}@${2 ** 22 + 1}`, `${entry()}@${process.ppid}`]
+    for (const directory of [killedEntry, runningEntry]) mkdirSync(directory, {recursive: true})
     installOnce(entry(), fill('new'))
     expect(content()).toBe('new')
-    expect([ofKilled, ofRunning].map(existsSync)).toEqual([false, true])
+    expect([killedEntry, runningEntry].map(existsSync)).toEqual([false, true])
   })
 
   it('is refused before the download if its path has a space', () => {

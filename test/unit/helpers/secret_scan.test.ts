@@ -60,7 +60,7 @@ describe('a secret of the tests', () => {
 })
 
 describe('the trace', () => {
-  const answer = () =>
+  const mockResponse = () =>
     management()
       .get('/api/vhosts')
       .query(true)
@@ -68,11 +68,11 @@ describe('the trace', () => {
   const trace = /^GET http:\/\/localhost:15672\/api\/vhosts\S+ 200 \d+ ms\n$/
 
   it('is shown only to a test that requests it', async () => {
-    answer()
+    mockResponse()
     expect((await run('list_vhosts', '--trace-http')).stderr).toMatch(trace)
-    answer()
+    mockResponse()
     expect((await runAs('rmqctl', {RMQCTL_TRACE_HTTP: '1'}, 'list_vhosts')).stderr).toMatch(trace)
-    answer()
+    mockResponse()
     expect((await run('list_vhosts')).stderr).toBe('')
   })
 

@@ -27,9 +27,9 @@ mockNetwork()
 
 const top = mkdtempSync(join(realpathSync(tmpdir()), 'rmqctl-trust-'))
 afterAll(() => rmSync(top, {recursive: true}))
-let folder = ''
+let directory = ''
 beforeEach(() => {
-  folder = mkdtempSync(join(top, 'case-'))
+  directory = mkdtempSync(join(top, 'case-'))
 })
 
 const isRoot = process.getuid?.() === 0
@@ -40,147 +40,147 @@ const nobody = 65534
 
 /** Makes a file, or a directory if there is no text, with exactly this mode. */
 function make(path: string, mode: number, text?: string): string {
-  const full = join(folder, path)
+  const full = join(directory, path)
   if (text === undefined) mkdirSync(full)
   else writeFileSync(full, text)
   chmodSync(full, mode)
   return full
 }
 
-const why = async (file: string) => (await findTrustProblem(file))?.reason
+const findReason = async (file: string) => (await findTrustProblem(file))?.reason
 
 describe.skipIf(process.platform === 'win32')('a file can be trusted', () => {
   it('that the current user owns, or does not exist yet', async () => {
-    expect(await why(make('x', 0o644, ''))).toBeUndefined()
-    expect(await why(join(folder, 'not', 'yet'))).toBeUndefined()
+    expect(await findReason(make('x', 0o644, ''))).toBeUndefined()
+    expect(await findReason(join(directory, 'not', 'yet'))).toBeUndefined()
   })
 
   it('mounted as by Kubernetes: behind links, in a world-writable sticky directory', async () => {
     make('secrets', 0o1777)
     make('secrets/..2026_01_01', 0o755)
     make('secrets/..2026_01_01/config.toml', 0o644, '')
-    symlinkSync('..2026_01_01', join(folder, 'secrets/..data'))
-    symlinkSync('..data/config.toml', join(folder, 'secrets/config.toml'))
-    expect(await why(join(folder, 'secrets/config.toml'))).toBeUndefined()
+    symlinkSync('..2026_01_01', join(directory, 'secrets/..data'))
+    symlinkSync('..data/config.toml', join(directory, 'secrets/config.toml'))
+    expect(await findReason(join(directory, 'secrets/config.toml'))).toBeUndefined()
   })
 
   it.runIf(hasPrivateGroup)('in a directory of a group with no other members', async () => {
     make('home', 0o775)
-    expect(await why(make('home/x', 0o600, ''))).toBeUndefined()
+    expect(await findReason(make('home/x', 0o600, ''))).toBeUndefined()
   })
 
   it('that a shell provides as a pipe', () => {
     const script = `cd '${process.cwd()}' && exec '${process.execPath}' bin/run.cjs config check --config <(printf '[a]\\nvhost="v"\\n')`
-    expect(execFileSync('bash', ['-c', script], {encoding: 'utf8', env: {HOME: folder}})).toContain('vhost')
+    expect(execFileSync('bash', ['-c', script], {encoding: 'utf8', env: {HOME: directory}})).toContain('vhost')
   })
 })
 
 describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => {
   it('that others may write, or a directory above it', async () => {
     const file = make('x', 0o622, '')
-    expect(await why(file)).toBe(`others can write to ${file}`)
+    expect(await findReason(file)).toBe(`others can write to ${file}`)
     const open = make('open', 0o777)
     make('open/inner', 0o700)
-    expect(await why(make('open/inner/x', 0o600, ''))).toBe(`others can write to ${open}`)
-    expect(await why(join(open, 'inner', 'not-yet'))).toBe(`others can write to ${open}`)
+    expect(await findReason(make('open/inner/x', 0o600, ''))).toBe(`others can write to ${open}`)
+    expect(await findReason(join(open, 'inner', 'not-yet'))).toBe(`others can write to ${open}`)
   })
 
   it('behind a link to such a location', async () => {
     const open = make('open', 0o777)
     make('open/x', 0o600, '')
-    symlinkSync('open', join(folder, 'link'))
-    symlinkSync(join(folder, 'link', 'x'), join(folder, 'other'))
-    expect(await why(join(folder, 'other'))).toBe(`others can write to ${open}`)
+    symlinkSync('open', join(directory, 'link'))
+    symlinkSync(join(directory, 'link', 'x'), join(directory, 'other'))
+    expect(await findReason(join(directory, 'other'))).toBe(`others can write to ${open}`)
   })
 
   it('behind links that form a cycle', async () => {
-    symlinkSync('b', join(folder, 'a'))
-    symlinkSync('a', join(folder, 'b'))
-    expect(await findTrustProblem(join(folder, 'a'))).toBeUndefined()
+    symlinkSync('b', join(directory, 'a'))
+    symlinkSync('a', join(directory, 'b'))
+    expect(await findTrustProblem(join(directory, 'a'))).toBeUndefined()
   })
 
   describe.runIf(isRoot)('of another user', () => {
     it('also not a file in a directory or behind a link of another user', async () => {
       const file = make('x', 0o600, '')
       chownSync(file, nobody, nobody)
-      expect(await why(file)).toBe(`${file} belongs to another user`)
+      expect(await findReason(file)).toBe(`${file} belongs to another user`)
       const home = make('home', 0o755)
       make('home/x', 0o600, '')
       chownSync(home, nobody, nobody)
-      expect(await why(join(home, 'x'))).toBe(`${home} belongs to another user`)
+      expect(await findReason(join(home, 'x'))).toBe(`${home} belongs to another user`)
       make('tmp', 0o1777)
-      const link = join(folder, 'tmp/link')
+      const link = join(directory, 'tmp/link')
       symlinkSync(make('mine', 0o600, ''), link)
       lchownSync(link, nobody, nobody)
-      expect(await why(link)).toBe(`${link} belongs to another user`)
+      expect(await findReason(link)).toBe(`${link} belongs to another user`)
     })
 
     it('in a directory of a group with other members', async () => {
       const home = make('home', 0o775)
       chownSync(home, 0, nobody)
-      expect(await why(join(home, 'x'))).toBe(`others can write to ${home}`)
+      expect(await findReason(join(home, 'x'))).toBe(`others can write to ${home}`)
     })
   })
 })
 
 describe.skipIf(process.platform === 'win32')('the round-robin state file', () => {
   const order = {value: 'round-robin', source: '', layer: createProfileLayer({}, 'x', '/x')}
-  const turn = () => join(folder, '.cache/rmqctl/turn')
-  const arranged = () => orderEndpoints(['a', 'b'], order, {HOME: folder})
+  const stateFile = () => join(directory, '.cache/rmqctl/turn')
+  const arranged = () => orderEndpoints(['a', 'b'], order, {HOME: directory})
 
   it('is created with mode 0600, and counts', async () => {
     const [first] = await arranged()
     const [second] = await arranged()
     expect([first, second].sort()).toEqual(['a', 'b'])
-    expect(readFileSync(turn(), 'utf8')).toMatch(/^\d+\n$/)
+    expect(readFileSync(stateFile(), 'utf8')).toMatch(/^\d+\n$/)
   })
 
   it.runIf(isRoot)('is neither written nor read in the home of another user, as with sudo -E', async () => {
     const victim = make('victim', 0o600, 'precious')
-    mkdirSync(join(folder, '.cache/rmqctl'), {recursive: true})
-    symlinkSync(victim, turn())
-    for (const path of ['', '.cache', '.cache/rmqctl']) chownSync(join(folder, path), nobody, nobody)
-    lchownSync(turn(), nobody, nobody)
+    mkdirSync(join(directory, '.cache/rmqctl'), {recursive: true})
+    symlinkSync(victim, stateFile())
+    for (const path of ['', '.cache', '.cache/rmqctl']) chownSync(join(directory, path), nobody, nobody)
+    lchownSync(stateFile(), nobody, nobody)
     expect((await arranged()).sort()).toEqual(['a', 'b'])
     expect(readFileSync(victim, 'utf8')).toBe('precious')
-    rmSync(turn())
+    rmSync(stateFile())
     // Reading a named pipe would block until somebody writes to it.
-    execFileSync('mkfifo', [turn()])
+    execFileSync('mkfifo', [stateFile()])
     expect((await arranged()).sort()).toEqual(['a', 'b'])
-    rmSync(turn())
+    rmSync(stateFile())
     await arranged()
-    expect(readdirSync(join(folder, '.cache/rmqctl'))).toEqual([])
+    expect(readdirSync(join(directory, '.cache/rmqctl'))).toEqual([])
   })
 
   it('is not written through a world-writable directory', async () => {
     make('.cache', 0o777)
     await arranged()
-    expect(existsSync(turn())).toBe(false)
+    expect(existsSync(stateFile())).toBe(false)
   })
 })
 
 describe.skipIf(process.platform === 'win32')('a program that a file names', () => {
-  const trail = () => join(folder, 'trail')
+  const callLog = () => join(directory, 'trail')
   /** The settings that name a program, with a command that would run it. */
-  const naming = [
+  const programSettings = [
     ['password_command', 'username = "a"', ['list_users']],
     ['token_command', '', ['list_users']],
     ['via', '', ['stop_app']],
   ] as const
 
-  function configure(key: string, more: string, path = 'config.toml') {
-    const program = make('program', 0o755, `#!/bin/sh\necho ran >> '${trail()}'\necho s3cret\n`)
-    return make(path, 0o600, `[default]\n${more}\n${key} = "${program}"\n`)
+  function configure(key: string, extra: string, path = 'config.toml') {
+    const program = make('program', 0o755, `#!/bin/sh\necho ran >> '${callLog()}'\necho s3cret\n`)
+    return make(path, 0o600, `[default]\n${extra}\n${key} = "${program}"\n`)
   }
-  const run = (file: string, ...words: string[]) =>
-    runAs('rmqctl', {RMQCTL_CONFIG: file, RMQCTL_TRACE_HTTP: ''}, ...words)
+  const run = (file: string, ...argv: string[]) =>
+    runAs('rmqctl', {RMQCTL_CONFIG: file, RMQCTL_TRACE_HTTP: ''}, ...argv)
 
-  const places: Array<[string, boolean, (key: string, more: string) => string]> = [
+  const locations: Array<[string, boolean, (key: string, extra: string) => string]> = [
     [
       'a file that others may write',
       true,
-      (key, more) => {
-        const file = configure(key, more)
+      (key, extra) => {
+        const file = configure(key, extra)
         chmodSync(file, 0o666)
         return file
       },
@@ -188,33 +188,33 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
     [
       'a world-writable directory',
       true,
-      (key, more) => {
+      (key, extra) => {
         make('open', 0o777)
-        return configure(key, more, 'open/config.toml')
+        return configure(key, extra, 'open/config.toml')
       },
     ],
     [
       'a file of nobody',
       isRoot,
-      (key, more) => {
-        const file = configure(key, more)
+      (key, extra) => {
+        const file = configure(key, extra)
         chownSync(file, nobody, nobody)
         return file
       },
     ],
   ]
-  for (const [place, isPossible, put] of places) {
-    for (const [key, more, words] of naming) {
-      it.runIf(isPossible)(`is not run from ${place}: ${key}`, async () => {
-        const file = put(key, more)
-        const outcome = await run(file, ...words)
+  for (const [location, isPossible, put] of locations) {
+    for (const [key, extra, argv] of programSettings) {
+      it.runIf(isPossible)(`is not run from ${location}: ${key}`, async () => {
+        const file = put(key, extra)
+        const outcome = await run(file, ...argv)
         expect(outcome).toMatchObject({exitCode: 78, stdout: ''})
         expect(outcome.stderr).toMatch(
           new RegExp(
             `^Error: ${key} of profile "default" in .* is not run, because .*(others can write to|belongs to another user).*: `,
           ),
         )
-        expect(existsSync(trail())).toBe(false)
+        expect(existsSync(callLog())).toBe(false)
         const check = await run(file, 'config', 'check')
         expect(check.exitCode).toBe(78)
         expect(check.stdout).toMatch(/(Others can write to|belongs to another user).*, so its commands are not run: /)
@@ -240,7 +240,7 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
   })
 
   it('is run by an alias only if nobody else may write the alias file', async () => {
-    const program = make('program', 0o755, `#!/bin/sh\necho ran >> '${trail()}'\n`)
+    const program = make('program', 0o755, `#!/bin/sh\necho ran >> '${callLog()}'\n`)
     const file = make('aliases', 0o666, `halt = stop_app --via ${program}\nlv = list_vhosts\n`)
     const runHalt = () => runAs('rmqctl', {}, '--aliases-file', file, 'halt')
     expect(await runHalt()).toMatchObject({
@@ -248,10 +248,10 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
       stderr: expect.stringMatching(/alias halt is not run, because others/),
     })
     expect(await runAs('rmqctl', {}, '--aliases-file', file, 'lv', '--dry-run')).toMatchObject({exitCode: 0})
-    expect(existsSync(trail())).toBe(false)
+    expect(existsSync(callLog())).toBe(false)
     chmodSync(file, 0o644)
     await runHalt()
-    expect(existsSync(trail())).toBe(true)
+    expect(existsSync(callLog())).toBe(true)
   })
 
   it('is started by only two modules, which check the file first', () => {

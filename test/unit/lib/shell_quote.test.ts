@@ -5,13 +5,13 @@ import {posixJoin} from '../../../src/lib/shell_quote.js'
 
 describe('shell arguments', () => {
   it('get quotes only if a shell would change them', () => {
-    const words = ['rabbit@mq1', '--node=x', '/', 'a b', '*', '~', '{a}', '$x', "'", '=ls', '']
-    expect(posixJoin(words)).toBe(`rabbit@mq1 --node=x / 'a b' '*' '~' '{a}' '$x' ''\\''' '=ls' ''`)
+    const argv = ['rabbit@mq1', '--node=x', '/', 'a b', '*', '~', '{a}', '$x', "'", '=ls', '']
+    expect(posixJoin(argv)).toBe(`rabbit@mq1 --node=x / 'a b' '*' '~' '{a}' '$x' ''\\''' '=ls' ''`)
   })
 
   it.skipIf(process.platform === 'win32')('are read back unchanged', () => {
-    const words = ['a=b', '=c', '', ' ', '\n', "it's", '"', '\\', '`ls`', '$(ls)', '#x', '!', 'ä/b "c"']
-    const read = execFileSync('sh', ['-c', `printf '%s\\0' ${posixJoin(words)}`], {encoding: 'utf8'})
-    expect(read.split('\0').slice(0, -1)).toEqual(words)
+    const argv = ['a=b', '=c', '', ' ', '\n', "it's", '"', '\\', '`ls`', '$(ls)', '#x', '!', 'ä/b "c"']
+    const read = execFileSync('sh', ['-c', `printf '%s\\0' ${posixJoin(argv)}`], {encoding: 'utf8'})
+    expect(read.split('\0').slice(0, -1)).toEqual(argv)
   })
 })

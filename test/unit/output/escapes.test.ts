@@ -17,19 +17,19 @@ mockNetwork()
 const names = ['x\u001b]0;pwned\u0007\u001b[2J', 'x\u001b[31m', 'x\u009b2J', 'x\u202etxt.exe']
 const shown = ['x\\u{1b}]0;pwned\\u{7}\\u{1b}[2J', 'x\\u{1b}[31m', 'x\\u{9b}2J', 'x\\u{202e}txt.exe']
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-escapes-'))
-afterAll(() => rmSync(folder, {recursive: true}))
-const file = join(folder, 'batch')
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-escapes-'))
+afterAll(() => rmSync(directory, {recursive: true}))
+const file = join(directory, 'batch')
 
-const usual = {out: process.stdout.isTTY, err: process.stderr.isTTY}
+const wasTTY = {out: process.stdout.isTTY, err: process.stderr.isTTY}
 const onTerminal = (is: boolean) => {
   process.stdout.isTTY = is
   process.stderr.isTTY = is
 }
 beforeEach(() => onTerminal(true))
 afterEach(() => {
-  process.stdout.isTTY = usual.out
-  process.stderr.isTTY = usual.err
+  process.stdout.isTTY = wasTTY.out
+  process.stderr.isTTY = wasTTY.err
 })
 
 const queues = () =>
@@ -42,7 +42,7 @@ const queues = () =>
     )
 
 /** Matches characters that a terminal would interpret. */
-const obeyed = /[^\P{Cc}\n\t]|\p{Bidi_Control}/u
+const controlCharacters = /[^\P{Cc}\n\t]|\p{Bidi_Control}/u
 
 describe('a batch', () => {
   it('escapes control characters in the output of its commands on a terminal', async () => {
@@ -50,7 +50,7 @@ describe('a batch', () => {
     for (const env of [{}, {FORCE_COLOR: '1'}]) {
       queues()
       const {stdout} = await runAs('rmqctl', env, '-q', 'batch', file)
-      expect(stdout).not.toMatch(obeyed)
+      expect(stdout).not.toMatch(controlCharacters)
       for (const name of shown) expect(stdout).toContain(`${name}\n`)
     }
   })
@@ -63,7 +63,7 @@ describe('a batch', () => {
         .reply(404, notFound)
     mockOverview('3.10.8', names.length)
     const {stderr} = await run('-q', 'batch', '--keep-going', '--parallel', '1', file)
-    expect(stderr).not.toMatch(obeyed)
+    expect(stderr).not.toMatch(controlCharacters)
     for (const name of shown) expect(stderr).toContain(`User "${name}" does not exist`)
   })
 
@@ -78,7 +78,7 @@ describe('a batch', () => {
 it('a dry run of --via escapes control characters on a terminal', async () => {
   for (const [index, name] of names.entries()) {
     const {stdout} = await run('--dry-run', '--via', 'sudo', 'eval', name)
-    expect(stdout).not.toMatch(obeyed)
+    expect(stdout).not.toMatch(controlCharacters)
     expect(stdout).toContain(shown[index])
   }
 })
@@ -88,11 +88,11 @@ it('traces, warnings and stack traces are escaped too', async () => {
     'list_users',
     '--print-stacktrace',
     '--cacert',
-    `${folder}/${names[2]}`,
+    `${directory}/${names[2]}`,
     '--url',
     'https://mq',
   )
-  expect(stdout + stderr).not.toMatch(obeyed)
+  expect(stdout + stderr).not.toMatch(controlCharacters)
   expect(stderr).toContain(shown[2])
 })
 

@@ -27,15 +27,15 @@ import {Shutdown} from '../../../src/output/signals.js'
 const base = mkdtempSync(join(tmpdir(), 'rmqctl-files-'))
 afterAll(() => rmSync(base, {recursive: true}))
 
-let folder = ''
+let directory = ''
 beforeEach(() => {
-  folder = mkdtempSync(join(base, 'case-'))
+  directory = mkdtempSync(join(base, 'case-'))
 })
 const modeOf = (file: string) => (statSync(file).mode & 0o777).toString(8)
 const isRoot = process.getuid?.() === 0
 
 function old(mode: number, name = 'x') {
-  const file = join(folder, name)
+  const file = join(directory, name)
   writeFileSync(file, 'old')
   chmodSync(file, mode)
   return file
@@ -43,16 +43,20 @@ function old(mode: number, name = 'x') {
 
 describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
   it('gets mode 0600 if it is new', async () => {
-    const file = join(folder, 'x')
+    const file = join(directory, 'x')
     await replaceFile(new Shutdown(), file, 'new')
-    expect([readFileSync(file, 'utf8'), modeOf(file), readdirSync(folder)]).toEqual(['new', '600', ['x']])
+    expect([readFileSync(file, 'utf8'), modeOf(file), readdirSync(directory)]).toEqual(['new', '600', ['x']])
   })
 
   for (const mode of [0o600, 0o640, 0o644, 0o400]) {
     it(`keeps the mode ${mode.toString(8)}`, async () => {
       const file = old(mode)
       await replaceFile(new Shutdown(), file, 'new')
-      expect([readFileSync(file, 'utf8'), modeOf(file), readdirSync(folder)]).toEqual(['new', mode.toString(8), ['x']])
+      expect([readFileSync(file, 'utf8'), modeOf(file), readdirSync(directory)]).toEqual([
+        'new',
+        mode.toString(8),
+        ['x'],
+      ])
     })
   }
 
@@ -67,33 +71,33 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
   it.runIf(isRoot)('does not stay with another owner in a world-writable directory', async () => {
     const file = old(0o666)
     chownSync(file, 1234, 2345)
-    chmodSync(folder, 0o1777)
+    chmodSync(directory, 0o1777)
     await replaceFile(new Shutdown(), file, 'new')
     expect([statSync(file).uid, modeOf(file)]).toEqual([0, '600'])
   })
 
   it('replaces a link, also a broken one', async () => {
     const target = old(0o644, 'target')
-    for (const to of [target, join(folder, 'nowhere')]) {
-      const link = join(folder, 'link')
+    for (const to of [target, join(directory, 'nowhere')]) {
+      const link = join(directory, 'link')
       rmSync(link, {force: true})
       symlinkSync(to, link)
       await replaceFile(new Shutdown(), link, 'new')
       expect([lstatSync(link).isFile(), readFileSync(link, 'utf8'), modeOf(link)]).toEqual([true, 'new', '600'])
     }
-    expect([readFileSync(target, 'utf8'), existsSync(join(folder, 'nowhere'))]).toEqual(['old', false])
+    expect([readFileSync(target, 'utf8'), existsSync(join(directory, 'nowhere'))]).toEqual(['old', false])
   })
 
   it('stays unchanged if the new one cannot replace it', async () => {
-    const file = join(folder, 'x'.repeat(256))
+    const file = join(directory, 'x'.repeat(256))
     await expect(replaceFile(new Shutdown(), file, 'new')).rejects.toMatchObject({code: 'ENAMETOOLONG'})
-    expect(readdirSync(folder)).toEqual([])
+    expect(readdirSync(directory)).toEqual([])
   })
 })
 
 describe.skipIf(process.platform === 'win32')('writes to', () => {
   it('a pipe', async () => {
-    const pipe = join(folder, 'pipe')
+    const pipe = join(directory, 'pipe')
     execFileSync('mkfifo', [pipe])
     const [text] = await Promise.all([readFile(pipe, 'utf8'), replaceFile(new Shutdown(), pipe, 'new')])
     expect([text, lstatSync(pipe).isFIFO()]).toEqual(['new', true])
@@ -111,6 +115,6 @@ describe.skipIf(process.platform === 'win32')('writes to', () => {
   })
 
   it('but not to a directory', async () => {
-    await expect(replaceFile(new Shutdown(), folder, 'new')).rejects.toMatchObject({code: 'EISDIR'})
+    await expect(replaceFile(new Shutdown(), directory, 'new')).rejects.toMatchObject({code: 'EISDIR'})
   })
 })

@@ -67,11 +67,11 @@ describe('the secrets of a definitions file', () => {
   const withPassword = () => writeTemporaryFile('users.yaml', "users: [{name: app, password: '${env:PW}', tags: []}]")
   const empty = {'GET /users': [], 'GET /user-limits': []}
 
-  it.each([[[]], [['--formatter', 'json']]])('do not alter the export of a later line of a batch %j', async (more) => {
+  it.each([[[]], [['--formatter', 'json']]])('do not alter the export of a later line of a batch %j', async (extra) => {
     const queues = [{name: 'billing.invoices', vhost: '/', arguments: {}}]
     const {env} = await startStubBroker({'GET /definitions': {queues}, 'GET /vhosts': []})
     const stdin = `validate ${withPassword()}\nexport_definitions -`
-    const args = ['batch', '-', '--parallel', '1', ...more]
+    const args = ['batch', '-', '--parallel', '1', ...extra]
     const {exitCode, stdout} = await runShared(args, {env: {...env, PW: 'billing'}, stdin})
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('billing.invoices')})
   })

@@ -157,8 +157,8 @@ describe('the screen of top', () => {
       {name: '10.0.0.5:50123 -> 10.0.0.1:5672', user_provided_name: 'billing', user: 'bill', state: 'blocked'},
       {name: '10.0.0.6:50124 -> 10.0.0.1:5672', user: 'bill', state: 'running'},
     ]
-    const look = {columns: 120, rows: 20, isAscii: true}
-    const lines = drawScreen({...snapshot, connections}, pressAll('c'), {seconds: 5}, look)
+    const viewport = {columns: 120, rows: 20, isAscii: true}
+    const lines = drawScreen({...snapshot, connections}, pressAll('c'), {seconds: 5}, viewport)
     const text = lines.map((line) => renderLine(line, 120, false)).join('\n')
     expect(text).toMatch(/^ billing +10\.0\.0\.5:50123 +bill .* blocked /m)
     expect(text).toMatch(/^ 10\.0\.0\.6:50124 +10\.0\.0\.6:50124 +bill .* running /m)

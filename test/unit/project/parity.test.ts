@@ -7,7 +7,7 @@ const catalogue: CatalogueCommand[] = [
   {name: 'grow', tools: ['rabbitmq-streams'], class: 'none', releases: ['4.3.6']},
   {name: 'list_users', tools: ['rabbitmqctl', 'rabbitmq-diagnostics'], class: 'full', releases: ['3.10.8', '4.3.6']},
 ]
-const compared = (...words: string[]) => ({compared: [words]})
+const compared = (...argv: string[]) => ({compared: [argv]})
 const tests = [
   {status: 'passed', meta: compared('rabbitmqctl', '-n', 'x', 'list_users', 'grow')},
   {status: 'failed', meta: compared('rabbitmq-diagnostics', 'list_users', '-q')},

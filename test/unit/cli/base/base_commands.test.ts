@@ -15,15 +15,15 @@ describe('a timeout', () => {
   const text = (command: string, where: string, seconds: number) =>
     `Error: operation ${command} on ${where} timed out. Timeout value used: ${seconds}\n`
 
-  for (const [typed, command, where] of [
+  for (const [input, command, where] of [
     ['list_queues -t 0', 'list_queues', 'http://localhost:15672'],
     ['-t 0 -n rabbit@one add_user alice s3cret', 'add_user', 'node rabbit@one'],
     ['list_users -t 0 --dry-run', 'list_users', 'http://localhost:15672'],
     ['diagnostics list_users --timeout=0', 'list_users', 'http://localhost:15672'],
     ['list_users -t 0 --url http://u:S3cret@h/prefix', 'list_users', 'http://h/prefix'],
   ] as const) {
-    it(`of 0 ends the command before the banner and any request: ${typed}`, async () => {
-      const outcome = await run(...typed.split(' '))
+    it(`of 0 ends the command before the banner and any request: ${input}`, async () => {
+      const outcome = await run(...input.split(' '))
       expect(outcome).toEqual({exitCode: 75, stdout: '', stderr: text(command, where, 0)})
     })
   }
@@ -43,12 +43,12 @@ describe('a timeout', () => {
       await once(server.listen(0, '127.0.0.1'), 'listening')
       const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
       const outcome = await run('add_user', 'alice', 's3cret', '-q', '-t', '1', '--url', url)
-      const doubt =
+      const unknownOutcome =
         'PUT /api/users/alice was sent but got no response, so it may have taken effect. Check list_users before you retry.'
       expect(outcome).toEqual({
         exitCode: 75,
         stdout: '',
-        stderr: text('add_user', url, 1).replace('\n', `. ${doubt}\n`),
+        stderr: text('add_user', url, 1).replace('\n', `. ${unknownOutcome}\n`),
       })
     } finally {
       server.closeAllConnections()

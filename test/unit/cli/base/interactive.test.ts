@@ -13,13 +13,13 @@ mockNetwork()
 
 /** What rmqctl prints only on a terminal, and only under its own name. */
 
-const usual = {out: process.stdout.isTTY, err: process.stderr.isTTY}
+const wasTTY = {out: process.stdout.isTTY, err: process.stderr.isTTY}
 const onTerminal = (out: boolean, err: boolean) => {
   process.stdout.isTTY = out
   process.stderr.isTTY = err
 }
 beforeEach(() => onTerminal(true, true))
-afterEach(() => onTerminal(usual.out, usual.err))
+afterEach(() => onTerminal(wasTTY.out, wasTTY.err))
 
 const config = useConfigFile()
 const deletion = () => management().delete('/api/vhosts/orders').reply(204)
@@ -32,19 +32,19 @@ describe('a change', () => {
   })
 
   it('wraps its banner at word boundaries', async () => {
-    const usualWidth = process.stdout.columns
+    const originalWidth = process.stdout.columns
     process.stdout.columns = 40
     deletion()
     const {stdout} = await run('delete_vhost', 'orders')
-    process.stdout.columns = usualWidth
+    process.stdout.columns = originalWidth
     expect(stdout).toBe('Deleting vhost "orders" on\nhttp://localhost:15672 ...\n')
   })
 
   it('wraps its usage at word boundaries if the command line is invalid', async () => {
-    const usualWidth = process.stderr.columns
+    const originalWidth = process.stderr.columns
     process.stderr.columns = 50
     const {stderr} = await run('list_queues', '--where', 'x')
-    process.stderr.columns = usualWidth
+    process.stderr.columns = originalWidth
     expect(stderr).toContain('\nUsage: rmqctl list_queues ')
     expect(stderr.split('\n').filter((line) => line.length > 50)).toEqual([])
   })
@@ -115,14 +115,14 @@ it('names the command that checks a connection, with its options', async () => {
 describe('RMQCTL_URL together with RMQCTL_PROFILE', () => {
   const warning =
     'Warning: RMQCTL_URL takes precedence over the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.\n'
-  const list = async (program: string, ...words: string[]) => {
+  const list = async (program: string, ...argv: string[]) => {
     writeFileSync(config.file, '[prod]\nurl = "http://localhost:15672"\n[bare]\nvhost = "x"\n', {mode: 0o600})
     management()
       .get('/api/users')
       .query(true)
       .reply(200, [{name: 'guest', tags: []}])
     const env = {RMQCTL_CONFIG: config.file, RMQCTL_PROFILE: 'prod', RMQCTL_URL: 'http://localhost:15672'}
-    return (await runAs(program, env, '-q', 'list_users', ...words)).stderr
+    return (await runAs(program, env, '-q', 'list_users', ...argv)).stderr
   }
 
   it('causes a warning', async () => {

@@ -7,12 +7,12 @@ import {runAs} from '../../../helpers/run.js'
 
 mockNetwork()
 
-const usual = process.stdout.isTTY
+const wasTTY = process.stdout.isTTY
 beforeEach(() => {
   process.stdout.isTTY = true
 })
 afterEach(() => {
-  process.stdout.isTTY = usual
+  process.stdout.isTTY = wasTTY
 })
 
 const queues = (...found: object[]) => management().get('/api/queues/orders').query(true).reply(200, found)
@@ -28,32 +28,32 @@ useSettledStatistics()
 
 describe('a list on a terminal', () => {
   const plain = {NO_COLOR: '1'}
-  const words = ['-q', 'list_queues', '-p', 'orders', 'name', 'messages']
+  const argv = ['-q', 'list_queues', '-p', 'orders', 'name', 'messages']
 
   it('is human-readable under the name rmqctl', async () => {
     queues({name: 'invoices', messages: 12408})
-    const {stdout} = await runAs('rmqctl', plain, ...words)
+    const {stdout} = await runAs('rmqctl', plain, ...argv)
     expect(stdout).toBe('name      messages\ninvoices    12,408\n')
   })
 
   it('is identical to that of rabbitmqctl in compatibility mode, and with --formatter table', async () => {
     const table = 'name\tmessages\ninvoices\t12408\n'
-    for (const [name, more] of [
+    for (const [name, extra] of [
       ['rabbitmqctl', []],
       ['rmqctl', ['--formatter', 'table']],
     ] as const) {
       queues({name: 'invoices', messages: 12408})
-      expect(await runAs(name, plain, ...words, ...more)).toMatchObject({stdout: table})
+      expect(await runAs(name, plain, ...argv, ...extra)).toMatchObject({stdout: table})
     }
   })
 
   it('reports that it is empty, but not with -q, --limit 0 or in compatibility mode', async () => {
-    const list = async (name: string, ...more: string[]) => {
+    const list = async (name: string, ...extra: string[]) => {
       queues()
       whoami()
       if (name === 'rmqctl')
         management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
-      return (await runAs(name, plain, 'list_queues', '-p', 'orders', ...more)).stdout
+      return (await runAs(name, plain, 'list_queues', '-p', 'orders', ...extra)).stdout
     }
     const banner = 'Listing queues for vhost orders ...\n'
     expect(await list('rmqctl')).toBe(`${banner}No queues in vhost orders.\n`)
@@ -78,9 +78,9 @@ describe('a list on a terminal', () => {
   it('has no borders, except with --formatter pretty_table', async () => {
     const features = management().get('/api/deprecated-features').times(2)
     features.reply(200, [{name: 'global_qos', deprecation_phase: 'removed', state: 'denied'}])
-    const words = ['-q', 'list_deprecated_features', 'name', 'deprecation_phase']
-    expect((await runAs('rmqctl', plain, ...words)).stdout).toContain('global_qos  removed')
-    expect((await runAs('rmqctl', plain, ...words, '--formatter', 'pretty_table')).stdout).toContain('│ global_qos │')
+    const argv = ['-q', 'list_deprecated_features', 'name', 'deprecation_phase']
+    expect((await runAs('rmqctl', plain, ...argv)).stdout).toContain('global_qos  removed')
+    expect((await runAs('rmqctl', plain, ...argv, '--formatter', 'pretty_table')).stdout).toContain('│ global_qos │')
   })
 
   it('has no Erlang terms, also of federation links', async () => {
@@ -111,14 +111,14 @@ describe('a list on a terminal', () => {
 
   it('keeps a requested empty column, even on a narrow terminal', async () => {
     const all = [{name: 'invoices.of.the.last.year.and.the.year.before', policy: 'short-lived-messages', ...known}]
-    const usualWidth = process.stdout.columns
+    const originalWidth = process.stdout.columns
     process.stdout.columns = 45
     mockQueueSources(all, all)
     const list = async (...columns: string[]) => {
       return (await runAs('rmqctl', plain, '-q', 'list_queues', '-p', 'orders', ...columns)).stdout
     }
     expect(await list('name', 'policy', 'head_message_timestamp')).toMatch(/^head_message_timestamp:? +-$/m)
-    process.stdout.columns = usualWidth
+    process.stdout.columns = originalWidth
   })
 
   it('names the profile that was chosen', async () => {

@@ -13,7 +13,7 @@ import {run, runAs} from '../../../helpers/run.js'
 mockNetwork()
 
 /** Arguments for commands whose example reads stdin or a missing file. */
-const instead: Record<string, string[]> = {
+const argsOverrides: Record<string, string[]> = {
   add_user: ['alice', 's3cret'],
   authenticate_user: ['alice', 's3cret'],
   change_password: ['alice', 's3cret'],
@@ -24,13 +24,13 @@ const instead: Record<string, string[]> = {
 /** Makes a valid command line from the first example in the command's help. */
 function exampleOf(id: string): string[] {
   const [example = ''] = commands[id]?.examples ?? []
-  const words = parse(
+  const argv = parse(
     example
       .replace(/<%=.*%>/, '')
       .replace(/[<>] .*$/, '')
       .replace('--dry-run', ''),
   )
-  return [...id.split(':'), ...(instead[id] ?? words.map((word) => (typeof word === 'string' ? word : '.*')))]
+  return [...id.split(':'), ...(argsOverrides[id] ?? argv.map((arg) => (typeof arg === 'string' ? arg : '.*')))]
 }
 
 const served = Object.values(commands).filter(
@@ -49,11 +49,11 @@ const clusterOfOne = (columns?: string) => {
   mockNodes({'rabbit@one': true}, columns)
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-node-'))
-afterAll(() => rmSync(folder, {recursive: true}))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-node-'))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 function batch(lines: string[], ...options: string[]) {
-  const file = join(folder, 'commands')
+  const file = join(directory, 'commands')
   writeFileSync(file, lines.join('\n'))
   return run('batch', file, '-q', '--url', origin, ...options)
 }
@@ -189,18 +189,18 @@ describe('a node of the cluster', () => {
       management().get('/api/nodes').query(true).reply(401, {error: 'not_authorised', reason: 'Not monitor user'})
       management().get('/api/vhosts').query({columns: 'name,cluster_state', disable_stats: 'true'}).reply(200, vhosts)
     }
-    const ask = (node: string) => run('-q', 'purge_queue', 'q', '--url', origin, '-n', node)
+    const purge = (node: string) => run('-q', 'purge_queue', 'q', '--url', origin, '-n', node)
     const states = [{name: '/', cluster_state: {'rabbit@one': 'running', 'rabbit@two': 'running'}}]
     hidden(states)
     management().delete('/api/queues/%2F/q/contents').reply(204)
-    expect(await ask('rabbit@two')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await purge('rabbit@two')).toEqual({exitCode: 0, stdout: '', stderr: ''})
     hidden(states)
-    expect(await ask(elsewhere)).toMatchObject({
+    expect(await purge(elsewhere)).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining(`on node '${elsewhere}'`),
     })
     hidden([])
-    expect(await ask('rabbit@two')).toMatchObject({
+    expect(await purge('rabbit@two')).toMatchObject({
       exitCode: 77,
       stderr: expect.stringContaining('hides the names of its nodes'),
     })

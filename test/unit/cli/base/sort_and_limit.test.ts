@@ -23,8 +23,8 @@ const vhosts = (...names: string[]) =>
       names.map((name) => ({name})),
     )
 
-const list = async (...words: string[]) => {
-  const {exitCode, stdout, stderr} = await run('list_queues', '-s', ...words)
+const list = async (...argv: string[]) => {
+  const {exitCode, stdout, stderr} = await run('list_queues', '-s', ...argv)
   expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
   return stdout.trimEnd().split('\n')
 }
@@ -32,7 +32,7 @@ const list = async (...words: string[]) => {
 describe('a list', () => {
   const items = [queue('a', 9), queue('b', 10), queue('c', 10), queue('d', 0)]
 
-  for (const [words, names] of [
+  for (const [argv, names] of [
     [
       ['--sort', 'messages'],
       ['d', 'a', 'b', 'c'],
@@ -52,9 +52,9 @@ describe('a list', () => {
       ['d', 'c', 'b', 'a'],
     ],
   ] as const) {
-    it(`is sorted and limited by ${words.join(' ')}`, async () => {
+    it(`is sorted and limited by ${argv.join(' ')}`, async () => {
       queues('/', items)
-      expect(await list(...words, 'name')).toEqual(names)
+      expect(await list(...argv, 'name')).toEqual(names)
     })
   }
 
@@ -69,11 +69,11 @@ describe('a list', () => {
     vhosts('/', 'orders')
     queues('/', [queue('a', 1)])
     queues('orders', [queue('a', 5), queue('b', 0)])
-    const words = ['--all-vhosts', '--sort', 'messages', '--reverse', '--limit', '2', 'vhost', 'messages']
-    expect(await list(...words)).toEqual(['orders\t5', '/\t1'])
+    const argv = ['--all-vhosts', '--sort', 'messages', '--reverse', '--limit', '2', 'vhost', 'messages']
+    expect(await list(...argv)).toEqual(['orders\t5', '/\t1'])
   })
 
-  for (const [words, names] of [
+  for (const [argv, names] of [
     [
       ['--match', '^[ab]$'],
       ['a', 'b'],
@@ -89,13 +89,13 @@ describe('a list', () => {
     ],
     [['--match', '[^a]', '--where', 'messages>0', '--sort', 'name', '--reverse', '--limit', '1'], ['c']],
   ] as const) {
-    it(`has only what ${words.join(' ')} selects, also by columns that are not printed`, async () => {
+    it(`has only what ${argv.join(' ')} selects, also by columns that are not printed`, async () => {
       queues('/', items)
       if (names.length === 0)
         management()
           .get('/api/whoami')
           .reply(200, {name: 'guest', tags: ['administrator']})
-      expect((await list(...words, 'name')).filter(Boolean)).toEqual(names)
+      expect((await list(...argv, 'name')).filter(Boolean)).toEqual(names)
     })
   }
 
@@ -123,7 +123,7 @@ describe('a list', () => {
     expect(stderr).toContain("--match needs a list with names: use --where, such as --where 'queue_name~x'")
   })
 
-  for (const [words, reason] of [
+  for (const [argv, reason] of [
     [['--match', 'a', '--match=b'], '--match can be specified only once'],
     [['--where', 'messages==0'], 'has an extra equals sign'],
     [['--match', ''], "--match '' matches every name"],
@@ -134,8 +134,8 @@ describe('a list', () => {
     [['--all-vhosts', '-p', 'orders'], '--vhost and --all-vhosts are mutually exclusive'],
     [['--limit', '-1'], 'invalid value for --limit: -1'],
   ] as const) {
-    it(`refuses ${words.join(' ')}`, async () => {
-      const {exitCode, stderr} = await run('list_queues', ...words)
+    it(`refuses ${argv.join(' ')}`, async () => {
+      const {exitCode, stderr} = await run('list_queues', ...argv)
       expect(exitCode).toBe(64)
       expect(stderr).toContain(reason)
     })

@@ -45,7 +45,7 @@ describe('--vhost', () => {
     expect(JSON.parse(stdout)).toMatchObject([{name: 'a', vhost: 'orders'}])
   })
 
-  for (const words of [
+  for (const argv of [
     ['close_all_user_connections', 'alice', 'why'],
     ['set_permissions_globally', 'alice', '', '', ''],
     ['remove_classic_queue_mirroring_from_policies'],
@@ -53,8 +53,8 @@ describe('--vhost', () => {
     ['queues', 'shrink', 'rabbit@one'],
     ['queues', 'rebalance', 'all'],
   ]) {
-    it(`is refused by ${words.join(' ')}, which acts in all virtual hosts`, async () => {
-      const {exitCode, stdout, stderr} = await run(...words, '-p', 'orders')
+    it(`is refused by ${argv.join(' ')}, which acts in all virtual hosts`, async () => {
+      const {exitCode, stdout, stderr} = await run(...argv, '-p', 'orders')
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toMatch(/^Error: \w+ applies to all virtual hosts: omit --vhost\.\n/)
     })

@@ -20,9 +20,9 @@ const tools = [
 ]
 
 describe('without a command', () => {
-  for (const typed of [[], ['-n', 'x', '--help'], ['-?'], ['-q', '--version'], ['--help', '-q'], ['--bogus'], ['--']]) {
-    it(`prints the usage on stderr for 'rabbitmqctl ${typed.join(' ')}'`, async () => {
-      const {exitCode, stdout, stderr} = await runAs('rabbitmqctl', {}, ...typed)
+  for (const input of [[], ['-n', 'x', '--help'], ['-?'], ['-q', '--version'], ['--help', '-q'], ['--bogus'], ['--']]) {
+    it(`prints the usage on stderr for 'rabbitmqctl ${input.join(' ')}'`, async () => {
+      const {exitCode, stdout, stderr} = await runAs('rabbitmqctl', {}, ...input)
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toContain(usageOf('rabbitmqctl'))
       expect(stderr).toMatch(/\n\nUse 'rabbitmqctl help <command>' to learn more about a specific command\n$/)
@@ -31,8 +31,8 @@ describe('without a command', () => {
 
   it('prints the same on stdout for --help and help', async () => {
     const {stderr: usage} = await runAs('rabbitmqctl', {})
-    for (const typed of ['--help', 'help'])
-      expect(await runAs('rabbitmqctl', {}, typed)).toEqual({exitCode: 0, stdout: usage, stderr: ''})
+    for (const input of ['--help', 'help'])
+      expect(await runAs('rabbitmqctl', {}, input)).toEqual({exitCode: 0, stdout: usage, stderr: ''})
     expect(await run('--help')).toEqual(await run('help'))
   })
 
@@ -132,13 +132,13 @@ Global options: rmqctl help options
 
   it('is the same for help CMD and CMD --help, with any other options', async () => {
     const help = await run('help', 'list_queues')
-    for (const typed of [
+    for (const input of [
       ['list_queues', '--help'],
       ['list_queues', '-?'],
       ['--help', 'list_queues'],
       ['list_queues', 'nosuch', '--help', '--formatter', 'bogus', '-t', '0'],
     ]) {
-      expect(await run(...typed)).toEqual(help)
+      expect(await run(...input)).toEqual(help)
     }
   })
 
@@ -155,14 +155,14 @@ Global options: rmqctl help options
 })
 
 describe('an unknown command', () => {
-  for (const [typed, near] of [
+  for (const [input, near] of [
     ['list_queue', 'list_queues'],
     ['list_uzers', 'list_users'],
     ['set_permission', 'set_permissions'],
   ]) {
-    it(`causes a suggestion: ${typed}`, async () => {
-      const text = `\nCommand '${typed}' not found. \nDid you mean '${near}'? \n\n`
-      const outcome = await runAs('rabbitmqctl', {}, String(typed), '-x', 'secret')
+    it(`causes a suggestion: ${input}`, async () => {
+      const text = `\nCommand '${input}' not found. \nDid you mean '${near}'? \n\n`
+      const outcome = await runAs('rabbitmqctl', {}, String(input), '-x', 'secret')
       expect(outcome).toEqual({exitCode: 64, stdout: '', stderr: text})
     })
   }
@@ -173,7 +173,7 @@ describe('an unknown command', () => {
     expect(stderr).toBe(`\nCommand 'zzzzz' not found. \n${(await runAs('rabbitmqctl', {})).stderr}`)
   })
 
-  for (const [typed, advice] of [
+  for (const [input, advice] of [
     ['zzzzz', "Command 'zzzzz' not found.\nRun 'rmqctl help' to see all commands.\n"],
     [
       'describe_policy',
@@ -189,8 +189,8 @@ describe('an unknown command', () => {
       "Command 'check_alarms' not found here: it is 'rmqctl diagnostics check_alarms'.\nRun 'rmqctl help' to see all commands.\n",
     ],
   ] as const) {
-    it(`causes two lines of advice under rmqctl's own name: ${typed}`, async () => {
-      expect(await run(typed)).toEqual({exitCode: 64, stdout: '', stderr: advice})
+    it(`causes two lines of advice under rmqctl's own name: ${input}`, async () => {
+      expect(await run(input)).toEqual({exitCode: 64, stdout: '', stderr: advice})
     })
   }
 })
@@ -245,13 +245,13 @@ describe('on a terminal', () => {
     process.stderr.isTTY = wasTTY
   })
 
-  for (const typed of [[], ['nonesuch\u001b[7m'], ['list_users', 'x\u001b[7m']]) {
-    it(`has bold headings, and escapes what was typed, for ${JSON.stringify(typed)}`, async () => {
+  for (const input of [[], ['nonesuch\u001b[7m'], ['list_users', 'x\u001b[7m']]) {
+    it(`has bold headings, and escapes what was typed, for ${JSON.stringify(input)}`, async () => {
       process.stderr.isTTY = true
-      const {exitCode, stderr} = await runAs('rabbitmqctl', {TERM: 'xterm'}, ...typed)
+      const {exitCode, stderr} = await runAs('rabbitmqctl', {TERM: 'xterm'}, ...input)
       expect(exitCode).toBe(64)
       expect(stderr).toContain('\n\u001b[1mUsage\u001b[0m\n')
-      if (typed.length > 0) expect(stderr).toContain('\\u{1b}[7m')
+      if (input.length > 0) expect(stderr).toContain('\\u{1b}[7m')
       expect(stderr).not.toContain('\u001b[7m')
     })
   }
@@ -282,12 +282,12 @@ describe('a topic', () => {
     expect(usage.stderr).toMatch(/^Usage: rmqctl diagnostics <command> /)
     expect(usage.stderr).not.toContain('add_user')
     expect(usage.stderr).toContain("\n\nRun 'rmqctl help diagnostics <command>' to learn more about a command, ")
-    for (const typed of [
+    for (const input of [
       ['diagnostics', '--help'],
       ['help', 'diagnostics'],
       ['diagnostics', 'help'],
     ]) {
-      expect(await run(...typed)).toEqual({exitCode: 0, stdout: usage.stderr, stderr: ''})
+      expect(await run(...input)).toEqual({exitCode: 0, stdout: usage.stderr, stderr: ''})
     }
   })
 
@@ -325,7 +325,7 @@ describe('a usage error', () => {
     'add_vhost <vhost> [--description <description> --tags "<tag1>,<tag2>,<...>" --default-queue-type <quorum|classic|stream>]'
   const formatters = 'table, pretty_table, json, json_stream, csv, erlang, string, yaml, markdown'
 
-  for (const [typed, message, usage] of [
+  for (const [input, message, usage] of [
     [
       'set_permissions a b c',
       'not enough arguments.',
@@ -346,9 +346,9 @@ describe('a usage error', () => {
     ['list_users --online', 'unknown option --online', listUsers],
     ['add_vhost v --no-table-headers', 'unknown option --no-table-headers', addVhost],
   ] as const) {
-    it(`is caused by ${typed}`, async () => {
+    it(`is caused by ${input}`, async () => {
       const stderr = `Error: ${message}\nUsage: rmqctl ${usage}\n`
-      expect(await run(...typed.split(' '))).toEqual({exitCode: 64, stdout: '', stderr})
+      expect(await run(...input.split(' '))).toEqual({exitCode: 64, stdout: '', stderr})
     })
   }
 
@@ -366,12 +366,12 @@ describe('a usage error', () => {
   }
 
   it('is not caused by --no-table-headers with a formatter that accepts it', async () => {
-    for (const words of [['list_users'], ['list_users', '--formatter', 'TABLE'], ['version', '--formatter', 'table']]) {
-      expect(await run(...words, '--no-table-headers', '--dry-run')).toMatchObject({exitCode: 0, stderr: ''})
+    for (const argv of [['list_users'], ['list_users', '--formatter', 'TABLE'], ['version', '--formatter', 'table']]) {
+      expect(await run(...argv, '--no-table-headers', '--dry-run')).toMatchObject({exitCode: 0, stderr: ''})
     }
   })
 
-  for (const [typed, shown] of [
+  for (const [input, shown] of [
     ['add_user alice S3cret x', 'add_user alice **** ****'],
     ['add_user alice S3cret --bogus', 'add_user alice **** ****'],
     ['add_user -x alice S3cret', 'add_user -x alice ****'],
@@ -399,8 +399,8 @@ describe('a usage error', () => {
     ['-n rabbit@h list_users x', '-n rabbit@h list_users x'],
     ['list_queues -p Bunny nosuch', 'list_queues -p Bunny nosuch'],
   ] as const) {
-    it(`prints ${typed} as ${shown}`, async () => {
-      const {exitCode, stdout, stderr} = await runAs('rabbitmqctl', {}, ...typed.split(' '))
+    it(`prints ${input} as ${shown}`, async () => {
+      const {exitCode, stdout, stderr} = await runAs('rabbitmqctl', {}, ...input.split(' '))
       expect(stdout).toBe('')
       expect([64, 65]).toContain(exitCode)
       expect(stderr).toContain(`\nArguments given:\n\t${shown}\n\nUsage\n`)
@@ -415,7 +415,7 @@ describe('a usage error', () => {
 })
 
 describe('options without effect over HTTP', () => {
-  for (const [typed, name] of [
+  for (const [input, name] of [
     ['--longnames', '--longnames'],
     ['-l', '--longnames'],
     ['--printer std_io', '--printer'],
@@ -428,9 +428,9 @@ describe('options without effect over HTTP', () => {
     ['--plugins-dir /p', '--plugins-dir'],
     ['--enabled-plugins-file /p', '--enabled-plugins-file'],
   ] as const) {
-    it(`are ignored with one warning: ${typed}`, async () => {
+    it(`are ignored with one warning: ${input}`, async () => {
       const stderr = `Warning: ${name} does not apply to the HTTP API and is ignored.\n`
-      const outcome = await run('list_users', '--dry-run', ...typed.split(' '))
+      const outcome = await run('list_users', '--dry-run', ...input.split(' '))
       expect(outcome).toEqual({exitCode: 0, stdout: 'Listing users ...\n', stderr})
     })
   }

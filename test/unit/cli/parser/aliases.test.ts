@@ -12,8 +12,8 @@ import {runVia} from '../../../helpers/via.js'
 
 mockNetwork()
 
-const folder = mkdtempSync(join(tmpdir(), 'aliases-'))
-const file = join(folder, 'aliases')
+const directory = mkdtempSync(join(tmpdir(), 'aliases-'))
+const file = join(directory, 'aliases')
 writeFileSync(
   file,
   `lq = list_queues --dry-run -t 7
@@ -35,14 +35,14 @@ trouble = check_alarms --dry-run
 __proto__ = list_vhosts --dry-run
 `,
 )
-afterAll(() => rmSync(folder, {recursive: true}))
+afterAll(() => rmSync(directory, {recursive: true}))
 
 const aliased = (...argv: string[]) => runAs('rabbitmqctl', {RABBITMQ_CLI_ALIASES_FILE: file}, ...argv)
 const listing = (vhost: string, seconds = '60.0') =>
   `Timeout: ${seconds} seconds ...\nListing queues for vhost ${vhost} ...\n`
 
 describe('the tokens of an alias', () => {
-  for (const [text, words] of [
+  for (const [text, argv] of [
     ['', []],
     ['  a   b ', ['a', 'b']],
     ['a \t b', ['a', 'b']],
@@ -57,7 +57,7 @@ describe('the tokens of an alias', () => {
     ['a "" b', ['a', '', 'b']],
     ['a ""', ['a']],
   ] as [string, string[]][]) {
-    it(`are ${JSON.stringify(words)} for ${text || 'nothing'}`, () => expect(splitAlias(text)).toEqual(words))
+    it(`are ${JSON.stringify(argv)} for ${text || 'nothing'}`, () => expect(splitAlias(text)).toEqual(argv))
   }
 
   for (const text of ['"a', "a 'b", String.raw`"a\"`]) {
@@ -103,7 +103,7 @@ describe('an alias', () => {
   })
 
   it('comes from --aliases-file before the environment', async () => {
-    const env = {RABBITMQ_CLI_ALIASES_FILE: join(folder, 'missing')}
+    const env = {RABBITMQ_CLI_ALIASES_FILE: join(directory, 'missing')}
     const outcome = await runAs('rabbitmqctl', env, '--aliases-file', file, 'lq')
     expect(outcome).toEqual({exitCode: 0, stdout: listing('/', '7.0'), stderr: ''})
   })
@@ -136,15 +136,15 @@ describe('an alias', () => {
   })
 
   it('is not looked up, and no file read, if a command has the name', async () => {
-    const {stderr} = await run('--aliases-file', join(folder, 'missing'), 'list_users', '--dry-run')
+    const {stderr} = await run('--aliases-file', join(directory, 'missing'), 'list_users', '--dry-run')
     expect(stderr).toBe('')
   })
 
-  for (const [what, path, code] of [
-    ['is missing', join(folder, 'missing'), 'enoent'],
-    ['is a directory', folder, 'eisdir'],
+  for (const [description, path, code] of [
+    ['is missing', join(directory, 'missing'), 'enoent'],
+    ['is a directory', directory, 'eisdir'],
   ] as const) {
-    it(`is unknown if its file ${what}, and the error says so`, async () => {
+    it(`is unknown if its file ${description}, and the error says so`, async () => {
       const {exitCode, stderr} = await run('--aliases-file', path, 'lq')
       expect(exitCode).toBe(64)
       expect(stderr).toContain(`Error reading aliases file ${path}: ${code}\nCommand 'lq' not found.`)

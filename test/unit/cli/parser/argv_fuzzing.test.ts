@@ -20,12 +20,12 @@ const globals = Object.fromEntries(Object.entries(flags).map(([name, {char, type
 const read = (file: string) => readFileSync(new URL(`../../../../${file}`, import.meta.url), 'utf8')
 
 /** These commands write files, look up hosts, wait, or read other command lines. */
-const apart =
+const excluded =
   /^(batch|doctor|dump|export_definitions|config:(add|edit|remove)|await_.*|.*:(resolve_hostname|check_port_connectivity|await_.*))$/
-const entries = Object.values(manifest.commands).filter(({id}) => !apart.test(id))
+const entries = Object.values(manifest.commands).filter(({id}) => !excluded.test(id))
 
 /** These options start a program, choose a socket or a file, or end the command early. */
-const apartOptions = [
+const excludedOptions = [
   'via',
   'via-always',
   'proxy',
@@ -70,12 +70,12 @@ const known = fc.oneof(
   ),
   fc.constantFrom('{}', '[]', '{"a":1}', 'null', '[', '.*', 'nosuch.pem', 'json', 'me', 'even'),
 )
-const word = fc.oneof({weight: 2, arbitrary: known}, {weight: 1, arbitrary: hostile})
+const arg = fc.oneof({weight: 2, arbitrary: known}, {weight: 1, arbitrary: hostile})
 /** Commands that read directories would read the whole disk. */
-const file = word.filter((name) => !/^\/+$/.test(name))
+const file = arg.filter((name) => !/^\/+$/.test(name))
 
 /** Valid values for some options, so that the command gets past its first check. */
-const fitting: Record<string, fc.Arbitrary<string>> = {
+const validValues: Record<string, fc.Arbitrary<string>> = {
   formatter: fc.constantFrom('table', 'pretty_table', 'json', 'json_stream', 'csv', 'erlang', 'string', 'yaml'),
   timeout: fc.constantFrom('0', '1', '60'),
   file,
@@ -85,10 +85,10 @@ type Option = Pick<ManifestEntry['flags'][string], 'name' | 'char' | 'type'>
 
 const fit = ({name, char, type}: Option) =>
   fc
-    .tuple(fc.boolean(), fitting[name] ?? word)
+    .tuple(fc.boolean(), validValues[name] ?? arg)
     .map(([isShort, value]) => [isShort && char ? `-${char}` : `--${name}`, ...(type === 'boolean' ? [] : [value])])
 
-const unfit = ({name, type}: Option) =>
+const invalid = ({name, type}: Option) =>
   fc.constantFrom(
     [`--${name}=x`],
     [`--no-${name}`],
@@ -98,32 +98,32 @@ const unfit = ({name, type}: Option) =>
 
 const anyOf = (options: Option[]) => {
   const option = fc.constantFrom(...options)
-  return fc.oneof({weight: 15, arbitrary: option.chain(fit)}, {weight: 1, arbitrary: option.chain(unfit)})
+  return fc.oneof({weight: 15, arbitrary: option.chain(fit)}, {weight: 1, arbitrary: option.chain(invalid)})
 }
 
 /** Makes a command line with options and arguments that may be valid. */
 function lineOf({id, aliases, args, flags}: ManifestEntry) {
   const options = Object.values({...globals, ...flags} as Record<string, Option>)
-  const chosen = anyOf(options.filter(({name}) => !apartOptions.includes(name)))
+  const chosen = anyOf(options.filter(({name}) => !excludedOptions.includes(name)))
   const count = Object.keys(args).length
   const counts = fc.oneof({weight: 9, arbitrary: fc.constant(count)}, {weight: 1, arbitrary: fc.nat({max: count + 1})})
   return fc
     .tuple(
       fc.constantFrom(id, ...aliases),
       fc.array(chosen, {maxLength: 2}),
-      counts.chain((length) => fc.array('file' in args ? file : word, {minLength: length, maxLength: length})),
+      counts.chain((length) => fc.array('file' in args ? file : arg, {minLength: length, maxLength: length})),
       fc.array(chosen, {maxLength: 1}),
     )
-    .map(([name, before, words, after]) => [...before.flat(), ...name.split(':'), ...words, ...after.flat()])
+    .map(([name, before, argv, after]) => [...before.flat(), ...name.split(':'), ...argv, ...after.flat()])
 }
 
 const line = fc.oneof(
   {weight: 9, arbitrary: fc.constantFrom(...entries).chain(lineOf)},
-  {weight: 1, arbitrary: fc.array(word, {maxLength: 4})},
+  {weight: 1, arbitrary: fc.array(arg, {maxLength: 4})},
 )
 
-const answers = [[404, notFound], [200, []], [200, {}], [204], [401, {error: 'not_authorized'}]] as const
-const answer = fc.constantFrom(...answers)
+const responses = [[404, notFound], [200, []], [200, {}], [204], [401, {error: 'not_authorized'}]] as const
+const response = fc.constantFrom(...responses)
 
 const documented = [...read('docs/reference/exit-codes.md').matchAll(/^\| (\d+) \|/gm)].map(([, code]) => Number(code))
 const {stdin} = process
@@ -136,7 +136,7 @@ afterEach(() => {
 })
 
 /** @param given the status and the body of every response */
-function answerAll([status, body]: (typeof answers)[number]) {
+function mockAllRequests([status, body]: (typeof responses)[number]) {
   for (const method of ['GET', 'PUT', 'POST', 'DELETE'])
     nock(/.*/)
       .persist()
@@ -146,15 +146,15 @@ function answerAll([status, body]: (typeof answers)[number]) {
 
 it('no command line causes a stack trace, an internal error or an undocumented exit code', async () => {
   useFakeClock()
-  const holds = async (words: string[], given: (typeof answers)[number]) => {
+  const holds = async (argv: string[], given: (typeof responses)[number]) => {
     nock.cleanAll()
-    answerAll(given)
+    mockAllRequests(given)
     readFrom(Readable.from([]))
-    const {exitCode, stdout, stderr} = await runAs('rmqctl', {RMQCTL_TIMEOUT: '1'}, ...words)
+    const {exitCode, stdout, stderr} = await runAs('rmqctl', {RMQCTL_TIMEOUT: '1'}, ...argv)
     expect(documented).toContain(exitCode)
     expect(stderr).not.toMatch(/this is a bug in|^ +at .*:\d+:\d+/m)
     expect(stdout).not.toMatch(/^ +at .*:\d+:\d+/m)
     if (exitCode !== 0) expect(stderr).not.toBe('')
   }
-  await fc.assert(fc.asyncProperty(line, answer, holds), {seed: 1, numRuns: 500, endOnFailure: true})
+  await fc.assert(fc.asyncProperty(line, response, holds), {seed: 1, numRuns: 500, endOnFailure: true})
 }, 120_000)

@@ -12,7 +12,7 @@ describe('the connection options for a suggested command', () => {
     ],
     [{insecure: false}, '--no-insecure'],
     [{password: ['s3cret'], token: ['s3cret'], url: ['http://alice:s3cret@a/x']}, '--url http://a/x'],
-  ])('are, of %j: %s', (options, words) => {
-    expect(toConnectionArgs(new Map(Object.entries(options))).join(' ')).toBe(words)
+  ])('are, of %j: %s', (options, argv) => {
+    expect(toConnectionArgs(new Map(Object.entries(options))).join(' ')).toBe(argv)
   })
 })

@@ -66,8 +66,8 @@ describe('a secret in JSON, in any notation', () => {
     it(`is not found in ${value}`, () => expect(redactSecrets(value)).toBe(value))
 
   it('is redacted if a batch prints the line', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'rmqctl-secrets-'))
-    const file = join(folder, 'batch')
+    const directory = mkdtempSync(join(tmpdir(), 'rmqctl-secrets-'))
+    const file = join(directory, 'batch')
     writeFileSync(file, `set_parameter federation-upstream up '${values[0][0]}'\n--pasword s3cret list_users\n`)
     expect((await run('batch', file)).stderr).toBe("Error: nothing was run: line 2: unknown command '****'.\n")
     writeFileSync(file, `set_parameter federation-upstream up '${values[0][0]}'\n`)
@@ -76,7 +76,7 @@ describe('a secret in JSON, in any notation', () => {
       reason: 'Validation failed\n\n"amqp://u:s3cret@h" not a valid URI',
     })
     const {exitCode, stderr} = await run('-q', 'batch', file)
-    rmSync(folder, {recursive: true})
+    rmSync(directory, {recursive: true})
     expect(exitCode).toBe(69)
     expect(stderr).toContain('"amqp://****@h" not a valid URI')
     expect(stderr).toContain(`: set_parameter federation-upstream up '{"uri":"amqp://****@h"}'\n`)
@@ -84,7 +84,7 @@ describe('a secret in JSON, in any notation', () => {
 })
 
 describe('the value of a misspelt secret option', () => {
-  for (const [typed, shown] of [
+  for (const [input, shown] of [
     ['list_users --pasword=s3cret', 'list_users --pasword=****'],
     ['list_users --pasword s3cret', 'list_users --pasword ****'],
     ['list_users --passwrod=s3cret', 'list_users --passwrod=****'],
@@ -93,7 +93,7 @@ describe('the value of a misspelt secret option', () => {
     ['list_users uri=amqp://u:s3cret@h', 'list_users uri=amqp://****@h'],
   ] as const) {
     it(`is redacted: ${shown}`, async () => {
-      const {exitCode, stderr} = await runAs('rabbitmqctl', {}, ...typed.split(' '))
+      const {exitCode, stderr} = await runAs('rabbitmqctl', {}, ...input.split(' '))
       expect(exitCode).toBe(64)
       expect(stderr).toContain(`\nArguments given:\n\t${shown}\n`)
     })

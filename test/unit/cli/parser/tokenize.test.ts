@@ -136,7 +136,7 @@ describe('parseTokens', () => {
 })
 
 describe('the values of a command line', () => {
-  for (const [typed, flags, words = []] of [
+  for (const [typed, flags, args = []] of [
     [['a', '-qs', '-p=v', 'b'], {quiet: true, silent: true, vhost: 'v'}, ['a', 'b']],
     [['--no-quiet', '--no-headers'], {headers: false}],
     [['--url=a', '--url=b'], {url: ['a', 'b']}],
@@ -150,7 +150,7 @@ describe('the values of a command line', () => {
       const parsed = await parse(argv, input)
       const values = {args: parsed.args, flags: withAbsentBooleans(parsed.flags, switches)}
       const absent = {quiet: false, silent: false, help: false, headers: true}
-      expect(values).toMatchObject({flags: {...absent, ...flags}, args: words.length > 0 ? {word: words} : {}})
+      expect(values).toMatchObject({flags: {...absent, ...flags}, args: args.length > 0 ? {word: args} : {}})
     })
   }
 })

@@ -56,7 +56,7 @@ describe('RMQCTL_DRY_RUN', () => {
     async (line) => {
       const RMQCTL_VIA = writeRecorder(dirname(writeTemporaryFile('empty', '')))
       const {stdout} = await run(`--script-name rabbitmqctl ${line}`, {...dry, RMQCTL_VIA}, '', runProcess)
-      expect(JSON.parse(stdout).words).toContain('--dry-run')
+      expect(JSON.parse(stdout).argv).toContain('--dry-run')
       const preview = await run(`${line} --no-dry-run`, {...dry, RMQCTL_VIA}, '', runProcess)
       expect(preview.stdout).toBe(`${RMQCTL_VIA} rabbitmqctl ${line.replace(' --via-always', '')}\n`)
     },

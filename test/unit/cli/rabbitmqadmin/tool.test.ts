@@ -16,18 +16,18 @@ import {program} from '../../../helpers/paths.js'
 import {scanOutcome, traceEnv} from '../../../helpers/secret_scan.js'
 import {findUnusedPort, Servers} from '../../../helpers/servers.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-admin-tool-'))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-admin-tool-'))
 const ca = new CertificateAuthority()
 const servers = new Servers()
 afterEach(() => servers.close())
 afterAll(() => {
-  for (const each of [folder, ca.directory]) rmSync(each, {recursive: true})
+  for (const each of [directory, ca.directory]) rmSync(each, {recursive: true})
 })
 
 /** Runs rmqctl as rabbitmqadmin, in a separate process, with nothing in its environment but what is given. */
 async function admin(args: string[], env: Record<string, string> = {}, stdin: string | Buffer = '') {
   const child = spawn(process.execPath, [program, '--script-name', 'rabbitmqadmin', ...args], {
-    cwd: folder,
+    cwd: directory,
     env: {XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...traceEnv, ...env},
   })
   child.stdin.on('error', () => {}).end(stdin)
@@ -36,12 +36,12 @@ async function admin(args: string[], env: Record<string, string> = {}, stdin: st
 }
 
 /** A management API that records its requests as `METHOD path user:password body`. */
-function api(answer: (request: IncomingMessage, response: ServerResponse) => void) {
+function api(respond: (request: IncomingMessage, response: ServerResponse) => void) {
   const requests: string[] = []
   const listener: RequestListener = async (request, response) => {
     const login = Buffer.from(request.headers.authorization?.slice('Basic '.length) ?? '', 'base64')
     requests.push([request.method, request.url, login, await text(request)].join(' ').trim())
-    answer(request, response)
+    respond(request, response)
   }
   return {requests, listener}
 }
@@ -71,11 +71,11 @@ describe('rabbitmqadmin connects', () => {
     const port = String(await servers.http(listener))
     const unused = `http://127.0.0.1:${await findUnusedPort()}`
     const others = {RMQCTL_URL: unused, RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret', RMQCTL_VHOST: 'o'}
-    const env = {...others, HTTP_PROXY: unused, HOME: folder}
+    const env = {...others, HTTP_PROXY: unused, HOME: directory}
     await admin(['-H', '127.0.0.1', '-P', port, 'list', 'exchanges', 'name'], env)
-    writeFileSync(join(folder, '.rabbitmqadmin.conf'), `[default]\nport = ${port}\nusername = bob\nvhost = x\n`)
+    writeFileSync(join(directory, '.rabbitmqadmin.conf'), `[default]\nport = ${port}\nusername = bob\nvhost = x\n`)
     await admin(['list', 'exchanges', 'name'], env)
-    rmSync(join(folder, '.rabbitmqadmin.conf'))
+    rmSync(join(directory, '.rabbitmqadmin.conf'))
     expect(requests).toEqual([
       'GET /api/exchanges?columns=name guest:guest',
       'GET /api/exchanges/x?columns=name bob:guest',
@@ -160,7 +160,7 @@ describe('rabbitmqadmin changes only what was named', () => {
     })
     expect(requests).toEqual([])
     expect(await get('none')).toMatchObject({exitCode: 1})
-    expect(existsSync(join(folder, 'none'))).toBe(false)
+    expect(existsSync(join(directory, 'none'))).toBe(false)
   })
 })
 
@@ -179,7 +179,7 @@ describe('rabbitmqadmin keeps bytes', () => {
     const {listener} = queueWith([message])
     const port = String(await servers.http(listener))
     const {stdout} = await admin(['-P', port, '-V', 'v', '-f', 'kvp', 'get', 'queue=q', 'payload_file=bytes'])
-    expect(readFileSync(join(folder, 'bytes'))).toEqual(bytes)
+    expect(readFileSync(join(directory, 'bytes'))).toEqual(bytes)
     expect(stdout).toBe('routing_key="" exchange="e" message_count="" payload_bytes="6" redelivered=""\n')
   })
 
@@ -187,8 +187,8 @@ describe('rabbitmqadmin keeps bytes', () => {
     const definitions = '{"users":[],"a":1.0,"b":12345678901234567890}'
     const {listener} = api((_, response) => response.writeHead(200, brokerHeaders).end(definitions))
     await admin(['-P', String(await servers.http(listener)), 'export', 'definitions.json'])
-    expect(readFileSync(join(folder, 'definitions.json'), 'utf8')).toBe(definitions)
-    expect(statSync(join(folder, 'definitions.json')).mode & 0o777).toBe(0o600)
+    expect(readFileSync(join(directory, 'definitions.json'), 'utf8')).toBe(definitions)
+    expect(statSync(join(directory, 'definitions.json')).mode & 0o777).toBe(0o600)
   })
 })
 

@@ -18,7 +18,7 @@ describe('the lines of a batch', () => {
     })
   })
 
-  for (const [line, words] of [
+  for (const [line, argv] of [
     ["set_permissions 'a' '' '.*'\t'b c' -p d/e", ['set_permissions', 'a', '', '.*', 'b c', '-p', 'd/e']],
     ["version 'a'b 'c''d'  e ", ['version', 'ab', 'cd', 'e']],
     ["version 'a \"#$b\\' c", ['version', 'a "#$b\\', 'c']],
@@ -26,17 +26,17 @@ describe('the lines of a batch', () => {
     ['version "\\a\\"\\\\" \\#b # c', ['version', '\\a"\\', '#b']],
   ] as const) {
     it(`are split as a shell would: ${line}`, () => {
-      expect(splitLines(line)).toEqual({lines: [{number: 1, argv: words}], invalid: []})
+      expect(splitLines(line)).toEqual({lines: [{number: 1, argv}], invalid: []})
     })
   }
 
-  for (const words of [
+  for (const argv of [
     ['set_permissions', '-p', 'v', 'u', '.*', '^q?[a-z]*$', '^(a|b)$|^c;d&e$'],
     ['close_connection', '10.0.0.5:50123->10.0.0.1:5672', '<rabbit@one.1.2.3>', 'why?'],
     ['import_definitions', '~/{a,b}!.json', '$', 'a$', '=a', '100%'],
   ]) {
-    it(`are taken literally, since there is no shell: ${words.join(' ')}`, () => {
-      expect(splitLines(words.join(' '))).toEqual({lines: [{number: 1, argv: words}], invalid: []})
+    it(`are taken literally, since there is no shell: ${argv.join(' ')}`, () => {
+      expect(splitLines(argv.join(' '))).toEqual({lines: [{number: 1, argv}], invalid: []})
     })
   }
 
@@ -68,7 +68,7 @@ describe('the lines of a batch', () => {
 })
 
 describe('two commands of a batch', () => {
-  const claims = ([id = '', vhost = '/', ...words]: readonly string[]) => getResourceAccess(id, vhost, words)
+  const claims = ([id = '', vhost = '/', ...argv]: readonly string[]) => getResourceAccess(id, vhost, argv)
 
   for (const [one, other, ordered] of [
     [['add_user', '/', 'a'], ['add_user', '/', 'b'], false],
@@ -108,16 +108,16 @@ describe('the schedule of a batch', () => {
   it('starts jobs in their order, up to the limit, each after those that touch the same object', async () => {
     const log: string[] = []
     const jobs = [job('a', 'x'), job('b', 'y'), job('c', 'x'), job('d', 'z'), job('e', 'w')]
-    let most = 0
+    let maxCount = 0
     let now = 0
     await runAll(jobs, {parallel: 2, mayStart: () => true}, async ({name}) => {
       log.push(`+${name}`)
-      most = Math.max(most, ++now)
+      maxCount = Math.max(maxCount, ++now)
       for (let turn = 0; turn < (name === 'a' ? 9 : 3); turn++) await setImmediate()
       now--
       log.push(`-${name}`)
     })
-    expect(most).toBe(2)
+    expect(maxCount).toBe(2)
     expect(log.filter((each) => each.startsWith('+')).join('')).toBe('+a+b+c+d+e')
     expect(log.indexOf('-a')).toBeLessThan(log.indexOf('+c'))
   })

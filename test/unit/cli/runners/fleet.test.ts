@@ -11,9 +11,9 @@ import {runAs} from '../../../helpers/run.js'
 
 mockNetwork()
 
-const folder = mkdtempSync(join(tmpdir(), 'fleet-'))
-afterAll(() => rmSync(folder, {recursive: true}))
-const config = join(folder, 'config.toml')
+const directory = mkdtempSync(join(tmpdir(), 'fleet-'))
+afterAll(() => rmSync(directory, {recursive: true}))
+const config = join(directory, 'config.toml')
 const profile = (name: string, host: string, user: string) =>
   `[${name}]\nurl = "http://${host}:15672"\nusername = "${user}"\npassword = "s3cret-${user}"\n`
 writeFileSync(
@@ -22,7 +22,7 @@ writeFileSync(
   {mode: 0o600},
 )
 
-const run = (...words: string[]) => runAs('rmqctl', {RMQCTL_CONFIG: config}, ...words)
+const run = (...argv: string[]) => runAs('rmqctl', {RMQCTL_CONFIG: config}, ...argv)
 
 /** Mocks a request for virtual hosts with the credentials of this user. */
 const serve = (host: string, user: string, names: string[], status = 200) =>
@@ -64,8 +64,8 @@ describe('--profile with a pattern', () => {
   it.each([
     ['delete_vhost', 'a'],
     ['reset_stats_db', '--all'],
-  ])('changes nothing without --yes: %s', async (...words) => {
-    expect(await run('--profile', '!staging', ...words)).toEqual({
+  ])('changes nothing without --yes: %s', async (...argv) => {
+    expect(await run('--profile', '!staging', ...argv)).toEqual({
       exitCode: 2,
       stdout: '',
       stderr: 'Error: nothing was changed: this would change prod-eu, prod-us. Add --yes to confirm.\n',
@@ -90,20 +90,20 @@ describe('--profile with a pattern', () => {
   })
 
   it('lists what --match selects on each cluster, and changes it with --yes', async () => {
-    const words = ['--profile', 'prod-*', '-q', 'delete_vhost', '--match', '^tmp']
+    const argv = ['--profile', 'prod-*', '-q', 'delete_vhost', '--match', '^tmp']
     const queues = () =>
       ['mq', 'two'].map((host) => nock(`http://${host}:15672`).get('/api/queues').query(true).reply(200, []))
     const serveBoth = () => [serve('mq', 'eu', ['tmp', 'a']), serve('two', 'us', ['tmp'])]
     serveBoth()
     queues()
-    const {stdout, ...outcome} = await run(...words)
+    const {stdout, ...outcome} = await run(...argv)
     expect(stdout.match(/^prod-.*:\n1 virtual host matches:$/gm)).toHaveLength(2)
     const advice = 'Nothing was deleted. Add --yes to delete it.\n'
     expect(outcome).toEqual({exitCode: 2, stderr: `prod-eu: ${advice}prod-us: ${advice}`})
     serveBoth()
     for (const host of ['mq', 'two']) nock(`http://${host}:15672`).delete('/api/vhosts/tmp').reply(204)
     const done = '1 virtual host was deleted.\n'
-    expect(await run(...words, '--yes')).toEqual({
+    expect(await run(...argv, '--yes')).toEqual({
       exitCode: 0,
       stdout: `prod-eu:\n${done}prod-us:\n${done}`,
       stderr: '',
@@ -126,8 +126,8 @@ describe('--profile with a pattern', () => {
       64,
       '--undo-file applies to one cluster',
     ],
-  ])('refuses %j', async (words, exitCode, reason) => {
-    expect(await run(...words)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
+  ])('refuses %j', async (argv, exitCode, reason) => {
+    expect(await run(...argv)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
   })
 
   it('is not a pattern if it is one plain name', async () => {

@@ -9,12 +9,12 @@ import {dryRunMessage} from '../../../helpers/base_commands.js'
 
 import {type RecordedInvocation, runVia, spawnVia, writeRecorder} from '../../../helpers/via.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-via-'))
-afterAll(() => rmSync(folder, {recursive: true}))
-const tell = writeRecorder(folder)
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-via-'))
+afterAll(() => rmSync(directory, {recursive: true}))
+const recorder = writeRecorder(directory)
 
-async function given(words: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<RecordedInvocation> {
-  const {stdout, stderr, exitCode} = await runVia(words, {RMQCTL_VIA: tell, ...env}, stdin)
+async function given(argv: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<RecordedInvocation> {
+  const {stdout, stderr, exitCode} = await runVia(argv, {RMQCTL_VIA: recorder, ...env}, stdin)
   expect({stderr, exitCode}).toEqual({stderr: '', exitCode: 0})
   return JSON.parse(stdout)
 }
@@ -34,7 +34,7 @@ describe.skipIf(process.platform === 'win32')('--dry-run', () => {
 })
 
 describe.skipIf(process.platform === 'win32')('--via passes to the node', () => {
-  for (const [line, words] of [
+  for (const [line, argv] of [
     ['stop_app', ['rabbitmqctl', 'stop_app']],
     ['diagnostics log_tail -N 5', ['rabbitmq-diagnostics', 'log_tail', '--number', '5']],
     ['-n rabbit@mq1 stop_app', ['rabbitmqctl', 'stop_app', '--node', 'rabbit@mq1']],
@@ -60,13 +60,13 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
     ['--script-name rabbitmq-upgrade drain', ['rabbitmq-upgrade', 'drain']],
   ] as const) {
     it(`${line}: runs the tool with its own options and the arguments`, async () => {
-      expect((await given(line.replace('TOOL', tell).split(' '))).words).toEqual(words)
+      expect((await given(line.replace('TOOL', recorder).split(' '))).argv).toEqual(argv)
     })
   }
 
   it('each argument as one token, whatever it contains', async () => {
-    const word = ` it's\n"$(all)" \\ *`
-    expect((await given(['eval', word])).words.at(-1)).toBe(word)
+    const arg = ` it's\n"$(all)" \\ *`
+    expect((await given(['eval', arg])).argv.at(-1)).toBe(arg)
   })
 
   it("stdin, and the environment without rmqctl's variables", async () => {
@@ -75,10 +75,10 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
   })
 
   it('the node, the virtual host and the timeout of a profile', async () => {
-    const file = join(folder, 'config.toml')
-    writeFileSync(file, `[x]\nvia = "${tell}"\nnode = "rabbit@mq2"\nvhost = "orders"\ntimeout = 7\n`)
-    const {words} = await given(['queues', 'peek', 'q', '1', '--config', file, '--profile', 'x'], {RMQCTL_VIA: ''})
-    expect(words).toEqual([
+    const file = join(directory, 'config.toml')
+    writeFileSync(file, `[x]\nvia = "${recorder}"\nnode = "rabbit@mq2"\nvhost = "orders"\ntimeout = 7\n`)
+    const {argv} = await given(['queues', 'peek', 'q', '1', '--config', file, '--profile', 'x'], {RMQCTL_VIA: ''})
+    expect(argv).toEqual([
       ...['rabbitmq-queues', 'peek', '--node', 'rabbit@mq2', '--vhost', 'orders', '--timeout', '7', 'q', '1'],
     ])
   })
@@ -88,15 +88,15 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
   const always = {RMQCTL_VIA_ALWAYS: '1'}
 
   it('runs on the node what the API could do', async () => {
-    expect((await given(['list_queues', '-p', 'x', 'name', '--formatter', 'json'], always)).words).toEqual([
+    expect((await given(['list_queues', '-p', 'x', 'name', '--formatter', 'json'], always)).argv).toEqual([
       ...['rabbitmqctl', 'list_queues', '--vhost', 'x', '--formatter', 'json', 'name'],
     ])
   })
 
   for (const line of ['add_user alice', 'change_password alice', 'authenticate_user alice']) {
     it(`${line}: passes the password by stdin`, async () => {
-      const {words, stdin} = await given([...line.split(' '), 's3cret'], always)
-      expect({words, stdin}).toEqual({words: ['rabbitmqctl', ...line.split(' ')], stdin: 's3cret\n'})
+      const {argv, stdin} = await given([...line.split(' '), 's3cret'], always)
+      expect({argv, stdin}).toEqual({argv: ['rabbitmqctl', ...line.split(' ')], stdin: 's3cret\n'})
     })
   }
 
@@ -113,12 +113,12 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
   })
 
   it('makes rabbitmqctl read stdin despite options', async () => {
-    const {words} = await given(['add_user', 'alice', '-q'], always)
-    expect(words.join(' ')).toBe('env ERL_ZFLAGS=-noshell rabbitmqctl add_user --quiet alice')
+    const {argv} = await given(['add_user', 'alice', '-q'], always)
+    expect(argv.join(' ')).toBe('env ERL_ZFLAGS=-noshell rabbitmqctl add_user --quiet alice')
   })
 
   it.each(['s3cret ', 's3cret\nmore'])('refuses the password %j, which the tool would truncate', async (password) => {
-    const outcome = await runVia(['add_user', 'alice', password], {RMQCTL_VIA: tell, ...always})
+    const outcome = await runVia(['add_user', 'alice', password], {RMQCTL_VIA: recorder, ...always})
     expect(outcome).toMatchObject({exitCode: 64, stdout: '', stderr: expect.stringContaining('--via-secrets-in-argv')})
   })
 
@@ -127,17 +127,17 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
   })
 
   it('puts a password on the command line if that is allowed', async () => {
-    const {words} = await given(['add_user', 'alice', 's3cret', '--via-secrets-in-argv'], always)
-    expect(words).toEqual(['rabbitmqctl', 'add_user', 'alice', 's3cret'])
+    const {argv} = await given(['add_user', 'alice', 's3cret', '--via-secrets-in-argv'], always)
+    expect(argv).toEqual(['rabbitmqctl', 'add_user', 'alice', 's3cret'])
   })
 
-  for (const words of [
+  for (const argv of [
     ['set_parameter', 'shovel', 'x', '{"src-uri":"amqp://a:s3cret@mq"}'],
     ['list_users', '--erlang-cookie', 's3cret'],
     ['list_users', '--erlang-cookie=-s3cret'],
   ]) {
-    it(`refuses to put the secret of ${words[0]} on a command line`, async () => {
-      const {stdout, stderr, exitCode} = await runVia(words, {RMQCTL_VIA: tell, ...always})
+    it(`refuses to put the secret of ${argv[0]} on a command line`, async () => {
+      const {stdout, stderr, exitCode} = await runVia(argv, {RMQCTL_VIA: recorder, ...always})
       expect({stdout, exitCode}).toEqual({stdout: '', exitCode: 64})
       expect(stderr).toMatch(/contains a secret.*--via-secrets-in-argv/)
       expect(stderr).not.toContain('s3cret')
@@ -145,45 +145,45 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
   }
 
   it('runs commands that need no broker on this machine', async () => {
-    const {stdout, exitCode} = await runVia(['hash_password', 'x'], {RMQCTL_VIA: tell, ...always})
+    const {stdout, exitCode} = await runVia(['hash_password', 'x'], {RMQCTL_VIA: recorder, ...always})
     expect({stdout, exitCode}).toEqual({stdout: expect.stringMatching(/^Will hash password/), exitCode: 0})
   })
 })
 
 describe.skipIf(process.platform === 'win32')('if the management API does not respond', () => {
   const nowhere = {RMQCTL_URL: 'http://127.0.0.1:9', RMQCTL_RETRIES: '0'}
-  const env = {RMQCTL_VIA: tell, ...nowhere}
+  const env = {RMQCTL_VIA: recorder, ...nowhere}
   const note = "Note: http://127.0.0.1:9 refused the connection, so the node's CLI tool is used.\n"
 
   it('runs the tool with the given arguments, without values from the settings', async () => {
     const {stdout, stderr, exitCode} = await runVia(['list_queues', '-p', 'x', 'name'], env)
     expect({stderr, exitCode}).toEqual({stderr: note, exitCode: 0})
-    expect(JSON.parse(stdout).words).toEqual(['rabbitmqctl', 'list_queues', '--vhost', 'x', 'name'])
+    expect(JSON.parse(stdout).argv).toEqual(['rabbitmqctl', 'list_queues', '--vhost', 'x', 'name'])
   })
 
-  for (const [words, stdin] of [
+  for (const [argv, stdin] of [
     [['add_user', 'alice', 's3cret'], ''],
     [['add_user', 'alice'], 's3cret\n'],
     [['import_definitions'], '{"users":[{"password":"s3cret"}]}'],
   ] as [string[], string][]) {
-    it(`${words.slice(0, 2).join(' ')}: passes the whole of stdin, and no secret on the command line`, async () => {
-      const {stdout} = await runVia(words, env, stdin)
+    it(`${argv.slice(0, 2).join(' ')}: passes the whole of stdin, and no secret on the command line`, async () => {
+      const {stdout} = await runVia(argv, env, stdin)
       expect(JSON.parse(stdout)).toMatchObject({
-        words: ['rabbitmqctl', ...words.slice(0, 2)],
+        argv: ['rabbitmqctl', ...argv.slice(0, 2)],
         stdin: stdin || 's3cret\n',
       })
     })
   }
 
-  for (const [what, words, more, code] of [
+  for (const [description, argv, extra, code] of [
     ['a secret that would be seen', ['set_parameter', 'shovel', 'x', '{"src-uri":"amqp://a:s3cret@mq"}'], {}, 69],
     ['a node that is not named', ['list_users'], {RMQCTL_VIA: 'ssh {host} {command}'}, 69],
-    ['a file of this machine', ['-q', 'export_definitions', join(folder, 'x')], {}, 69],
+    ['a file of this machine', ['-q', 'export_definitions', join(directory, 'x')], {}, 69],
     ['a format that it lacks', ['list_users', '--formatter', 'yaml'], {}, 69],
     ['a time that is over', ['list_users', '-t', '0'], {}, 75],
   ] as [string, string[], NodeJS.ProcessEnv, number][]) {
-    it(`does not run the tool for ${what}`, async () => {
-      const {stdout, stderr, exitCode} = await runVia(words, {...env, ...more})
+    it(`does not run the tool for ${description}`, async () => {
+      const {stdout, stderr, exitCode} = await runVia(argv, {...env, ...extra})
       expect({stdout, exitCode}).toEqual({stdout: '', exitCode: code})
       expect(stderr).not.toContain('s3cret')
       if (code === 69) expect(stderr).toMatch(/^Error: http:\/\/127\.0\.0\.1:9 refused the connection/m)
@@ -218,7 +218,7 @@ describe.skipIf(process.platform === 'win32')('the exit code of a command that -
       69,
       /^Error: \/nonexistent\/s3 of --via cannot be run: there is no such/,
     ],
-    [['--via', folder, 'reset'], {}, 69, /cannot be run: EACCES\.\n$/],
+    [['--via', directory, 'reset'], {}, 69, /cannot be run: EACCES\.\n$/],
     [['--via', 'ssh {host}', '-n', 'rabbit@mq1', 'reset'], {}, 78, /^Error: --via runs ssh/],
     [['--via', 'ssh {host} {command}', 'reset'], {}, 64, /^Error: --via requires a node name/],
     [
@@ -241,14 +241,14 @@ describe.skipIf(process.platform === 'win32')('the exit code of a command that -
     ],
     [['--via', 'sudo', '-n', 'rabbit@a b', 'reset'], {}, 64, /a host that --via cannot use/],
     [['--via', 'sudo', 'reset'], {RABBITMQ_NODENAME: '-x@mq'}, 78, /a name that --via cannot use/],
-    [['--via', tell, 'reset', '--formatter', 'yaml'], {}, 64, /rabbitmqctl has no formatter 'yaml'/],
+    [['--via', recorder, 'reset', '--formatter', 'yaml'], {}, 64, /rabbitmqctl has no formatter 'yaml'/],
     [['--via-always', 'list_queues'], {}, 78, /^Error: --via-always needs --via/],
-    [['reset', 'x'], {RMQCTL_VIA: tell}, 64, /too many arguments/],
-    [['change_cluster_node_type', 'x'], {RMQCTL_VIA: tell}, 65, /must be either disc or ram/],
+    [['reset', 'x'], {RMQCTL_VIA: recorder}, 64, /too many arguments/],
+    [['change_cluster_node_type', 'x'], {RMQCTL_VIA: recorder}, 65, /must be either disc or ram/],
   ]
-  for (const [words, env, exitCode, stderr] of cases) {
-    it(`${JSON.stringify(env)} ${words.join(' ')}: ${exitCode}`, async () => {
-      const outcome = await runVia(words, env)
+  for (const [argv, env, exitCode, stderr] of cases) {
+    it(`${JSON.stringify(env)} ${argv.join(' ')}: ${exitCode}`, async () => {
+      const outcome = await runVia(argv, env)
       expect(outcome).toEqual({exitCode, stdout: '', stderr: expect.stringMatching(stderr)})
     })
   }
@@ -270,7 +270,7 @@ describe.skipIf(process.platform === 'win32')('--via', () => {
 
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const) {
     it(`passes ${signal} to the program, which handles it`, async () => {
-      const program = join(folder, `waits-for-${signal}.cjs`)
+      const program = join(directory, `waits-for-${signal}.cjs`)
       writeFileSync(
         program,
         `process.on('${signal}', () => { console.log('caught'); process.exit(7) })
@@ -293,11 +293,11 @@ describe.skipIf(process.platform === 'win32')('--via', () => {
       ['remote_shell'].flatMap((name) => ['diagnostics', name]),
       {RMQCTL_VIA: 'sh -c cat'},
     )
-    const answers = child.stdout.setEncoding('utf8')[Symbol.asyncIterator]()
+    const responses = child.stdout.setEncoding('utf8')[Symbol.asyncIterator]()
     child.stdin.write('one\n')
-    expect((await answers.next()).value).toBe('one\n')
+    expect((await responses.next()).value).toBe('one\n')
     child.stdin.end('two\n')
-    expect((await answers.next()).value).toBe('two\n')
+    expect((await responses.next()).value).toBe('two\n')
     expect(await once(child, 'close')).toEqual([0, null])
   })
 })

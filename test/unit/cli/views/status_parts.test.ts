@@ -7,7 +7,7 @@ import {Float} from '../../../../src/lib/float.js'
 import {drawBoxTable} from '../../../../src/output/box.js'
 
 describe('a version', () => {
-  for (const [release, wanted, since] of [
+  for (const [version, minVersion, expected] of [
     ['3.10.8', '3.10.8', true],
     ['3.10.8', '3.10.18', false],
     ['3.9.29', '3.10', false],
@@ -16,7 +16,8 @@ describe('a version', () => {
     ['10.0.0', '4', true],
     ['3.13.7', '4', false],
   ] as const) {
-    it(`${release} is ${since ? '' : 'not '}at least ${wanted}`, () => expect(isAtLeast(release, wanted)).toBe(since))
+    it(`${version} is ${expected ? '' : 'not '}at least ${minVersion}`, () =>
+      expect(isAtLeast(version, minVersion)).toBe(expected))
   }
 })
 

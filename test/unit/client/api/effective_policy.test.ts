@@ -9,19 +9,23 @@ import {
 import type {NamedPolicy} from '../../../../src/client/api/policies.js'
 
 /** A policy that every queue and exchange matches, unless it is overridden. */
-const policy = (name: string, definition: NamedPolicy['definition'], more: Partial<NamedPolicy> = {}): NamedPolicy => ({
+const policy = (
+  name: string,
+  definition: NamedPolicy['definition'],
+  extra: Partial<NamedPolicy> = {},
+): NamedPolicy => ({
   vhost: '/',
   name,
   pattern: '',
   'apply-to': 'all',
   priority: 0,
   definition,
-  ...more,
+  ...extra,
 })
 
 const orders = {queue: 'orders', type: 'classic'}
-const nameFor = (target: PolicyTarget, policies: NamedPolicy[], release = '4.0.5') =>
-  resolveEffectivePolicy(target, {policies, operatorPolicies: [], version: release}).policy?.name
+const nameFor = (target: PolicyTarget, policies: NamedPolicy[], version = '4.0.5') =>
+  resolveEffectivePolicy(target, {policies, operatorPolicies: [], version}).policy?.name
 
 describe('the effective policy', () => {
   it('is the one with the highest priority that matches', () => {
@@ -37,14 +41,14 @@ describe('the effective policy', () => {
   })
 
   it('depends on apply-to', () => {
-    const fitting = (target: PolicyTarget) =>
+    const listMatching = (target: PolicyTarget) =>
       ['all', 'queues', 'exchanges', 'classic_queues', 'quorum_queues', 'streams'].filter((to) =>
         nameFor(target, [policy('p', {'max-length-bytes': 1}, {'apply-to': to})]),
       )
-    expect(fitting({exchange: 'orders'})).toEqual(['all', 'exchanges'])
-    expect(fitting(orders)).toEqual(['all', 'queues', 'classic_queues'])
-    expect(fitting({queue: 'orders', type: 'quorum'})).toEqual(['all', 'queues', 'quorum_queues'])
-    expect(fitting({queue: 'orders', type: 'stream'})).toEqual(['all', 'queues', 'streams'])
+    expect(listMatching({exchange: 'orders'})).toEqual(['all', 'exchanges'])
+    expect(listMatching(orders)).toEqual(['all', 'queues', 'classic_queues'])
+    expect(listMatching({queue: 'orders', type: 'quorum'})).toEqual(['all', 'queues', 'quorum_queues'])
+    expect(listMatching({queue: 'orders', type: 'stream'})).toEqual(['all', 'queues', 'streams'])
   })
 
   it('skips a policy with a setting that the type of queue does not have', () => {
@@ -73,9 +77,9 @@ describe('the effective policy', () => {
   })
 
   it('has a delivery limit if one of the two sets one: a negative limit means unlimited', () => {
-    const limit = (own: number, operator: number) => {
+    const limit = (policyLimit: number, operator: number) => {
       const rules = {
-        policies: [policy('p', {'delivery-limit': own})],
+        policies: [policy('p', {'delivery-limit': policyLimit})],
         operatorPolicies: [policy('o', {'delivery-limit': operator})],
       }
       return resolveEffectivePolicy({queue: 'q', type: 'quorum'}, {...rules, version: '4.0.5'}).definition[

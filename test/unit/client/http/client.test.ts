@@ -53,8 +53,8 @@ describe('requests', () => {
   it('check the prefix if something is missing below it', async () => {
     const missing = '{"error":"Object Not Found","reason":"Not Found"}'
     const port = await servers.http(({url = ''}, response) => {
-      const isThere = /^\/right\/api\/(overview|whoami)/.test(url)
-      response.writeHead(isThere ? 200 : 404, brokerHeaders).end(isThere ? '{}' : missing)
+      const exists = /^\/right\/api\/(overview|whoami)/.test(url)
+      response.writeHead(exists ? 200 : 404, brokerHeaders).end(exists ? '{}' : missing)
     })
     const wrong = open(`http://127.0.0.1:${port}/wrong`)
     expect((await expectToolError(wrong.get('/users/alice'))).message).toMatch(/not a management API.*path prefix/)

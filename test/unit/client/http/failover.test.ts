@@ -15,8 +15,8 @@ import {findUnusedPort} from '../../../helpers/servers.js'
 
 const {servers, open} = useConnections()
 const ca = new CertificateAuthority()
-const folder = mkdtempSync(join(tmpdir(), 'rmqctl-endpoints-'))
-afterAll(() => [folder, ca.directory].forEach((each) => void rmSync(each, {recursive: true})))
+const directory = mkdtempSync(join(tmpdir(), 'rmqctl-endpoints-'))
+afterAll(() => [directory, ca.directory].forEach((each) => void rmSync(each, {recursive: true})))
 
 /** The requests that each endpoint got, in order. */
 let arrived: string[] = []
@@ -36,13 +36,13 @@ const replies =
     return `http://127.0.0.1:${await servers.http(listener)}`
   }
 
-const behaves =
-  (behave: 'silent' | 'reset', scheme = 'http'): Behaviour =>
+const withFault =
+  (behaviour: 'silent' | 'reset', scheme = 'http'): Behaviour =>
   async (name) => {
     const port = await servers.tcp((socket) => {
       socket.once('data', (data) => {
         arrived.push(`${data[0] === 22 ? 'TLS' : data.toString().split(' ', 1)} ${name}`)
-        if (behave === 'reset') socket.resetAndDestroy()
+        if (behaviour === 'reset') socket.resetAndDestroy()
         else vi.advanceTimersToNextTimer()
       })
     })
@@ -53,20 +53,20 @@ const refuses: Behaviour = async () => `http://127.0.0.1:${await findUnusedPort(
 
 const unknown: Behaviour = async () => 'http://nope.invalid:15672'
 const good = replies(200)
-const gateway = (status: number) => replies(status, '<html>no broker</html>', {'content-type': 'text/html'})
+const proxyError = (status: number) => replies(status, '<html>no broker</html>', {'content-type': 'text/html'})
 
-const urls = (...all: Behaviour[]) => Promise.all(all.map((behave, index) => behave('abc'[index] ?? '?')))
+const urls = (...all: Behaviour[]) => Promise.all(all.map((behaviour, index) => behaviour('abc'[index] ?? '?')))
 
 describe('several endpoints', () => {
   // The behaviour of the first endpoint, and the endpoints that get a GET and a PUT if the second one works.
   const cases: Array<[string, Behaviour, get: string[], put: string[]]> = [
     ['that refuses', refuses, ['GET b'], ['PUT b']],
     ['of an unknown name', unknown, ['GET b'], ['PUT b']],
-    ['that resets', behaves('reset'), ['GET a', 'GET b'], ['PUT a']],
-    ['that is no TLS', behaves('reset', 'https'), ['TLS a', 'GET b'], ['TLS a', 'PUT b']],
-    ['whose reverse proxy returns 502', gateway(502), ['GET a', 'GET b'], ['PUT a']],
-    ['whose reverse proxy returns 503', gateway(503), ['GET a', 'GET b'], ['PUT a']],
-    ['whose reverse proxy returns 504', gateway(504), ['GET a', 'GET b'], ['PUT a']],
+    ['that resets', withFault('reset'), ['GET a', 'GET b'], ['PUT a']],
+    ['that is no TLS', withFault('reset', 'https'), ['TLS a', 'GET b'], ['TLS a', 'PUT b']],
+    ['whose reverse proxy returns 502', proxyError(502), ['GET a', 'GET b'], ['PUT a']],
+    ['whose reverse proxy returns 503', proxyError(503), ['GET a', 'GET b'], ['PUT a']],
+    ['whose reverse proxy returns 504', proxyError(504), ['GET a', 'GET b'], ['PUT a']],
     ['whose check fails', replies(503, '{"status":"failed","reason":"x"}'), ['GET a'], ['PUT a']],
     ['whose check fails without a word', replies(503, '{"status":"failed"}'), ['GET a'], ['PUT a']],
     ['that fails', replies(500, '{"error":"x"}'), ['GET a'], ['PUT a']],
@@ -99,12 +99,17 @@ describe('several endpoints', () => {
 
   it('are tried again from the beginning if the last one fails', async () => {
     const [a, b] = await urls(good, good)
-    const dying = await servers.http((_request, response) => {
+    const failingPort = await servers.http((_request, response) => {
       arrived.push('dying')
       if (arrived.length === 1) response.writeHead(200, brokerHeaders).end('{}')
       else response.destroy()
     })
-    const client = open([`http://127.0.0.1:${await findUnusedPort()}`, `http://127.0.0.1:${dying}`, `${a}`, `${b}`])
+    const client = open([
+      `http://127.0.0.1:${await findUnusedPort()}`,
+      `http://127.0.0.1:${failingPort}`,
+      `${a}`,
+      `${b}`,
+    ])
     await client.get('/overview')
     await client.get('/overview')
     expect(arrived).toEqual(['dying', 'dying', 'GET a'])
@@ -114,15 +119,15 @@ describe('several endpoints', () => {
     const [second = ''] = await urls(good)
     const pair = ca.sign('server', 'IP:127.0.0.1')
     const port = await servers.https(readPair(pair), (_request, response) => response.end('{}'))
-    for (const ask of ['get', 'delete'] as const) {
-      const error = await expectToolError(open([`https://127.0.0.1:${port}`, second])[ask]('/x'))
+    for (const method of ['get', 'delete'] as const) {
+      const error = await expectToolError(open([`https://127.0.0.1:${port}`, second])[method]('/x'))
       expect(error).toMatchObject({exit: 'config', message: expect.stringMatching(/is not trusted/)})
     }
     expect(arrived).toEqual([])
   })
 
   it('are all named in one error if all fail', async () => {
-    const [a, b, c] = await urls(refuses, unknown, gateway(503))
+    const [a, b, c] = await urls(refuses, unknown, proxyError(503))
     const error = await expectToolError(open([a ?? '', b ?? '', c ?? '']).get('/overview'))
     expect(error).toMatchObject({exit: 'unavailable'})
     expect(error).not.toBeInstanceOf(HttpError)
@@ -147,10 +152,10 @@ describe('the timeout of several endpoints', () => {
   beforeEach(() => void useFakeClock())
 
   it('is divided, so that an unresponsive endpoint leaves time for the next', async () => {
-    await open(await urls(behaves('silent'), good), {timeout: 1}).get('/overview')
+    await open(await urls(withFault('silent'), good), {timeout: 1}).get('/overview')
     expect(arrived).toEqual(['GET a', 'GET b'])
     arrived = []
-    await open(await urls(behaves('silent', 'https'), good), {timeout: 1}).put('/x', {})
+    await open(await urls(withFault('silent', 'https'), good), {timeout: 1}).put('/x', {})
     expect(arrived).toEqual(['TLS a', 'PUT b'])
   })
 
@@ -162,7 +167,7 @@ describe('the timeout of several endpoints', () => {
     const [b = ''] = await urls(good)
     await open([`http://127.0.0.1:${slow}`, b], {timeout: 1}).put('/x', {})
     expect(arrived).toEqual([])
-    const error = await expectToolError(open(await urls(behaves('silent'), good), {timeout: 1}).put('/x', {}))
+    const error = await expectToolError(open(await urls(withFault('silent'), good), {timeout: 1}).put('/x', {}))
     expect(error.cause).toBeInstanceOf(TimedOut)
     expect(arrived).toEqual(['PUT a'])
   })
@@ -215,7 +220,7 @@ describe('the timeout of several endpoints', () => {
   })
 
   it('expires with exit code 75, even if only one endpoint was late', async () => {
-    const [a, b] = await urls(refuses, behaves('silent'))
+    const [a, b] = await urls(refuses, withFault('silent'))
     const error = await expectToolError(open([b ?? '', a ?? ''], {timeout: 1}).get('/overview'))
     expect(error.exit).toBe('temporary')
     expect(error.message).toBe(
@@ -226,7 +231,7 @@ describe('the timeout of several endpoints', () => {
 
 describe('the order', () => {
   const all = ['a', 'b', 'c']
-  const said = (value: string): SourcedValue<string> => ({
+  const fromFlag = (value: string): SourcedValue<string> => ({
     value,
     source: '--endpoint-order',
     layer: createFlagLayer({}),
@@ -234,13 +239,13 @@ describe('the order', () => {
 
   it('is as given by default', async () => {
     expect(await orderEndpoints(all, undefined, {})).toEqual(all)
-    expect(await orderEndpoints(all, said('given'), {})).toEqual(all)
+    expect(await orderEndpoints(all, fromFlag('given'), {})).toEqual(all)
   })
 
   it('random starts with each endpoint at some time', async () => {
     const firsts = new Set<string | undefined>()
     for (let run = 0; run < 100; run++) {
-      const order = await orderEndpoints(all, said('random'), {})
+      const order = await orderEndpoints(all, fromFlag('random'), {})
       expect([...order].sort()).toEqual(all)
       firsts.add(order[0])
     }
@@ -248,26 +253,26 @@ describe('the order', () => {
   })
 
   it('round-robin starts with the next endpoint in each run, counted in the cache directory', async () => {
-    const env = {XDG_CACHE_HOME: join(folder, 'cache')}
-    const [first = ''] = await orderEndpoints(all, said('round-robin'), env)
+    const env = {XDG_CACHE_HOME: join(directory, 'cache')}
+    const [first = ''] = await orderEndpoints(all, fromFlag('round-robin'), env)
     const at = all.indexOf(first)
     const orders = []
-    for (let run = 0; run < 3; run++) orders.push((await orderEndpoints(all, said('round-robin'), env)).join(''))
+    for (let run = 0; run < 3; run++) orders.push((await orderEndpoints(all, fromFlag('round-robin'), env)).join(''))
     const rotations = ['abc', 'bca', 'cab']
     expect(orders).toEqual([1, 2, 3].map((turn) => rotations[(at + turn) % 3]))
-    expect(readFileSync(join(folder, 'cache/rmqctl/turn'), 'utf8')).toMatch(/^\d+\n$/)
+    expect(readFileSync(join(directory, 'cache/rmqctl/turn'), 'utf8')).toMatch(/^\d+\n$/)
   })
 
   it('round-robin starts anywhere if the file cannot be written', async () => {
-    writeFileSync(join(folder, 'file'), '')
+    writeFileSync(join(directory, 'file'), '')
     const firsts = new Set<string | undefined>()
-    const env = {XDG_CACHE_HOME: join(folder, 'file')}
-    for (let run = 0; run < 100; run++) firsts.add((await orderEndpoints(all, said('round-robin'), env))[0])
+    const env = {XDG_CACHE_HOME: join(directory, 'file')}
+    for (let run = 0; run < 100; run++) firsts.add((await orderEndpoints(all, fromFlag('round-robin'), env))[0])
     expect(firsts.size).toBe(3)
   })
 
   it('with an unknown name is refused', async () => {
-    await expect(orderEndpoints(all, said('best'), {})).rejects.toMatchObject({
+    await expect(orderEndpoints(all, fromFlag('best'), {})).rejects.toMatchObject({
       exit: 'usage',
       message: '--endpoint-order must be one of: given, random, round-robin.',
     })

@@ -14,27 +14,27 @@ const packed = gzipSync(JSON.stringify(value))
  * @param host the default is this machine, under an address that rmqctl does not recognise as such
  */
 async function compressed(bytes: Uint8Array, limits: {maxResponseBytes?: number} = {}, host = '0.0.0.0') {
-  const asked: unknown[] = []
+  const encodings: unknown[] = []
   const port = await servers.http((request, response) => {
-    asked.push(request.headers['accept-encoding'])
+    encodings.push(request.headers['accept-encoding'])
     response.writeHead(200, {...brokerHeaders, 'content-encoding': 'gzip'}).end(bytes)
   })
-  return {http: open(`http://${host}:${port}`, {}, limits), asked}
+  return {http: open(`http://${host}:${port}`, {}, limits), encodings}
 }
 
 describe('a compressed response', () => {
   it('is requested and decompressed', async () => {
-    const {http: client, asked} = await compressed(packed)
+    const {http: client, encodings} = await compressed(packed)
     expect(await client.get('/queues')).toEqual(value)
     await client.put('/x', value)
-    expect(asked).toEqual(['gzip', undefined])
+    expect(encodings).toEqual(['gzip', undefined])
   })
 
   it('is not requested over loopback, where it would be slower', async () => {
     for (const host of ['127.0.0.1', 'localhost']) {
-      const {http: client, asked} = await compressed(packed, {}, host)
+      const {http: client, encodings} = await compressed(packed, {}, host)
       expect(await client.get('/queues')).toEqual(value)
-      expect(asked).toEqual([undefined])
+      expect(encodings).toEqual([undefined])
     }
   })
 
@@ -52,10 +52,10 @@ describe('a compressed response', () => {
   it('is limited by its decompressed size', async () => {
     const bomb = gzipSync(Buffer.alloc(1_000_000, 'x'))
     expect(bomb.length).toBeLessThan(10_000)
-    const {http: client, asked} = await compressed(bomb, {maxResponseBytes: 10_000})
+    const {http: client, encodings} = await compressed(bomb, {maxResponseBytes: 10_000})
     const error = await expectToolError(client.get('/queues'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/sent more than 0\.01 MB/)})
-    expect(asked).toHaveLength(1)
+    expect(encodings).toHaveLength(1)
   })
 
   for (const [name, bytes] of [

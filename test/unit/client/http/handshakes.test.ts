@@ -10,20 +10,20 @@ import {expectToolError, useConnections} from '../../../helpers/connections.js'
 import {createTestContext} from '../../../helpers/context.js'
 
 const ca = new CertificateAuthority()
-const stranger = new CertificateAuthority()
+const untrustedCa = new CertificateAuthority()
 const good = ca.sign('good', 'IP:127.0.0.1,DNS:localhost')
 const misnamed = ca.sign('misnamed', 'DNS:other.example')
 const expired = ca.sign('expired', 'IP:127.0.0.1', -1)
 const client = ca.sign('client', 'DNS:client')
-const unknownClient = stranger.sign('client', 'DNS:client')
-afterAll(() => [ca, stranger].forEach(({directory}) => void rmSync(directory, {recursive: true})))
+const unknownClient = untrustedCa.sign('client', 'DNS:client')
+afterAll(() => [ca, untrustedCa].forEach(({directory}) => void rmSync(directory, {recursive: true})))
 
 const {servers, open} = useConnections()
 
 describe('TLS', () => {
   const serve = (options: ServerOptions) => servers.https(options, (_request, response) => response.end('{}'))
   const file = (value: string) => ({value, source: ''})
-  const ask = async (
+  const request = async (
     port: number,
     tls: Omit<Parameters<typeof loadTls>[0], 'insecure'>,
     insecure = false,
@@ -33,17 +33,17 @@ describe('TLS', () => {
 
   it('accepts a certificate of the given CA, for an address and for a name', async () => {
     const port = await serve(readPair(good))
-    expect(await ask(port, {cacert})).toEqual({})
-    expect(await ask(port, {cacert}, false, 'localhost')).toEqual({})
+    expect(await request(port, {cacert})).toEqual({})
+    expect(await request(port, {cacert}, false, 'localhost')).toEqual({})
   })
 
   it('accepts any certificate only with --insecure', async () => {
     const port = await serve(readPair(misnamed))
-    expect(await ask(port, {}, true)).toEqual({})
+    expect(await request(port, {}, true)).toEqual({})
     const before = process.env.NODE_TLS_REJECT_UNAUTHORIZED
     process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
     try {
-      expect((await expectToolError(ask(port, {}))).exit).toBe('config')
+      expect((await expectToolError(request(port, {}))).exit).toBe('config')
     } finally {
       if (before === undefined) delete process.env.NODE_TLS_REJECT_UNAUTHORIZED
       else process.env.NODE_TLS_REJECT_UNAUTHORIZED = before
@@ -52,14 +52,19 @@ describe('TLS', () => {
 
   const refused: Array<[string, ServerOptions, Omit<Parameters<typeof loadTls>[0], 'insecure'>, RegExp]> = [
     ['signed by nobody known', readPair(good), {}, /is not trusted \(UNABLE_TO_VERIFY_LEAF_SIGNATURE\): .*--cacert/],
-    ['signed by another than the given CA', readPair(good), {cacert: file(stranger.cert)}, /is not trusted .*--cacert/],
+    [
+      'signed by another than the given CA',
+      readPair(good),
+      {cacert: file(untrustedCa.cert)},
+      /is not trusted .*--cacert/,
+    ],
     ['signed by itself', readPair(ca), {}, /is not trusted \(DEPTH_ZERO_SELF_SIGNED_CERT\): .*--cacert/],
     ['for another name', readPair(misnamed), {cacert}, /is not for 127\.0\.0\.1 but for DNS:other\.example/],
     ['that has expired', readPair(expired), {cacert}, /has expired/],
   ]
   for (const [name, options, tls, message] of refused) {
     it(`refuses a certificate ${name}`, async () => {
-      const error = await expectToolError(ask(await serve(options), tls))
+      const error = await expectToolError(request(await serve(options), tls))
       expect(error).toMatchObject({exit: 'config', message: expect.stringMatching(message)})
     })
   }
@@ -74,11 +79,11 @@ describe('TLS', () => {
         maxVersion,
       }
       const port = await serve(options)
-      expect(await ask(port, {cacert, cert: file(client.cert), key: file(client.key)})).toEqual({})
-      const none = await expectToolError(ask(port, {cacert}))
+      expect(await request(port, {cacert, cert: file(client.cert), key: file(client.key)})).toEqual({})
+      const none = await expectToolError(request(port, {cacert}))
       expect(none.message).toMatch(/requires a trusted client certificate/)
       const wrong = await expectToolError(
-        ask(port, {cacert, cert: file(unknownClient.cert), key: file(unknownClient.key)}),
+        request(port, {cacert, cert: file(unknownClient.cert), key: file(unknownClient.key)}),
       )
       expect(wrong.message).toMatch(/client certificate/)
     })
@@ -89,7 +94,7 @@ describe('TLS', () => {
     encryptKey(client.key, 'opens', key)
     const port = await serve({...readPair(good), ca: readPair(ca).cert, requestCert: true, rejectUnauthorized: true})
     const files = {cacert, cert: file(client.cert), key: file(key), passphrase: file('opens')}
-    expect(await ask(port, files)).toEqual({})
+    expect(await request(port, files)).toEqual({})
   })
 
   it('suggests http if the port does not use TLS', async () => {
@@ -114,7 +119,7 @@ describe('TLS', () => {
       minVersion: 'TLSv1',
       ciphers: 'DEFAULT@SECLEVEL=0',
     })
-    const error = await expectToolError(ask(port, {cacert}))
+    const error = await expectToolError(request(port, {cacert}))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/share no TLS version/)})
   })
 })

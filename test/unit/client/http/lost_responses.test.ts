@@ -21,14 +21,14 @@ beforeEach(() => {
 })
 
 const drop: RequestListener = (_request, response) => void response.socket?.resetAndDestroy()
-const gateway =
+const proxyError =
   (status: number): RequestListener =>
   (_request, response) =>
     void response.writeHead(status, {'content-type': 'text/html'}).end('<html>')
 
 /** Opens a client of a server that first drops responses, and then returns `status` for every write. */
-async function openLosing(losses_: RequestListener[], status = 204, more = {}): Promise<HttpClient> {
-  losses = [...losses_]
+async function openLosing(lossHandlers: RequestListener[], status = 204, extra = {}): Promise<HttpClient> {
+  losses = [...lossHandlers]
   const urls = await Promise.all(
     ['a', 'b'].map(async (name) => {
       const port = await servers.http((request, response) => {
@@ -42,7 +42,7 @@ async function openLosing(losses_: RequestListener[], status = 204, more = {}): 
       return `http://127.0.0.1:${port}`
     }),
   )
-  return open(urls, {retries: 2, ...more})
+  return open(urls, {retries: 2, ...extra})
 }
 
 describe('a node that is about to stop', () => {
@@ -61,8 +61,8 @@ describe('a node that is about to stop', () => {
 describe('a change whose response is lost', () => {
   for (const [name, lose] of [
     ['the connection was reset', drop],
-    ['a reverse proxy returned 502', gateway(502)],
-    ['a reverse proxy returned 503', gateway(503)],
+    ['a reverse proxy returned 502', proxyError(502)],
+    ['a reverse proxy returned 503', proxyError(503)],
   ] as const) {
     it(`is sent to the next endpoint, because ${name}`, async () => {
       expect(await (await openLosing([lose])).put('/x', {})).toBe(204)
@@ -80,7 +80,7 @@ describe('a change whose response is lost', () => {
 
   it('reaches the third endpoint if the first refuses connections and the second loses the response', async () => {
     const accept: RequestListener = (_request, response) => void response.writeHead(204, brokerHeaders).end()
-    const listening = [await servers.http(gateway(502)), await servers.http(accept)]
+    const listening = [await servers.http(proxyError(502)), await servers.http(accept)]
     const ports = [await findUnusedPort(), ...listening]
     const urls = ports.map((port) => `http://127.0.0.1:${port}`)
     expect(await open(urls, {retries: 2}).put('/x', {})).toBe(204)
@@ -88,7 +88,7 @@ describe('a change whose response is lost', () => {
   })
 
   it('stays on an endpoint that is only slow', async () => {
-    const client = await openLosing([gateway(504)])
+    const client = await openLosing([proxyError(504)])
     await expectToolError(client.put('/x', {}))
     await client.post('/y', {})
     expect(arrived).toEqual(['PUT a', 'POST a'])
@@ -106,29 +106,31 @@ describe('a change whose response is lost', () => {
 
   it('is checked first if it is not idempotent', async () => {
     const client = await openLosing([drop])
-    const looked = (fate: 'done' | 'undone' | 'unknown') => async () => {
+    const verifyAs = (outcome: 'done' | 'undone' | 'unknown') => async () => {
       await client.get('/x')
-      return fate
+      return outcome
     }
-    expect(await client.put('/x', {}, {outcomeIfLost: looked('done')})).toBe(201)
+    expect(await client.put('/x', {}, {outcomeIfLost: verifyAs('done')})).toBe(201)
     losses = [drop]
-    expect(await client.put('/x', {}, {outcomeIfLost: looked('undone')})).toBe(204)
+    expect(await client.put('/x', {}, {outcomeIfLost: verifyAs('undone')})).toBe(204)
     losses = [drop]
-    expect(await expectToolError(client.delete('/x', {outcomeIfLost: looked('unknown')}))).toBeInstanceOf(
+    expect(await expectToolError(client.delete('/x', {outcomeIfLost: verifyAs('unknown')}))).toBeInstanceOf(
       UnknownOutcome,
     )
     expect(arrived).toEqual(['PUT a', 'GET b', 'PUT b', 'GET a', 'PUT a', 'DELETE a', 'GET b'])
   })
 
-  const doubtful: Array<[string, RequestListener[], (client: HttpClient) => Promise<unknown>, more?: object]> = [
+  const unknownOutcomeCases: Array<
+    [string, RequestListener[], (client: HttpClient) => Promise<unknown>, more?: object]
+  > = [
     ['it is a POST', [drop], (client) => client.post('/x', {})],
-    ['a reverse proxy timed out, so that it may still arrive', [gateway(504)], (client) => client.put('/x', {})],
+    ['a reverse proxy timed out, so that it may still arrive', [proxyError(504)], (client) => client.put('/x', {})],
     ['nothing may be repeated', [drop], (client) => client.put('/x', {}), {retries: 0}],
     ['the time is over', [() => void vi.advanceTimersByTime(1000)], (client) => client.put('/x', {}), {timeout: 1}],
   ]
-  for (const [name, lost, change, more] of doubtful) {
+  for (const [name, lost, change, extra] of unknownOutcomeCases) {
     it(`has an unknown outcome if ${name}`, async () => {
-      const error = await expectToolError(change(await openLosing(lost, 204, more)))
+      const error = await expectToolError(change(await openLosing(lost, 204, extra)))
       expect(error).toBeInstanceOf(UnknownOutcome)
       expect(error.message).toMatch(/ (PUT|POST) \/api\/x was sent but got no response, so it may have taken effect\.$/)
       expect(arrived).toHaveLength(1)

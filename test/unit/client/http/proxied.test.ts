@@ -24,12 +24,12 @@ beforeEach(() => {
 const authorization = `Basic ${Buffer.from('proxyuser:s3cret').toString('base64')}`
 
 /** Makes the settings for requests through a new proxy, which records the requested hosts. */
-async function proxied(port: number, manner: {status?: number; pair?: ServerOptions} = {}) {
+async function proxied(port: number, options: {status?: number; pair?: ServerOptions} = {}) {
   const note = ({method, url, headers}: IncomingMessage) => {
     seen.push(`${method} ${url}${headers['proxy-authorization'] === authorization ? ' as proxyuser' : ''}`)
   }
   return {
-    url: new URL(await startForwardProxy(servers, port, {...manner, onRequest: note})),
+    url: new URL(await startForwardProxy(servers, port, {...options, onRequest: note})),
     authorization,
     source: 'HTTP_PROXY',
   }
@@ -83,16 +83,16 @@ describe('a request through a proxy', () => {
   it('for http may go to a proxy that speaks TLS, whose certificate is verified', async () => {
     const cacert = {value: ca.cert, source: ''}
     const tls = await loadTls({cacert, insecure: true}, createTestContext())
-    const ask = async (names: string) => {
+    const request = async (names: string) => {
       const proxy = await proxied(await broker(), {pair: readPair(ca.sign('proxy', names))})
       return open('http://mq.example:15672', {proxy, tls}).get('/overview')
     }
-    expect(await ask('IP:127.0.0.1')).toEqual({node: 'x'})
+    expect(await request('IP:127.0.0.1')).toEqual({node: 'x'})
     expect(seen).toEqual([
       'GET http://mq.example:15672/api/overview as proxyuser',
       'GET /api/overview mq.example:15672',
     ])
-    expect(await expectToolError(ask('DNS:mq.example'))).toMatchObject({
+    expect(await expectToolError(request('DNS:mq.example'))).toMatchObject({
       exit: 'config',
       message: expect.stringMatching(/^The certificate of the proxy https:.* is for another host\.$/),
     })
@@ -103,12 +103,12 @@ describe('a request through a proxy', () => {
       response.writeHead(200, brokerHeaders).end('{}'),
     )
     const tls = await loadTls({cacert: {value: ca.cert, source: ''}, insecure: false}, createTestContext())
-    const ask = async (names: string) => {
+    const request = async (names: string) => {
       const proxy = await proxied(port, {pair: readPair(ca.sign('proxy', names))})
       return open('https://mq.example', {proxy, tls}).get('/overview')
     }
-    expect(await ask('IP:127.0.0.1')).toEqual({})
-    expect(await expectToolError(ask('DNS:mq.example'))).toMatchObject({
+    expect(await request('IP:127.0.0.1')).toEqual({})
+    expect(await expectToolError(request('DNS:mq.example'))).toMatchObject({
       exit: 'config',
       message: expect.stringMatching(/^The certificate of the proxy https:.* is for another host\.$/),
     })
@@ -116,9 +116,9 @@ describe('a request through a proxy', () => {
 
   for (const scheme of ['http', 'https']) {
     it(`for ${scheme} reports a proxy that requires a password, or refuses`, async () => {
-      const ask = async (status: number) =>
+      const request = async (status: number) =>
         expectToolError(open(`${scheme}://mq.example:1`, {proxy: await proxied(1, {status})}).get('/overview'))
-      expect(await ask(407)).toMatchObject({
+      expect(await request(407)).toMatchObject({
         exit: 'config',
         message: expect.stringMatching(/^The proxy http:\/\/127\.0\.0\.1:\d+ of HTTP_PROXY rejected the credentials/),
       })
@@ -126,7 +126,7 @@ describe('a request through a proxy', () => {
       expect((await expectToolError(open(`${scheme}://mq.example:1`, {proxy}).put('/x', {}))).message).not.toContain(
         'was sent',
       )
-      const {message} = await ask(403)
+      const {message} = await request(403)
       expect(message).toMatch(/proxy http:\/\/127\.0\.0\.1:\d+/)
       expect(message).toMatch(/403/)
     })
@@ -166,9 +166,9 @@ describe('a request through a proxy', () => {
   })
 
   it('is not retried forever if the proxy closes the connection', async () => {
-    let asked = 0
+    let connectionCount = 0
     const port = await servers.tcp((socket) => {
-      asked++
+      connectionCount++
       socket.once('data', () => socket.end())
     })
     const proxy = {url: new URL(`http://127.0.0.1:${port}`), source: '--proxy'}
@@ -177,7 +177,7 @@ describe('a request through a proxy', () => {
       exit: 'unavailable',
       message: expect.stringMatching(/^The proxy .* for mq\.example, because it closed the connection: /),
     })
-    expect(asked).toBe(1)
+    expect(connectionCount).toBe(1)
   })
 
   it('has the same limits for the response', async () => {

@@ -156,9 +156,9 @@ describe('a server that is not the management API', () => {
       /try https/,
     ],
   ]
-  for (const [name, reply, ask, message] of cases) {
+  for (const [name, reply, request, message] of cases) {
     it(`is reported: ${name}`, async () => {
-      const error = await expectToolError(ask(await client(reply)))
+      const error = await expectToolError(request(await client(reply)))
       expect(error).not.toBeInstanceOf(HttpError)
       expect(error.exit).toBe('unavailable')
       expect(error.message).toMatch(message)

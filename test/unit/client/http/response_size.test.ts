@@ -16,7 +16,7 @@ function long(part: string): Buffer {
 
 const between = (start: string, middle: Buffer, end: string) => Buffer.concat([gzipSync(start), middle, gzipSync(end)])
 
-async function answering(body: Buffer, status = 200) {
+async function openWithResponse(body: Buffer, status = 200) {
   const port = await servers.http((_request, response) => {
     response.writeHead(status, {...brokerHeaders, 'content-encoding': 'gzip'}).end(body)
   })
@@ -36,7 +36,7 @@ describe('a response that would take a minute and gigabytes to read', () => {
   ] as Array<[string, () => Buffer]>) {
     it(`is refused: ${name}`, async () => {
       const start = process.cpuUsage()
-      const error = await expectToolError((await answering(body())).list('/queues'))
+      const error = await expectToolError((await openWithResponse(body())).list('/queues'))
       const {user, system} = process.cpuUsage(start)
       expect(error).toMatchObject({
         exit: 'unavailable',
@@ -48,7 +48,10 @@ describe('a response that would take a minute and gigabytes to read', () => {
 
   it('is not checked if it is an error', async () => {
     const body = between('{"reason":[', long('{},'), '{}]}')
-    expect(await expectToolError((await answering(body, 400)).get('/x'))).toMatchObject({status: 400, reason: ''})
+    expect(await expectToolError((await openWithResponse(body, 400)).get('/x'))).toMatchObject({
+      status: 400,
+      reason: '',
+    })
   })
 })
 
@@ -57,14 +60,14 @@ describe('a response', () => {
     const rates = Object.fromEntries(Array.from({length: 20}, (_, n) => [`messages_${n}_details`, {rate: 0.5}]))
     const numbers = Object.fromEntries(Array.from({length: 40}, (_, n) => [`message_bytes_${n}`, n]))
     const queues = Array.from({length: 20_000}, (_, n) => ({name: `queue ${n}`, arguments: {}, ...rates, ...numbers}))
-    const client = await answering(gzipSync(JSON.stringify(queues), {level: 1}))
+    const client = await openWithResponse(gzipSync(JSON.stringify(queues), {level: 1}))
     expect(await client.list('/queues')).toHaveLength(queues.length)
   })
 
   it('may have a reason that is nested too deeply, which is omitted', async () => {
     const reason = '['.repeat(100_000) + ']'.repeat(100_000)
     const error = await expectToolError(
-      (await answering(gzipSync(`{"error":"x","reason":${reason}}`), 400)).put('/x', {}),
+      (await openWithResponse(gzipSync(`{"error":"x","reason":${reason}}`), 400)).put('/x', {}),
     )
     expect(error).toBeInstanceOf(HttpError)
     expect(error).toMatchObject({status: 400, reason: ''})

@@ -124,10 +124,10 @@ describe('Retry-After', () => {
   })
 
   it('beyond the timeout causes an error at once', async () => {
-    for (const more of [{timeout: 2}, {}]) {
+    for (const extra of [{timeout: 2}, {}]) {
       times = []
       const url = await flaky(1, replies(429, {'retry-after': '3600'}))
-      expect(await expectToolError(open(url, {retries: 2, ...more}).get('/x'))).toMatchObject({
+      expect(await expectToolError(open(url, {retries: 2, ...extra}).get('/x'))).toMatchObject({
         status: 429,
         exit: 'temporary',
       })

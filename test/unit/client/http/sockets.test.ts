@@ -25,9 +25,9 @@ describe('a connection', () => {
   })
 
   it('to a server that has responded before mentions neither the port nor https', async () => {
-    const answers = `${head}content-length: 2\r\nconnection: close\r\n\r\n{}`
+    const responses = `${head}content-length: 2\r\nconnection: close\r\n\r\n{}`
     let count = 0
-    const port = await servers.tcp((socket) => socket.once('data', () => socket.end(count++ === 0 ? answers : '')))
+    const port = await servers.tcp((socket) => socket.once('data', () => socket.end(count++ === 0 ? responses : '')))
     const client = open(`http://127.0.0.1:${port}`)
     expect(await client.get('/overview')).toEqual({})
     const stopped =
@@ -104,12 +104,12 @@ describe('a connection', () => {
       /incomplete response|did not respond with HTTP/,
     ],
   ]
-  for (const [name, behave, message] of broken) {
+  for (const [name, behaviour, message] of broken) {
     it(`${name} is an error, and a change is not retried`, async () => {
       let requests = 0
       const port = await servers.tcp((socket) => {
         socket.once('data', () => requests++)
-        behave(socket)
+        behaviour(socket)
       })
       const client = open(`http://127.0.0.1:${port}`)
       const error = await expectToolError(client.get('/overview'))
@@ -117,8 +117,8 @@ describe('a connection', () => {
       expect(error.message).toMatch(message)
       expect(requests).toBe(1)
       expect(error.message).not.toContain('was sent')
-      const isWhole = /JSON/.test(error.message)
-      if (isWhole) await client.put('/vhosts/a', {})
+      const isComplete = /JSON/.test(error.message)
+      if (isComplete) await client.put('/vhosts/a', {})
       else {
         expect((await expectToolError(client.put('/vhosts/a', {}))).message).toMatch(
           / PUT \/api\/vhosts\/a was sent but got no response, so it may have taken effect\.$/,

@@ -7,13 +7,13 @@ import {run} from '../../../helpers/run.js'
 mockNetwork()
 
 describe('a response with a malformed nested field', () => {
-  const answers = () =>
+  const responses = () =>
     management()
       .get('/api/users?columns=name%2Ctags')
       .reply(200, [{name: 'a', tags: 7}])
 
   it('is reported as an unexpected response, with the requests', async () => {
-    answers()
+    responses()
     expect(await run('-q', 'list_users')).toEqual({
       exitCode: 69,
       stdout: '',
@@ -24,7 +24,7 @@ describe('a response with a malformed nested field', () => {
   })
 
   it('has a stack trace with --print-stacktrace', async () => {
-    answers()
+    responses()
     const {exitCode, stdout} = await run('-q', 'list_users', '--print-stacktrace')
     expect(exitCode).toBe(69)
     expect(stdout).toMatch(/^Stack trace: \n\nTypeError: .+\n +at /)

@@ -54,7 +54,7 @@ describe('an Erlang term in the external term format', () => {
     expect(decodeTerm(encodeTerm(-big))).toBe(-big)
   })
 
-  for (const [what, hex] of [
+  for (const [description, hex] of [
     ['nothing', ''],
     ['another version', '826100'],
     ['a text that breaks off', '836d0000000561'],
@@ -62,7 +62,7 @@ describe('an Erlang term in the external term format', () => {
     ['an improper list', '836c0000000161016102'],
     ['a process', '8367'],
   ] as const) {
-    it(`is refused: ${what}`, () => expect(() => decodeTerm(Buffer.from(hex, 'hex'))).toThrow(RangeError))
+    it(`is refused: ${description}`, () => expect(() => decodeTerm(Buffer.from(hex, 'hex'))).toThrow(RangeError))
   }
 })
 

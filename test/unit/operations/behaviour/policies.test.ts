@@ -66,8 +66,8 @@ describe('derivePreservingPolicies', () => {
   })
 
   it('names the queues if a copy would override a policy for quorum queues', () => {
-    const own = createPolicy('own', {'max-length': 9}, {pattern: '^qq', 'apply-to': 'quorum_queues'})
-    expect(convert([classic('a')], {policies: [limited, own]})).toMatchObject({
+    const quorumPolicy = createPolicy('own', {'max-length': 9}, {pattern: '^qq', 'apply-to': 'quorum_queues'})
+    expect(convert([classic('a')], {policies: [limited, quorumPolicy]})).toMatchObject({
       derived: [{pattern: '^a$'}],
       changes: [],
     })

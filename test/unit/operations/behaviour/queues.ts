@@ -10,14 +10,14 @@ export const createQueue = (type: string, args: JsonObject = {}, name = 'q'): Qu
   arguments: args,
 })
 
-export const createPolicy = (name: string, definition: JsonObject, more: Partial<NamedPolicy> = {}): NamedPolicy => ({
+export const createPolicy = (name: string, definition: JsonObject, extra: Partial<NamedPolicy> = {}): NamedPolicy => ({
   vhost: '/',
   name,
   pattern: '.*',
   'apply-to': 'queues',
   priority: 0,
   definition,
-  ...more,
+  ...extra,
 })
 
 export const createState = (

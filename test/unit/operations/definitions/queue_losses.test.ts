@@ -5,13 +5,13 @@ import type {JsonObject} from '../../../../src/lib/json.js'
 import {findQueueLoss} from '../../../../src/operations/definitions/plan/queue_losses.js'
 
 /** What a queue of this type loses if its policy changes. */
-function lossFrom(before: JsonObject, after: JsonObject, more: Partial<Queue> = {}, release = '4.0.5') {
-  const queue = {vhost: '/', name: 'q', type: 'stream', arguments: {}, ...more} as Queue
+function lossFrom(before: JsonObject, after: JsonObject, extra: Partial<Queue> = {}, version = '4.0.5') {
+  const queue = {vhost: '/', name: 'q', type: 'stream', arguments: {}, ...extra} as Queue
   const ruled = (definition: JsonObject) => ({
     queue,
     policies: [{policy: undefined, operatorPolicy: undefined, definition}],
   })
-  return findQueueLoss(ruled(before), ruled(after), {version: release, isSetByPlan: () => false})
+  return findQueueLoss(ruled(before), ruled(after), {version, isSetByPlan: () => false})
 }
 
 describe('a queue', () => {
@@ -31,9 +31,9 @@ describe('a queue', () => {
   })
 
   it('takes its overflow behaviour from its policy or, if it is classic, from its argument', () => {
-    const more = {arguments: {'x-overflow': 'reject-publish'}, messages: 9}
+    const extra = {arguments: {'x-overflow': 'reject-publish'}, messages: 9}
     const definition = {'max-length': 5, overflow: 'drop-head'}
-    expect(lossFrom({}, definition, {type: 'quorum', ...more})).toMatchObject({messages: 4})
-    expect(lossFrom({}, definition, {type: 'classic', ...more})).toBeUndefined()
+    expect(lossFrom({}, definition, {type: 'quorum', ...extra})).toMatchObject({messages: 4})
+    expect(lossFrom({}, definition, {type: 'classic', ...extra})).toBeUndefined()
   })
 })

@@ -14,21 +14,21 @@ import {emptySnapshot} from '../../../helpers/unstaged_findings.js'
 const find = (facts: Partial<Snapshot>) => runRules(healthRules, new ClusterView({...emptySnapshot, ...facts}))
 
 /** Formats the findings as sentences. */
-const say = (facts: Partial<Snapshot>) => find(facts).map(formatFindingSentence)
+const describeFindings = (facts: Partial<Snapshot>) => find(facts).map(formatFindingSentence)
 
-const queue = (name: string, more: Partial<QueueSnapshot> = {}): QueueSnapshot => ({
+const queue = (name: string, extra: Partial<QueueSnapshot> = {}): QueueSnapshot => ({
   ...{name, vhost: '/', type: 'classic', state: 'running', durable: true, auto_delete: false, exclusive: false},
   ...{arguments: {}, messages: 0, messages_ready: 0, consumers: 0},
-  ...more,
+  ...extra,
 })
 
 const policy = (name: string, pattern: string, priority: number, definition = {}): NamedPolicy => ({
   ...{name, vhost: '/', pattern, priority, 'apply-to': 'all', definition: {'max-length': 9, ...definition}},
 })
 
-const exchange = (name: string, type: string, more: Partial<Exchange> = {}) => ({
+const exchange = (name: string, type: string, extra: Partial<Exchange> = {}) => ({
   ...{name, vhost: '/', type, durable: true, auto_delete: false, internal: false, arguments: {}},
-  ...more,
+  ...extra,
 })
 
 const deadLetterTo = (name: string) => ({'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': name})
@@ -51,7 +51,7 @@ describe('the rules of doctor', () => {
       {name: 'a@two', running: true, partitions: [], fd_used: 95, fd_total: 100},
       {name: 'a@three', running: false},
     ]
-    expect(say({nodes})).toEqual([
+    expect(describeFindings({nodes})).toEqual([
       'node a@three is down',
       'node a@one reports a network partition: it cannot reach a@two',
       'node a@two uses 95 of 100 file descriptors, and may soon refuse connections',
@@ -76,7 +76,7 @@ describe('the rules of doctor', () => {
     ['a node without statistics', {nodes: [{name: 'n1', running: true}]}, /^node n1 reports no statistics/],
     ['an unsynchronised mirror', {unsynchronisedQueues: [queue('a')]}, /^queue "a" has an unsynchronised mirror/],
   ])('find %s', (_, facts, sentence) => {
-    expect(say(facts)).toEqual([expect.stringMatching(sentence)])
+    expect(describeFindings(facts)).toEqual([expect.stringMatching(sentence)])
   })
 
   it('find queues that are not running', () => {
@@ -86,17 +86,17 @@ describe('the rules of doctor', () => {
       queue('c'),
       queue('d', {type: 'quorum', members: ['n1', 'n2', 'n3'], online: ['n1']}),
     ]
-    expect(say({queues})).toEqual([
+    expect(describeFindings({queues})).toEqual([
       'queue "a" has lost quorum',
       'queue "b" is down on node n2',
       'queue "d" has lost quorum (offline: n2, n3)',
     ])
   })
 
-  const held = (messages: number, limit: number, ack: number[], got: number[]): ChannelSnapshot => ({
+  const held = (messages: number, limit: number, ack: number[], delivered: number[]): ChannelSnapshot => ({
     ...{name: 'c (1)', number: 1, node: 'a', user: 'billing', vhost: '/', connection_details: {name: 'c'}},
     ...{messages_unacknowledged: messages, prefetch_count: limit},
-    message_stats: {ack_details: samples(...ack), deliver_get_details: samples(...got)},
+    message_stats: {ack_details: samples(...ack), deliver_get_details: samples(...delivered)},
   })
   const minutes = (count: number, value: number) => Array.from({length: 6 * count + 1}, () => value)
   it.each<[string, ChannelSnapshot, string | undefined]>([
@@ -109,8 +109,8 @@ describe('the rules of doctor', () => {
     ['collects messages', held(30, 100, minutes(9, 0), minutes(9, 30)), undefined],
   ])('classify a consumer that %s', (_what, channel, found) => {
     const expected = found === undefined ? [] : [expect.stringContaining(`has held ${found} and acknowledged none`)]
-    expect(say({channels: [channel], connections: [connection]})).toEqual(expected)
-    expect(say({channels: [channel], connections: [{...connection, state: 'blocked'}]})).toEqual([])
+    expect(describeFindings({channels: [channel], connections: [connection]})).toEqual(expected)
+    expect(describeFindings({channels: [channel], connections: [{...connection, state: 'blocked'}]})).toEqual([])
   })
 
   const celery = {...connection, client_properties: {product: 'py-amqp'}}
@@ -150,8 +150,8 @@ describe('the rules of doctor', () => {
       {rule: 'unchecked-queues', severity: 'warning', objects: [{name: 'new'}]},
       {rule: 'unchecked-consumers', severity: 'warning', message: expect.stringContaining('no statistics')},
     ])
-    expect(say({channels: [channel]})).toEqual([])
-    expect(say({channels: [{...held(5, 5, [], []), lacksHistory: true}]})).toEqual([
+    expect(describeFindings({channels: [channel]})).toEqual([])
+    expect(describeFindings({channels: [{...held(5, 5, [], []), lacksHistory: true}]})).toEqual([
       expect.stringContaining('too many'),
     ])
   })
@@ -164,14 +164,16 @@ describe('the rules of doctor', () => {
 
   it('report byte limits as unchecked if statistics are disabled', () => {
     const jobs = queue('jobs', {arguments: {'x-max-length-bytes': 1}, messages: 5, messages_ready: 5})
-    expect(say({queues: [jobs], lacksStatistics: true}).join()).toMatch(/byte limits.* were not checked/)
+    expect(describeFindings({queues: [jobs], lacksStatistics: true}).join()).toMatch(/byte limits.* were not checked/)
   })
 
   it('do not count messages as a backlog if they may be dead letters', () => {
     const args = {...deadLetterTo('dead'), 'x-dead-letter-strategy': 'at-least-once', 'x-overflow': 'reject-publish'}
     const jobs = queue('jobs', {type: 'quorum', arguments: args, messages: 5, lacksHistory: true})
     expect(find({queues: [jobs, queue('dead')]})).toMatchObject([{rule: 'unchecked-queues'}])
-    expect(say({queues: [{...jobs, messages_ready: 2}, queue('dead')]}).join()).toContain('2 messages and no consumer')
+    expect(describeFindings({queues: [{...jobs, messages_ready: 2}, queue('dead')]}).join()).toContain(
+      '2 messages and no consumer',
+    )
   })
 
   const day = 86_400_000
@@ -181,9 +183,9 @@ describe('the rules of doctor', () => {
     ['no TTL and a consumed target', undefined, {}, 1, 'warning'],
     ['a long TTL and an abandoned target', day, {}, 0, 'error'],
     ['a short TTL and a former consumer', 60_000, {message_stats: {deliver: 3}}, 1, 'error'],
-  ])('classify a backlog with %s', (_, ttl, more, consumers, severity) => {
+  ])('classify a backlog with %s', (_, ttl, extra, consumers, severity) => {
     const args = {...deadLetterTo('next'), ...(ttl && {'x-message-ttl': ttl})}
-    const queues = [queue('a', {messages: 500, arguments: args, ...more}), queue('next', {consumers})]
+    const queues = [queue('a', {messages: 500, arguments: args, ...extra}), queue('next', {consumers})]
     expect(find({queues})).toMatchObject(severity ? [{rule: 'no-consumer', severity}] : [])
   })
 
@@ -217,9 +219,9 @@ describe('the rules of doctor', () => {
     ['has room for one', {arguments: {'x-max-length-bytes': 1100}}, undefined],
     ['is a stream', {type: 'stream', arguments: {'x-max-length-bytes': 1000}}, undefined],
     ['keeps the last value', {messages_ready: 1, arguments: {'x-max-length': 1}}, 'warning'],
-  ])('classify the limit of a queue that %s', (_, more, severity) => {
+  ])('classify the limit of a queue that %s', (_, extra, severity) => {
     const content = {messages: 10, messages_ready: 10, message_bytes_ready: 1000, averageMessageBytes: 100}
-    const findings = find({queues: [queue('a', {...content, consumers: 1, ...more})]})
+    const findings = find({queues: [queue('a', {...content, consumers: 1, ...extra})]})
     expect(findings).toMatchObject(severity ? [{rule: 'queue-full', severity}] : [])
   })
 
@@ -233,7 +235,7 @@ describe('the rules of doctor', () => {
       queue('retry', {...waiting, arguments: {'x-message-ttl': 1000, ...deadLetterTo('busy')}}),
       queue('busy', {...waiting, consumers: 1}),
     ]
-    expect(say({queues})).toEqual(['queue "orders" has 5 messages and no consumer'])
+    expect(describeFindings({queues})).toEqual(['queue "orders" has 5 messages and no consumer'])
   })
 
   it('suggest a command that works for a queue whose name looks like an option', () => {
@@ -243,12 +245,12 @@ describe('the rules of doctor', () => {
 
   it('infer from policies that a queue is full', () => {
     const full = {messages: 9, messages_ready: 9}
-    expect(say({queues: [queue('a', full)], policies: [policy('short', '', 0)]})).toEqual([
+    expect(describeFindings({queues: [queue('a', full)], policies: [policy('short', '', 0)]})).toEqual([
       'queue "a" has reached its limit of 9 messages without a consumer, and drops its oldest message for each new one',
     ])
     // The user may not see policies, but the queue shows what they set.
     const effective_policy_definition = {'max-length': 9, overflow: 'reject-publish'}
-    expect(say({queues: [queue('a', {...full, consumers: 1, effective_policy_definition})]})).toEqual([
+    expect(describeFindings({queues: [queue('a', {...full, consumers: 1, effective_policy_definition})]})).toEqual([
       'queue "a" has reached its limit of 9 messages, and rejects publishes',
     ])
   })
@@ -262,12 +264,12 @@ describe('the rules of doctor', () => {
     ]
     const binding = {source: 'dlx', vhost: '/', destination: 'a', destination_type: 'queue', routing_key: 'a.dead'}
     const bindings = [binding] as Snapshot['bindings']
-    expect(say({queues, bindings, exchanges: [exchange('dlx', 'direct')]})).toEqual([
+    expect(describeFindings({queues, bindings, exchanges: [exchange('dlx', 'direct')]})).toEqual([
       'exchange "dlx" sends routing key "b.dead" to no queue, so dead-lettered messages from queue "b" are lost',
       'exchange "dlx" sends routing key "c" to no queue, so dead-lettered messages from queue "c" are lost',
     ])
-    expect(say({queues, bindings, exchanges: [exchange('dlx', 'fanout')]})).toEqual([])
-    expect(say({queues, exchanges: [exchange('dlx', 'direct', {policy: 'alternate'})]})).toEqual([])
+    expect(describeFindings({queues, bindings, exchanges: [exchange('dlx', 'fanout')]})).toEqual([])
+    expect(describeFindings({queues, exchanges: [exchange('dlx', 'direct', {policy: 'alternate'})]})).toEqual([])
   })
 
   it.each([
@@ -294,12 +296,12 @@ describe('the rules of doctor', () => {
   it('distinguish a shadowed policy from a catch-all policy', () => {
     const queues = [queue('a.1'), queue('a.2'), queue('b')]
     const hidden = (message: string) => [`policy ${message} takes precedence`]
-    expect(say({queues, policies: [policy('all', '', 5), policy('a', '^a', 1)]})).toEqual(
+    expect(describeFindings({queues, policies: [policy('all', '', 5), policy('a', '^a', 1)]})).toEqual(
       hidden('"a" has no effect on queue "a.1" or any other, because policy "all"'),
     )
     const [, , b] = queues
-    expect(say({queues: [queue('b')], policies: [policy('all', '', 1), policy('b', '^b', 5)]})).toEqual([])
-    expect(say({queues: b ? [b] : [], policies: [policy('all', '', 1), policy('b', '^b', 1)]})).toEqual(
+    expect(describeFindings({queues: [queue('b')], policies: [policy('all', '', 1), policy('b', '^b', 5)]})).toEqual([])
+    expect(describeFindings({queues: b ? [b] : [], policies: [policy('all', '', 1), policy('b', '^b', 1)]})).toEqual(
       hidden('"b" has no effect on queue "b" or any other, because policy "all"'),
     )
   })
@@ -307,19 +309,19 @@ describe('the rules of doctor', () => {
   it('name the exchange that loses messages, but not topics without subscribers', () => {
     const losing = {publish_details: {avg_rate: 5}, drop_unroutable_details: {avg_rate: 5}}
     const channels: ChannelSnapshot[] = [{...held(0, 0, [], []), message_stats: losing}]
-    expect(say({channels, connections: [connection]})).toEqual([
+    expect(describeFindings({channels, connections: [connection]})).toEqual([
       'vhost "/" gets 5.0 unroutable messages per second, which are dropped',
     ])
-    expect(say({channels, connections: [{...connection, protocol: 'MQTT 3.1.1'}]})).toEqual([])
+    expect(describeFindings({channels, connections: [{...connection, protocol: 'MQTT 3.1.1'}]})).toEqual([])
     const busy = (name: string, rate: number) => ({
       ...exchange(name, 'topic'),
       message_stats: {publish_in_details: {avg_rate: rate}},
     })
-    expect(say({channels, exchanges: [busy('', 20), busy('events', 5)]})).toEqual([
+    expect(describeFindings({channels, exchanges: [busy('', 20), busy('events', 5)]})).toEqual([
       'exchange "events" gets 5.0 unroutable messages per second, which are dropped',
     ])
     const partly = {...losing, publish_details: {avg_rate: 7}}
-    expect(say({channels: channels.map((each) => ({...each, message_stats: partly}))})).toEqual([])
+    expect(describeFindings({channels: channels.map((each) => ({...each, message_stats: partly}))})).toEqual([])
   })
 })
 

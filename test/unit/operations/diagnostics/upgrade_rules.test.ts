@@ -22,10 +22,10 @@ const nothing: Snapshot = {
   ...{policies: [], operatorPolicies: [], shovels: [], links: [], hidden: []},
 }
 
-const queue = (name: string, more: Partial<Queue> = {}): Queue => ({
+const queue = (name: string, extra: Partial<Queue> = {}): Queue => ({
   ...{name, vhost: '/', type: 'classic', state: 'running', durable: true, auto_delete: false, exclusive: false},
   arguments: {},
-  ...more,
+  ...extra,
 })
 const policy = (definition: JsonObject): NamedPolicy => ({
   ...{vhost: '/', name: 'p', pattern: '.*', 'apply-to': 'all', priority: 0},
@@ -34,11 +34,11 @@ const policy = (definition: JsonObject): NamedPolicy => ({
 const flag = (name: string, state: FeatureFlag['state'], stability: FeatureFlag['stability'] = 'stable') =>
   ({name, state, stability}) as FeatureFlag
 const nodes = (...types: ('disc' | 'ram')[]): MonitoredNode[] => types.map((type, i) => ({name: `n${i + 1}`, type}))
-const client = (name: string, more: Partial<Connection> = {}) =>
+const client = (name: string, extra: Partial<Connection> = {}) =>
   ({
     ...{name, user_provided_name: `app of ${name}`, vhost: '/', user: 'web', type: 'network', node: 'n1'},
     ...{protocol: 'AMQP 0-9-1', frame_max: 131_072},
-    ...more,
+    ...extra,
   }) as Connection
 const consumer = (name: string, connection: string) =>
   ({
@@ -71,9 +71,9 @@ const abandoned = {durable: false, messages: 0, consumers: 0}
 const listTransientQueues = 'list_queues -p / --where durable=false --where exclusive=false name messages consumers'
 
 /** Finds out what an upgrade does to a cluster that has only what is given. */
-function examine(from: string, to: string, now: Partial<Snapshot> = {}, more: Partial<UpgradeContext> = {}) {
+function examine(from: string, to: string, now: Partial<Snapshot> = {}, extra: Partial<UpgradeContext> = {}) {
   const cluster = new ClusterView({...nothing, ...now, version: from})
-  return runUpgradeRules({cluster, from, to, path: findUpgradePath(from, to), skippedChecks: [], ...more})
+  return runUpgradeRules({cluster, from, to, path: findUpgradePath(from, to), skippedChecks: [], ...extra})
 }
 
 const listRules = (...args: Parameters<typeof examine>) => examine(...args).map(({rule}) => rule)
@@ -86,8 +86,8 @@ interface Case {
   from: string
   to: string
   now?: Partial<Snapshot>
-  more?: Partial<UpgradeContext>
-  says: RegExp
+  extra?: Partial<UpgradeContext>
+  message: RegExp
   clients?: string[]
   command?: string
 }
@@ -100,22 +100,22 @@ const inAnyUpgrade = (expected: Omit<Case, 'from' | 'to'>): Case[] =>
 const found: Record<string, Case[]> = {
   'node-down': inAnyUpgrade({
     now: {nodes: [{name: 'n1', running: false}]},
-    says: /^node n1 is down$/,
+    message: /^node n1 is down$/,
     command: 'cluster_status',
   }),
   maintenance: inAnyUpgrade({
     now: {nodes: [{name: 'n1', running: true, being_drained: true}]},
-    says: /^node n1 is drained/,
+    message: /^node n1 is drained/,
     command: 'upgrade revive -n n1',
   }),
   'network-partition': inAnyUpgrade({
     now: {nodes: [{name: 'n1', running: true, partitions: ['n2']}]},
-    says: /^node n1 reports a network partition: it cannot reach n2$/,
+    message: /^node n1 reports a network partition: it cannot reach n2$/,
     command: 'cluster_status',
   }),
   alarm: inAnyUpgrade({
     now: {alarms: [{node: 'n1', resource: 'memory'}]},
-    says: /^node n1 has a memory alarm/,
+    message: /^node n1 has a memory alarm/,
     command: 'diagnostics memory_breakdown -n n1',
   }),
   'mixed-versions': inAnyUpgrade({
@@ -126,7 +126,7 @@ const found: Record<string, Case[]> = {
         applications: [{name: 'rabbit', version}],
       })),
     },
-    says: /different versions \(4\.2\.5 on n1, 4\.3\.6 on n2\)/,
+    message: /different versions \(4\.2\.5 on n1, 4\.3\.6 on n2\)/,
     command: 'cluster_status',
   }),
   'too-few-members': [
@@ -142,20 +142,20 @@ const found: Record<string, Case[]> = {
           queue('classic', {members: ['n1']}),
         ],
       },
-      says: /^queues "alone", "pair" have fewer than three members/,
+      message: /^queues "alone", "pair" have fewer than three members/,
       command: 'help queues grow',
     },
   ],
   'no-upgrade-path': [
-    {from: '4.0.5', to: '3.13', says: /^RabbitMQ cannot be downgraded from 4\.0\.5 to 3\.13$/},
-    {from: '3.8.9', to: '4.0', says: /with rmqctl migrate, or .* up to 3\.10 and check again$/},
+    {from: '4.0.5', to: '3.13', message: /^RabbitMQ cannot be downgraded from 4\.0\.5 to 3\.13$/},
+    {from: '3.8.9', to: '4.0', message: /with rmqctl migrate, or .* up to 3\.10 and check again$/},
   ],
   'experimental-khepri': [
     {
       from: '3.13.7',
       to: '4.2',
-      more: {featureFlags: [flag('khepri_db', 'enabled', 'experimental')]},
-      says: /^feature flag "khepri_db" is enabled, and 4\.0 cannot read/,
+      extra: {featureFlags: [flag('khepri_db', 'enabled', 'experimental')]},
+      message: /^feature flag "khepri_db" is enabled, and 4\.0 cannot read/,
       command: 'help migrate',
     },
   ],
@@ -163,7 +163,7 @@ const found: Record<string, Case[]> = {
     {
       from: '3.11.28',
       to: '3.12',
-      more: {
+      extra: {
         featureFlags: [
           flag('a', 'disabled'),
           flag('b', 'enabled'),
@@ -171,7 +171,7 @@ const found: Record<string, Case[]> = {
           flag('d', 'disabled', 'experimental'),
         ],
       },
-      says: /^feature flags "a", "c" are disabled/,
+      message: /^feature flags "a", "c" are disabled/,
       command: 'enable_feature_flag all',
     },
   ],
@@ -179,8 +179,8 @@ const found: Record<string, Case[]> = {
     {
       from: '3.12.14',
       to: '3.13',
-      more: {erlangVersion: '25.3.2'},
-      says: /runs on Erlang 25\.3\.2, and 3\.13 .* 26\.0/,
+      extra: {erlangVersion: '25.3.2'},
+      message: /runs on Erlang 25\.3\.2, and 3\.13 .* 26\.0/,
       command: 'diagnostics erlang_version',
     },
   ],
@@ -188,8 +188,8 @@ const found: Record<string, Case[]> = {
     {
       from: '3.10.8',
       to: '4.3',
-      more: {erlangVersion: '25.2'},
-      says: /: 26\.0 for 3\.13, 26\.2 for 4\.2, 27\.0 for 4\.3$/,
+      extra: {erlangVersion: '25.2'},
+      message: /: 26\.0 for 3\.13, 26\.2 for 4\.2, 27\.0 for 4\.3$/,
     },
   ],
   'transient-queues': [
@@ -206,7 +206,7 @@ const found: Record<string, Case[]> = {
         consumers: [consumer('t1', 'one'), consumer('q', 'two')],
         connections: [client('one'), client('two')],
       },
-      says: /^queues "t1", "t2" are neither durable nor exclusive/,
+      message: /^queues "t1", "t2" are neither durable nor exclusive/,
       clients: ['app of one'],
       command: listTransientQueues,
     },
@@ -214,7 +214,7 @@ const found: Record<string, Case[]> = {
       from: '4.2.5',
       to: '4.3',
       now: {queues: [queue('t1', abandoned), queue('t2', abandoned)]},
-      says: /^queues "t1", "t2" are neither/,
+      message: /^queues "t1", "t2" are neither/,
       command:
         'delete_queue -p / --where durable=false --where exclusive=false --where messages=0 --where consumers=0 --yes',
     },
@@ -222,12 +222,12 @@ const found: Record<string, Case[]> = {
       {queues: [queue('t', abandoned)], connections: [client('publisher')]},
       {queues: [queue('t', {...abandoned, messages: 1})]},
       {queues: [queue('t', {durable: false, consumers: 0})]},
-    ].map((now) => ({from: '4.2.5', to: '4.3', now, says: /^queue "t" is neither/, command: listTransientQueues})),
+    ].map((now) => ({from: '4.2.5', to: '4.3', now, message: /^queue "t" is neither/, command: listTransientQueues})),
     {
       from: '4.0.5',
       to: '4.3',
-      more: {usedDeprecatedFeatures: ['transient_nonexcl_queues']},
-      says: /^some queues that this user cannot see are neither durable/,
+      extra: {usedDeprecatedFeatures: ['transient_nonexcl_queues']},
+      message: /^some queues that this user cannot see are neither durable/,
     },
   ],
   'celery-queues': [
@@ -235,7 +235,7 @@ const found: Record<string, Case[]> = {
       from: '3.10.8',
       to: '4.3',
       now: {queues: [queue('a@b.celery.pidbox', {durable: false}), queue('celeryev.1', {durable: false})]},
-      says: /^queues "a@b\.celery\.pidbox", "celeryev\.1" .* control_queue_exclusive/,
+      message: /^queues "a@b\.celery\.pidbox", "celeryev\.1" .* control_queue_exclusive/,
     },
   ],
   'mirrored-queues': [
@@ -247,7 +247,7 @@ const found: Record<string, Case[]> = {
         ...{nodes: threeNodes, policies: mirroring},
         ...{consumers: [consumer('q', 'one')], connections: [client('one')]},
       },
-      says: /^queue "q" is mirrored, but 4\.0 removes mirroring/,
+      message: /^queue "q" is mirrored, but 4\.0 removes mirroring/,
       clients: ['app of one'],
       command: 'convert_queues -p / --disconnect',
     },
@@ -255,7 +255,7 @@ const found: Record<string, Case[]> = {
       from: '3.10.8',
       to: '4.0',
       now: {queues: [queue('q')], nodes: threeNodes, policies: mirroring},
-      says: /: convert to quorum queues on 3\.13, because on 3\.10\.8 clients would have to send x-queue-type$/,
+      message: /: convert to quorum queues on 3\.13, because on 3\.10\.8 clients would have to send x-queue-type$/,
       command: 'convert_queues -p / --dry-run',
     },
   ],
@@ -268,7 +268,7 @@ const found: Record<string, Case[]> = {
         consumers: [consumer('q', 'one'), consumer('q', 'two'), consumer('other', 'two')],
         ...{connections: [client('one'), client('two')], channels: [globally('one')]},
       },
-      says: /^queue "q" has consumers that use global QoS/,
+      message: /^queue "q" has consumers that use global QoS/,
       clients: ['app of one'],
     },
   ],
@@ -276,8 +276,8 @@ const found: Record<string, Case[]> = {
     {
       from: '3.10.8',
       to: '3.11',
-      more: {unsynchronisedQueues: [queue('a')]},
-      says: /^queue "a" has an unsynchronised mirror/,
+      extra: {unsynchronisedQueues: [queue('a')]},
+      message: /^queue "a" has an unsynchronised mirror/,
       command: 'sync_queue -p / a',
     },
   ],
@@ -293,7 +293,7 @@ const found: Record<string, Case[]> = {
           client('four', {type: 'direct', frame_max: 4096}),
         ],
       },
-      says: /^applications negotiate a frame_max below 8192 bytes/,
+      message: /^applications negotiate a frame_max below 8192 bytes/,
       clients: ['app of one'],
     },
   ],
@@ -307,7 +307,7 @@ const found: Record<string, Case[]> = {
           {vhost: '/', name: 'x', type: 'topic'} as ExchangeSnapshot,
         ],
       },
-      says: /^exchange "later" delays messages with a plugin/,
+      message: /^exchange "later" delays messages with a plugin/,
       command: 'list_bindings -p /',
     },
   ],
@@ -315,15 +315,15 @@ const found: Record<string, Case[]> = {
     {
       from: '4.0.5',
       to: '4.2',
-      more: {featureFlags: [flag('a', 'disabled'), flag('khepri_db', 'disabled', 'experimental')]},
-      says: /^feature flag "a" is disabled/,
+      extra: {featureFlags: [flag('a', 'disabled'), flag('khepri_db', 'disabled', 'experimental')]},
+      message: /^feature flag "a" is disabled/,
       command: 'enable_feature_flag all',
     },
     {
       from: '4.2.5',
       to: '4.3',
-      more: {featureFlags: [flag('khepri_db', 'disabled'), flag('a', 'disabled')]},
-      says: /^feature flag "a" is disabled/,
+      extra: {featureFlags: [flag('khepri_db', 'disabled'), flag('a', 'disabled')]},
+      message: /^feature flag "a" is disabled/,
       command: 'enable_feature_flag a',
     },
   ],
@@ -334,7 +334,7 @@ const found: Record<string, Case[]> = {
       exchanges: ['topic', 'direct'].map((type) => ({vhost: '/', name: type, type}) as ExchangeSnapshot),
       bindings: [binding('topic', '#.a.#.#'), binding('topic', '#.a#.##.#'), binding('direct', '#.#.#')],
     },
-    says: /^exchange "topic" has the binding key "#\.a\.#\.#" with more than two/,
+    message: /^exchange "topic" has the binding key "#\.a\.#\.#" with more than two/,
     command: 'list_bindings -p / --where source_name=topic',
   })),
   'rejected-arguments': [
@@ -342,7 +342,7 @@ const found: Record<string, Case[]> = {
       from: '4.2.1',
       to: '4.3',
       now: {queues: [queue('q', {auto_delete: true, arguments: {'x-queue-master-locator': 'random'}})]},
-      says: /^queue "q" has x-queue-master-locator, and 4\.3 rejects that for classic queues/,
+      message: /^queue "q" has x-queue-master-locator, and 4\.3 rejects that for classic queues/,
     },
   ],
   'outdated-arguments': [
@@ -356,7 +356,7 @@ const found: Record<string, Case[]> = {
           queue('quorum', {type: 'quorum', arguments: {'x-consumer-timeout': 5}}),
         ],
       },
-      says: /^queue "q" has x-queue-version and x-consumer-timeout, .* it stays/,
+      message: /^queue "q" has x-queue-version and x-consumer-timeout, .* it stays/,
     },
   ],
   'mirroring-policies': [
@@ -364,41 +364,43 @@ const found: Record<string, Case[]> = {
       from: '3.13.7',
       to: '4.2',
       now: {nodes: threeNodes, policies: mirroring},
-      says: /^policy "p" has ha-mode, so nodes running 4\.0 or later will not start in this cluster: remove the ha-\* keys$/,
+      message:
+        /^policy "p" has ha-mode, so nodes running 4\.0 or later will not start in this cluster: remove the ha-\* keys$/,
       command: 'remove_classic_queue_mirroring_from_policies',
     },
     {
       from: '3.13.7',
       to: '4.0',
       now: {nodes: threeNodes, queues: [queue('q')], policies: mirroring},
-      says: /^policy "p" has ha-mode, .*: convert the mirrored queues first, then remove/,
+      message: /^policy "p" has ha-mode, .*: convert the mirrored queues first, then remove/,
       command: 'remove_classic_queue_mirroring_from_policies',
     },
     {
       from: '3.13.7',
       to: '4.2',
       now: {nodes: threeNodes, operatorPolicies: [...mirroring, {...policy({'ha-mode': 'all'}), name: 'r'}]},
-      says: /^operator policies "p", "r" have ha-mode/,
+      message: /^operator policies "p", "r" have ha-mode/,
       command: 'remove_classic_queue_mirroring_from_policies',
     },
     {
       from: '3.13.7',
       to: '4.2',
-      more: {usedDeprecatedFeatures: ['classic_queue_mirroring']},
-      says: /^a policy that this user cannot see has ha-mode/,
+      extra: {usedDeprecatedFeatures: ['classic_queue_mirroring']},
+      message: /^a policy that this user cannot see has ha-mode/,
     },
     {
       from: '3.13.7',
       to: '4.2',
       now: {queues: [queue('q')], policies: [...mirroring, {...policy({'max-length': 5}), name: 'r', priority: -1}]},
-      says: /queue "q" may lose messages \(max-length changes from none to \d+\), so adjust the policies before you run remove_/,
+      message:
+        /queue "q" may lose messages \(max-length changes from none to \d+\), so adjust the policies before you run remove_/,
       command: 'list_policies -p /',
     },
     {
       from: '3.13.7',
       to: '4.2',
       now: {queues: [queue('q', {type: 'quorum'})], policies: [policy({'ha-mode': 'all', 'message-ttl': 5})]},
-      says: /queue "q" may lose messages \(message-ttl changes/,
+      message: /queue "q" may lose messages \(message-ttl changes/,
       command: 'list_policies -p /',
     },
     {
@@ -411,7 +413,7 @@ const found: Record<string, Case[]> = {
           {...policy({'message-ttl': 5}), name: 'p-quorum', 'apply-to': 'quorum_queues'},
         ],
       },
-      says: /: remove the ha-\* keys$/,
+      message: /: remove the ha-\* keys$/,
       command: 'remove_classic_queue_mirroring_from_policies',
     },
   ],
@@ -420,7 +422,7 @@ const found: Record<string, Case[]> = {
       from: '3.13.7',
       to: '4.0',
       now: {nodes: nodes('disc'), queues: [queue('q')], policies: mirroring},
-      says: /^policy "p" has ha-mode, so 4\.0 ignores it/,
+      message: /^policy "p" has ha-mode, so 4\.0 ignores it/,
       command: 'remove_classic_queue_mirroring_from_policies',
     },
   ],
@@ -432,14 +434,16 @@ const found: Record<string, Case[]> = {
         ...{nodes: threeNodes, queues: [queue('q'), queue('r')]},
         policies: [policy({'ha-mode': 'all', 'ha-sync-batch-size': 1, 'message-ttl': 5, 'max-length': 1})],
       },
-      says: /^policy "p" has no effect on quorum queues, because it has ha-mode and ha-sync-batch-size: convert_queues adds a policy with its message-ttl and max-length$/,
+      message:
+        /^policy "p" has no effect on quorum queues, because it has ha-mode and ha-sync-batch-size: convert_queues adds a policy with its message-ttl and max-length$/,
       command: 'convert_queues -p / --dry-run',
     },
     {
       from: '3.10.8',
       to: '3.13',
       now: {queues: [queue('q')], policies: [policy({'max-in-memory-length': 5, 'message-ttl': 5})]},
-      says: /^policy "p" will have no effect on classic queues, because it has max-in-memory-length: set message-ttl in/,
+      message:
+        /^policy "p" will have no effect on classic queues, because it has max-in-memory-length: set message-ttl in/,
       command: 'list_policies -p /',
     },
   ],
@@ -454,7 +458,7 @@ const found: Record<string, Case[]> = {
           queue('classic'),
         ],
       },
-      says: /^queue "q" has no delivery limit, but 4\.0 introduces a default of 20/,
+      message: /^queue "q" has no delivery limit, but 4\.0 introduces a default of 20/,
       command: 'list_policies -p /',
     },
   ],
@@ -463,14 +467,14 @@ const found: Record<string, Case[]> = {
       from: '4.2.1',
       to: '4.3',
       now: {connections: [client('one', {client_properties: {product: 'py-amqp'}}), client('two')]},
-      says: /^applications use global QoS prefetch/,
+      message: /^applications use global QoS prefetch/,
       clients: ['app of one'],
     },
     {
       from: '3.10.8',
       to: '4.3',
       now: {connections: [client('one'), client('two')], channels: [globally('two')]},
-      says: /^applications use global QoS prefetch/,
+      message: /^applications use global QoS prefetch/,
       clients: ['app of two'],
     },
   ],
@@ -479,7 +483,7 @@ const found: Record<string, Case[]> = {
       from: '4.2.1',
       to: '4.3',
       now: {policies: [policy({'queue-master-locator': 'random'})]},
-      says: /^policy "p" has queue-master-locator/,
+      message: /^policy "p" has queue-master-locator/,
       command: 'list_policies -p /',
     },
   ],
@@ -488,7 +492,7 @@ const found: Record<string, Case[]> = {
       from: '4.2.1',
       to: '4.3',
       now: {nodes: nodes('disc', 'ram', 'disc')},
-      says: /^node n2 keeps metadata in memory only/,
+      message: /^node n2 keeps metadata in memory only/,
       command: 'help change_cluster_node_type',
     },
   ],
@@ -497,7 +501,7 @@ const found: Record<string, Case[]> = {
       from: '4.2.1',
       to: '4.3',
       now: {nodes: twoNodes},
-      says: /^from 4\.3 on, a two-node cluster cannot declare queues/,
+      message: /^from 4\.3 on, a two-node cluster cannot declare queues/,
       command: 'cluster_status',
     },
   ],
@@ -505,24 +509,24 @@ const found: Record<string, Case[]> = {
     {
       from: '4.0.5',
       to: '4.3',
-      more: {featureFlags: [flag('khepri_db', 'disabled', 'experimental')]},
-      says: /^4\.3 migrates all metadata/,
+      extra: {featureFlags: [flag('khepri_db', 'disabled', 'experimental')]},
+      message: /^4\.3 migrates all metadata/,
     },
     {
       from: '4.2.1',
       to: '4.3',
-      more: {featureFlags: [flag('khepri_db', 'disabled')]},
-      says: /^4\.3 migrates all metadata/,
+      extra: {featureFlags: [flag('khepri_db', 'disabled')]},
+      message: /^4\.3 migrates all metadata/,
       command: 'enable_feature_flag khepri_db',
     },
   ],
   'message-size': [
-    {from: '3.10.8', to: '4.3', says: /^whether messages are larger than 16 MiB/},
+    {from: '3.10.8', to: '4.3', message: /^whether messages are larger than 16 MiB/},
     {
       from: '3.13.7',
       to: '4.0',
-      more: settings('[{rabbit,[{max_message_size,134217728}]}]'),
-      says: /^whether messages are larger than 16 MiB/,
+      extra: settings('[{rabbit,[{max_message_size,134217728}]}]'),
+      message: /^whether messages are larger than 16 MiB/,
     },
   ],
   'x-death': [
@@ -530,7 +534,7 @@ const found: Record<string, Case[]> = {
       from: '3.13.7',
       to: '4.0',
       now: {queues: [queue('q', {arguments: {'x-dead-letter-exchange': 'dead'}})]},
-      says: /^whether applications count retries/,
+      message: /^whether applications count retries/,
     },
   ],
   'amqp-1.0-addresses': [
@@ -538,7 +542,7 @@ const found: Record<string, Case[]> = {
       from: '4.2.1',
       to: '4.3',
       now: {connections: [client('one', {protocol: 'AMQP 1-0'}), client('two')]},
-      says: /^whether AMQP 1\.0 applications/,
+      message: /^whether AMQP 1\.0 applications/,
       clients: ['app of one'],
     },
   ],
@@ -546,7 +550,7 @@ const found: Record<string, Case[]> = {
     {
       from: '4.0.5',
       to: '4.1',
-      says: /starting: cluster_formation\.etcd[^ ]+dh\* and cluster_formation\.etcd[^ ]+cert$/,
+      message: /starting: cluster_formation\.etcd[^ ]+dh\* and cluster_formation\.etcd[^ ]+cert$/,
     },
   ],
   'rejected-settings': [
@@ -554,21 +558,21 @@ const found: Record<string, Case[]> = {
       from: '3.12.13',
       to: '3.13',
       now: {nodes: threeNodes},
-      more: settings('[{rabbitmq_mqtt,[{subscription_ttl,undefined},{default_user,<<"later">>}]}]'),
-      says: /^node n1 has the setting mqtt\.subscription_ttl, with which 3\.13 .* in rabbitmq\.conf on every node$/,
+      extra: settings('[{rabbitmq_mqtt,[{subscription_ttl,undefined},{default_user,<<"later">>}]}]'),
+      message: /^node n1 has the setting mqtt\.subscription_ttl, with which 3\.13 .* in rabbitmq\.conf on every node$/,
     },
     {
       from: '3.13.7',
       to: '4.2',
       now: {nodes: nodes('disc')},
-      more: settings('[{rabbit,[{classic_queue_default_version,1}]}]'),
-      says: /^node n1 has the setting classic_queue\.default_version = 1, .*: remove it from rabbitmq\.conf$/,
+      extra: settings('[{rabbit,[{classic_queue_default_version,1}]}]'),
+      message: /^node n1 has the setting classic_queue\.default_version = 1, .*: remove it from rabbitmq\.conf$/,
     },
     {
       from: '3.11.28',
       to: '3.12',
-      more: settings('[{rabbitmq_management,[{uaa_client_secret,"s3cret"}]}]'),
-      says: /^node n1 has the setting management\.uaa_\*, (?!.*s3cret)/,
+      extra: settings('[{rabbitmq_management,[{uaa_client_secret,"s3cret"}]}]'),
+      message: /^node n1 has the setting management\.uaa_\*, (?!.*s3cret)/,
     },
   ],
   'partition-handling': [
@@ -576,8 +580,8 @@ const found: Record<string, Case[]> = {
       from: '4.2.5',
       to: '4.3',
       now: {nodes: threeNodes},
-      more: settings('[{rabbit,[{cluster_partition_handling,{pause_if_all_down,[n1],ignore}}]}]'),
-      says: /^4\.3 ignores cluster_partition_handling/,
+      extra: settings('[{rabbit,[{cluster_partition_handling,{pause_if_all_down,[n1],ignore}}]}]'),
+      message: /^4\.3 ignores cluster_partition_handling/,
     },
   ],
   'undefined-queue-type': [
@@ -585,7 +589,7 @@ const found: Record<string, Case[]> = {
       from: '3.13.7',
       to: '4.2',
       now: {queues: [queue('q', undefinedType), queue('t', {...undefinedType, durable: false}), queue('fine')]},
-      says: /^queue "q" has x-queue-type "undefined", so clients that declare it get 406/,
+      message: /^queue "q" has x-queue-type "undefined", so clients that declare it get 406/,
       command: 'convert_queues -p /',
     },
   ],
@@ -593,16 +597,16 @@ const found: Record<string, Case[]> = {
     {
       from: '3.13.7',
       to: '4.2',
-      more: {vhosts: [brokenVhost, {name: 'fine', metadata: {}}]},
-      says: /^vhost "\/" has the default queue type "undefined", .*: set it to classic$/,
+      extra: {vhosts: [brokenVhost, {name: 'fine', metadata: {}}]},
+      message: /^vhost "\/" has the default queue type "undefined", .*: set it to classic$/,
       command: 'update_vhost_metadata --default-queue-type classic /',
     },
     {
       from: '3.13.7',
       to: '4.2',
       now: {queues: [queue('t', {...undefinedType, durable: false})]},
-      more: {vhosts: [brokenVhost]},
-      says: /: change the queues together with the default/,
+      extra: {vhosts: [brokenVhost]},
+      message: /: change the queues together with the default/,
     },
   ],
   'passive-declares': [
@@ -614,8 +618,8 @@ const found: Record<string, Case[]> = {
         connections: [client('one'), client('two', {user: 'other'})],
         channels: ['web', 'other'].map(channelOf),
       },
-      more: {grants: [grant('web'), grant('other', {read: '.*'})]},
-      says: /^vhost "\/" has clients of user "web" with no permission on any queue or exchange, .* 403/,
+      extra: {grants: [grant('web'), grant('other', {read: '.*'})]},
+      message: /^vhost "\/" has clients of user "web" with no permission on any queue or exchange, .* 403/,
       clients: ['app of one'],
       command: 'list_permissions -p /',
     },
@@ -629,8 +633,8 @@ const found: Record<string, Case[]> = {
         connections: [client('one'), client('two', {user: 'ldap'})],
         channels: [channelOf('web')],
       },
-      more: {grants: [grant('web', {read: '^own$'}), grant('nightly')]},
-      says: /^whether clients of users "ldap", "nightly" and "web" passively declare .* such as queue "q"/,
+      extra: {grants: [grant('web', {read: '^own$'}), grant('nightly')]},
+      message: /^whether clients of users "ldap", "nightly" and "web" passively declare .* such as queue "q"/,
       clients: ['app of one', 'app of two'],
       command: 'list_permissions -p /',
     },
@@ -640,7 +644,7 @@ const found: Record<string, Case[]> = {
       from: '4.2.5',
       to: '4.3',
       now: {queues: [queue('q'), queue('quorum', {type: 'quorum'})], policies: [policy({'consumer-timeout': 60_000})]},
-      says: /^queue "q" has a consumer timeout, which 4\.3 ignores/,
+      message: /^queue "q" has a consumer timeout, which 4\.3 ignores/,
     },
   ],
   'amqp-1.0-durability': [
@@ -648,7 +652,7 @@ const found: Record<string, Case[]> = {
       from: '4.1.3',
       to: '4.2',
       now: {connections: [client('one', {protocol: 'AMQP 1-0'}), client('two')]},
-      says: /^whether AMQP 1\.0 applications send messages without a header/,
+      message: /^whether AMQP 1\.0 applications send messages without a header/,
       clients: ['app of one'],
     },
   ],
@@ -657,12 +661,12 @@ const found: Record<string, Case[]> = {
       from: '4.2.1',
       to: '4.3',
       now: {nodes: [{name: 'n1', enabled_plugins: ['rabbitmq_management', 'rabbitmq_message_deduplication']}]},
-      says: /^plugin "rabbitmq_message_deduplication" does not ship with RabbitMQ: check for a version for 4\.3$/,
+      message: /^plugin "rabbitmq_message_deduplication" does not ship with RabbitMQ: check for a version for 4\.3$/,
       command: 'plugins list --enabled',
     },
   ],
   'skipped-checks': [
-    {from: '4.2.1', to: '4.3', more: {skippedChecks: ['something is hidden']}, says: /^something is hidden$/},
+    {from: '4.2.1', to: '4.3', extra: {skippedChecks: ['something is hidden']}, message: /^something is hidden$/},
   ],
 }
 
@@ -673,10 +677,10 @@ describe('the upgrade rules', () => {
     expect(Object.keys(found).sort()).toEqual(upgradeRules.map(({name}) => name).sort())
   })
 
-  it.each(cases)('finds %s', (name, {from, to, now = {}, more, says, clients = [], command}) => {
-    const [finding, ...others] = examine(from, to, now, more).filter(({rule}) => rule === name)
+  it.each(cases)('finds %s', (name, {from, to, now = {}, extra, message, clients = [], command}) => {
+    const [finding, ...others] = examine(from, to, now, extra).filter(({rule}) => rule === name)
     expect(others).toEqual([])
-    expect(finding && formatFindingSentence(finding)).toMatch(says)
+    expect(finding && formatFindingSentence(finding)).toMatch(message)
     expect(finding?.clients.map(({name}) => name)).toEqual(clients)
     expect(finding?.command?.join(' ')).toBe(command)
   })
@@ -714,12 +718,12 @@ describe('the upgrade rules', () => {
   it('use the settings of the node', () => {
     const now = {queues: [queue('t', {durable: false, arguments: {'x-queue-master-locator': 'random'}})]}
     const permittedFeatures = new Set(['transient_nonexcl_queues', 'queue_master_locator'])
-    const more = {
+    const extra = {
       permittedFeatures,
       usedDeprecatedFeatures: ['transient_nonexcl_queues'],
       featureFlags: [flag('khepri_db', 'enabled')],
     }
-    expect(examine('4.2.1', '4.3', now, more)).toEqual([])
+    expect(examine('4.2.1', '4.3', now, extra)).toEqual([])
     for (const bytes of [16_777_216, 67_108_864])
       expect(listRules('3.13.7', '4.0', {}, settings(`[{rabbit,[{max_message_size,${bytes}}]}]`))).toEqual([
         'unchecked-settings',

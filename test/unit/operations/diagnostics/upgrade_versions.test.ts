@@ -10,7 +10,7 @@ import {
 import {pages} from '../../../helpers/pages.js'
 
 describe('the upgrade path', () => {
-  const ways: Array<[string, string, string[] | undefined]> = [
+  const paths: Array<[string, string, string[] | undefined]> = [
     ['3.10.8', '4.3', ['3.11', '3.12', '3.13', '4.2', '4.3']],
     ['3.10.8', '3.11', ['3.11']],
     ['3.11.18', '3.12', ['3.12']],
@@ -26,7 +26,7 @@ describe('the upgrade path', () => {
     ['4.3.6', '4.3.1', []],
     ['3.8.9', '4.0', undefined],
   ]
-  it.each(ways)('leads from %s to %s', (from, to, way) => expect(findUpgradePath(from, to)).toEqual(way))
+  it.each(paths)('leads from %s to %s', (from, to, path) => expect(findUpgradePath(from, to)).toEqual(path))
 
   it('continues with the first version on the path to the newest one', () => {
     const next = ['3.10.8', '3.11.5', '3.13.7', '4.0.5', '4.2.0', '4.3.6', '3.8.9'].map(findNextVersion)
@@ -42,10 +42,10 @@ describe('the upgrade path', () => {
 
   it('matches the documentation', () => {
     const rows = [...String(pages['docs/guides/upgrade.md']).matchAll(/^\| (\d\.\d+) \| ([\d., ]+) \| ([\d.]+) \|$/gm)]
-    expect(rows.map(([, release]) => release)).toEqual(knownSeries)
-    for (const [, release = '', from = '', erlang] of rows) {
-      const ways = from.split(', ').map((before) => findUpgradePath(before, release))
-      expect([ways, minErlangVersion(release)]).toEqual([ways.map(() => [release]), erlang])
+    expect(rows.map(([, version]) => version)).toEqual(knownSeries)
+    for (const [, version = '', from = '', erlang] of rows) {
+      const paths = from.split(', ').map((before) => findUpgradePath(before, version))
+      expect([paths, minErlangVersion(version)]).toEqual([paths.map(() => [version]), erlang])
     }
   })
 })

@@ -10,9 +10,9 @@ const message = {payload: 'ä "1"', queue: 'q'} as ReceivedMessage
 const missing = '/no/such/folder'
 
 function keep() {
-  const keepsakes = new RecoveryBuffer()
-  keepsakes.add([message])
-  return keepsakes
+  const buffer = new RecoveryBuffer()
+  buffer.add([message])
+  return buffer
 }
 
 describe('messages that a reader may have missed', () => {

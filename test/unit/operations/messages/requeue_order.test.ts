@@ -7,9 +7,9 @@ import {run} from '../../../helpers/run.js'
 mockNetwork()
 
 /** Mocks a quorum queue whose first message has `behind` others behind it. Returns the `ackmode` of each request for messages. */
-function mockQueue(release: string, queue: object, behind = 1, policies: object[] = []): string[] {
+function mockQueue(version: string, queue: object, behind = 1, policies: object[] = []): string[] {
   const ackModes: string[] = []
-  mockOverview(release)
+  mockOverview(version)
   const scope = management().persist()
   const responses = {
     nodes: [],
@@ -63,8 +63,8 @@ describe('get_messages --remove from a quorum queue', () => {
   it.each([
     ['3.13.7', {}],
     ['4.2.5', {arguments: {'x-delivery-limit': -1}}],
-  ])('removes nothing on %s with %j, where a requeued message goes to the tail', async (release, queue) => {
-    const ackModes = mockQueue(release, queue)
+  ])('removes nothing on %s with %j, where a requeued message goes to the tail', async (version, queue) => {
+    const ackModes = mockQueue(version, queue)
     expect(await remove()).toEqual({exitCode: 65, stdout: '', stderr: expect.stringContaining('has no delivery limit')})
     expect(ackModes).toEqual(['ack_requeue_true'])
   })
@@ -83,14 +83,14 @@ describe('get_messages --remove from a quorum queue', () => {
     ['3.10.8', {}],
     ['4.3.6', {}],
     ['4.2.5', {}],
-  ])('removes a message on %s with %j', async (release, queue) => {
-    const ackModes = mockQueue(release, queue)
+  ])('removes a message on %s with %j', async (version, queue) => {
+    const ackModes = mockQueue(version, queue)
     expect(await remove()).toEqual({exitCode: 0, stdout: 'one', stderr: ''})
     expect(ackModes).toEqual(readAndRemoved)
   })
 
-  it.each(['4.2.5', '4.3.6'])('fetches nothing on %s if an argument sets the limit', async (release) => {
-    const ackModes = mockQueue(release, {arguments: {'x-delivery-limit': 20}})
+  it.each(['4.2.5', '4.3.6'])('fetches nothing on %s if an argument sets the limit', async (version) => {
+    const ackModes = mockQueue(version, {arguments: {'x-delivery-limit': 20}})
     expect(await remove()).toEqual({exitCode: 2, stdout: '', stderr: expect.stringContaining('cannot be raised')})
     expect(ackModes).toEqual([])
   })

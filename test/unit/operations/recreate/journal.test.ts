@@ -19,13 +19,13 @@ it('the journal is written again after a failure', async () => {
     if (method === 'PUT' && parameter) name = parameter
     return response.writeHead(mayWrite || !parameter ? 204 : 400, brokerHeaders).end(mayWrite ? '' : '{"error":"x"}')
   })
-  const notes = {vhost: '/', items: [], shovels: [], blockedUsers: []}
-  const job = await ReplacementRun.start(open(`http://127.0.0.1:${port}`), notes)
-  await job.execute(async () => {
+  const journal = {vhost: '/', items: [], shovels: [], blockedUsers: []}
+  const run = await ReplacementRun.start(open(`http://127.0.0.1:${port}`), journal)
+  await run.execute(async () => {
     mayWrite = false
-    await expectToolError(job.saveJournal())
+    await expectToolError(run.saveJournal())
     mayWrite = true
-    await job.saveJournal()
+    await run.saveJournal()
   })
 })
 

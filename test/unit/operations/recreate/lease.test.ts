@@ -19,7 +19,7 @@ beforeEach(() => {
   return () => client.close()
 })
 
-const place = {vhost: '/', name: 'lease'}
+const leaseRef = {vhost: '/', name: 'lease'}
 const [renewal, deletion] = ['PUT /queues/lease', 'DELETE /queues/lease']
 
 /** Lets time pass without timers, as on a machine that is suspended. */
@@ -27,7 +27,7 @@ const suspend = (ms: number) => vi.setSystemTime(Date.now() + ms)
 
 /** @param otherOwner the run that has written the journal last, if it is not this one */
 async function takeLease(otherOwner?: number): Promise<Lease> {
-  const lease: Lease = (await Lease.acquire(client, place, async () => otherOwner ?? lease.owner)) as Lease
+  const lease: Lease = (await Lease.acquire(client, leaseRef, async () => otherOwner ?? lease.owner)) as Lease
   return lease
 }
 
@@ -113,13 +113,13 @@ describe('the lease of another run', () => {
     broker.on(/^GET /, () => {
       if (Date.now() >= expiry) broker.queues.clear()
     })
-    await waitForLeaseRelease(client, place)
+    await waitForLeaseRelease(client, leaseRef)
     expect(Date.now()).toBe(expiry)
   })
 
   it('causes exit code 75 if that run keeps renewing it', async () => {
     broker.addQueue('lease')
-    await expect(waitForLeaseRelease(client, place)).rejects.toMatchObject({exit: 'temporary'})
+    await expect(waitForLeaseRelease(client, leaseRef)).rejects.toMatchObject({exit: 'temporary'})
   })
 })
 
@@ -150,7 +150,7 @@ describe('a lease whose node is down', () => {
     broker.addQueue('lease')
     stopNode()
     const startedAt = Date.now()
-    await waitForLeaseRelease(client, place)
+    await waitForLeaseRelease(client, leaseRef)
     expect(Date.now() - startedAt).toBeGreaterThan(5000)
     const lease = await takeLease()
     expect(broker.queues.get('lease-1')?.arguments).toMatchObject({'x-max-length': lease.owner})
@@ -160,7 +160,7 @@ describe('a lease whose node is down', () => {
     broker.addQueue('lease')
     stopNode()
     broker.addQueue('lease-1')
-    await expect(waitForLeaseRelease(client, place)).rejects.toMatchObject({exit: 'temporary'})
+    await expect(waitForLeaseRelease(client, leaseRef)).rejects.toMatchObject({exit: 'temporary'})
   })
 
   it('is not acquired under its first name when the node is back, while another run holds the second', async () => {
