@@ -1,7 +1,7 @@
 import {expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {listNames, UpgradeFixture} from './rehearsal.js'
+import {listNames, UpgradeFixture} from './upgrade_fixture.js'
 
 const path = '/bindings/%2F/e/amq.topic/e/amq.fanout'
 const [accepted, rejected] = ['#.a#.##.#', '#.a.#.#']

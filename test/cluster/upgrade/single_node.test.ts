@@ -9,7 +9,7 @@ import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost} from '../../helpers/live/requests.js'
 import {runCtl} from '../../safety/nodes.js'
-import {denyTransientQueues, eventually, ids, listNames, UpgradeFixture} from './rehearsal.js'
+import {denyTransientQueues, eventually, ids, listNames, UpgradeFixture} from './upgrade_fixture.js'
 
 const subscriptionTtl = 'mqtt.subscription_ttl = 3600000'
 const classicQueuesV1 = 'classic_queue.default_version = 1'

@@ -3,7 +3,7 @@ import type {Broker} from '../../helpers/broker/index.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost} from '../../helpers/live/requests.js'
-import {denyTransientQueues, eventually, ids, listNames, UpgradeFixture} from './rehearsal.js'
+import {denyTransientQueues, eventually, ids, listNames, UpgradeFixture} from './upgrade_fixture.js'
 
 const ttl = {'message-ttl': 86_400_000}
 

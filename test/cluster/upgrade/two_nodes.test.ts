@@ -5,7 +5,7 @@ import {openAmqp10, sendAmqp10} from '../../helpers/live/amqp10_client.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {runCtl} from '../../safety/nodes.js'
-import {eventually, ids, UpgradeFixture} from './rehearsal.js'
+import {eventually, ids, UpgradeFixture} from './upgrade_fixture.js'
 
 // The tests are the steps of one upgrade, so each needs those before it. A new cluster of 4.2 would use Khepri already.
 describe('check_upgrade for two nodes, from 4.1.3 to 4.3', {timeout: 400_000}, () => {

@@ -2,8 +2,8 @@ import fc from 'fast-check'
 
 import {hasStaleCounts, totalFields} from '../../../src/client/api/queue_counts.js'
 import {type ResourceName, selectFields} from '../../../src/client/data_sources.js'
+import type {Read} from './broker_pair.js'
 import {type Model, passwords, typeOf, usernames} from './model.js'
-import type {Read} from './twins.js'
 
 /** Chooses a command line for the virtual host of a step, and the state after it. */
 export type Reader = fc.Arbitrary<(vhost: string, model: Model) => Read>

@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import {expect, it} from 'vitest'
 
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
+import {BrokerPair} from './broker_pair.js'
 import {reset, steps} from './steps.js'
-import {BrokerPair} from './twins.js'
 
 const minStepCount = Number(process.env.RMQCTL_TEST_STEPS ?? 60)
 const firstSeed = Number(process.env.RMQCTL_TEST_SEED ?? Date.now() % 1e6)

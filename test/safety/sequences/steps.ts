@@ -4,9 +4,9 @@ import {expect} from 'vitest'
 import {hasStaleCounts} from '../../../src/client/api/queue_counts.js'
 
 import {evalErlang} from '../../helpers/live/tools.js'
+import type {BrokerPair} from './broker_pair.js'
 import {type Model, passwords, queueNames, typeOf, usernames, type VhostModel, vhostNames} from './model.js'
 import {type Reader, readers} from './reads.js'
-import type {BrokerPair} from './twins.js'
 
 /** The random values of a step. Each action uses some of them. */
 const operands = fc.record({

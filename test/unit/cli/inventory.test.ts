@@ -205,7 +205,7 @@ describe('every command', () => {
 
 describe('the global options', () => {
   /** The file begins with a comment about its source. */
-  const rabbitmqctlOptions = readFileSync(join(root, 'test/data/original_options.txt'), 'utf8').split('\n')
+  const rabbitmqctlOptions = readFileSync(join(root, 'test/data/rabbitmqctl_options.txt'), 'utf8').split('\n')
 
   it('for the connection do not conflict with those of rabbitmqctl', () => {
     expect(Object.keys(connectionFlags).filter((name) => rabbitmqctlOptions.includes(`--${name}`))).toEqual([])
