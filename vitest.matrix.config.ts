@@ -97,19 +97,19 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/windows': ['4.2.5'],
 }
 
-const excludedOn = (release: BrokerVersion) =>
+const excludedOn = (version: BrokerVersion) =>
   Object.entries(onlyOn)
-    .filter(([, only]) => !only.includes(release))
+    .filter(([, only]) => !only.includes(version))
     .map(([file]) => `test/${file}.test.ts`)
 
-const project = (suite: string, release: BrokerVersion) => ({
+const project = (suite: string, version: BrokerVersion) => ({
   test: {
     ...onBroker,
-    name: `${release} ${suite}`,
+    name: `${version} ${suite}`,
     include: [`test/${suite}/**/*.test.ts`],
-    exclude: excludedOn(release),
+    exclude: excludedOn(version),
     // Stale counts are the hazard that the safety tests are about.
-    provide: {release, hasDefaultIntervals: suite === 'safety'},
+    provide: {version, hasDefaultIntervals: suite === 'safety'},
   },
 })
 
@@ -126,7 +126,7 @@ const stateProject = (state: State) => ({
       'test/compatibility/commands.test.ts',
       ...(/^3\.[68]\./.test(state.version) ? ['test/compatibility/migrate.test.ts'] : []),
     ],
-    provide: {release: state.version, hasDefaultIntervals: true, state},
+    provide: {version: state.version, hasDefaultIntervals: true, state},
   },
 })
 

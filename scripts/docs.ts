@@ -22,7 +22,7 @@ writeFileSync(inRoot('docs/reference/compatibility.md'), compatibilityPage())
 writeFileSync(inRoot('docs/reference/data-sources.md'), dataSourcesPage())
 
 const readJson = (file: string) => JSON.parse(readFileSync(inRoot(file), 'utf8'))
-const projects = suiteProjects.map(({test}) => ({name: test.name, version: test.provide.release}))
+const projects = suiteProjects.map(({test}) => ({name: test.name, version: test.provide.version}))
 const missing = projects.filter(({name}) => !existsSync(inRoot(resultsFile(name))))
 if (missing.length > 0) {
   const advice = 'run npm run test:matrix to update docs/internals/parity.md and docs/internals/faults.md'

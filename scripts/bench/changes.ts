@@ -15,10 +15,10 @@ const pickUser = (i: number) => users[i % users.length] as string
 
 /** Measures changes per second with a batch, one invocation per change, a bare undici loop, and rabbitmqctl. */
 export async function measureChanges(broker: Broker, nodePath: string): Promise<string> {
-  const env = buildEnv(broker.url, broker.folder)
+  const env = buildEnv(broker.url, broker.directory)
   for (const user of users) await callApi(broker, 'PUT', `/users/${user}`, {password: 'hunter2', tags: ''})
   const buildArgs = (i: number) => ['set_permissions', pickUser(i), '.*', '.*', '.*']
-  const batchFile = join(broker.folder, 'permissions.txt')
+  const batchFile = join(broker.directory, 'permissions.txt')
   const quotedLines = Array.from({length: changeCount}, (_, i) => buildArgs(i).map((arg) => `'${arg}'`))
   writeFileSync(batchFile, quotedLines.map((line) => `${line.join(' ')}\n`).join(''))
   const singleTimings = timeCommands(
@@ -52,8 +52,8 @@ export async function measureChanges(broker: Broker, nodePath: string): Promise<
  * @returns the program's path, and a function that reads the median duration of its loop, in seconds, after it has run
  */
 function writeBareLoop(broker: Broker): {file: string; median: () => number} {
-  const file = join(broker.folder, 'bare_loop.cjs')
-  const timingsFile = join(broker.folder, 'bare_loop.txt')
+  const file = join(broker.directory, 'bare_loop.cjs')
+  const timingsFile = join(broker.directory, 'bare_loop.txt')
   rmSync(timingsFile, {force: true})
   writeFileSync(
     file,

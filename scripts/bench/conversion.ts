@@ -77,7 +77,7 @@ export async function measureConversion(broker: Broker, nodePath: string, worklo
     const floor = await withWorkload(broker, {...workload, messagesPerQueue: 0}, () => timeFloor(broker, workload))
     const {seconds, requestCount, memoryMb} = await withWorkload(broker, workload, async () => {
       const argv = [nodePath, program, 'convert_queues', '-p', vhost] as const
-      const usage = measureUsage(argv, buildEnv(broker.url, broker.folder))
+      const usage = measureUsage(argv, buildEnv(broker.url, broker.directory))
       await assertConverted(broker, workload)
       return usage
     })
@@ -100,5 +100,5 @@ export async function measureConversion(broker: Broker, nodePath: string, worklo
     'Requests',
     'Memory',
   ]
-  return `RabbitMQ ${broker.release}, one run each.\n\n${formatTable(header, rows)}`
+  return `RabbitMQ ${broker.version}, one run each.\n\n${formatTable(header, rows)}`
 }

@@ -45,8 +45,8 @@ function timeOnce([file = '', ...args]: readonly string[], env: NodeJS.ProcessEn
 
 /** Measures `apply` against rabbitmqctl's import of the same file, and `diff` against its export. */
 export async function measureDefinitions(broker: Broker, nodePath: string, size: number): Promise<string> {
-  const env = buildEnv(broker.url, broker.folder)
-  const file = join(broker.folder, 'definitions.json')
+  const env = buildEnv(broker.url, broker.directory)
+  const file = join(broker.directory, 'definitions.json')
   writeFileSync(file, JSON.stringify(createDefinitions(size)))
   const buildRmqctlArgv = (command: string) => [nodePath, program, command, file] as const
   const deleteVhost = () => callApi(broker, 'DELETE', `/vhosts/${vhost}`)
@@ -56,7 +56,7 @@ export async function measureDefinitions(broker: Broker, nodePath: string, size:
   const applyMemoryMb = measurePeakMemoryMb(buildRmqctlArgv('apply'), env)
   await deleteVhost()
   const applyTiming = timeOnce(buildRmqctlArgv('apply'), env)
-  const exportFile = join(broker.folder, 'export.json')
+  const exportFile = join(broker.directory, 'export.json')
   const diffTimings = timeCommands(
     {rabbitmqctl: buildRabbitmqctlArgv(broker, 'export_definitions', exportFile), rmqctl: [...buildRmqctlArgv('diff')]},
     {runs: 5, env},

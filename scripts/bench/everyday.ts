@@ -53,7 +53,7 @@ function timeAll(argvs: string[][], options: TimingOptions) {
 
 /** Measures the everyday commands against rabbitmqctl and rabbitmqadmin v2. */
 export async function measureEveryday(broker: Broker, runtimes: readonly NodejsRuntime[]): Promise<string> {
-  const env = buildEnv(broker.url, broker.folder)
+  const env = buildEnv(broker.url, broker.directory)
   await declareQueues(broker, 0, 1)
   const curlDelete = [
     'curl',
@@ -106,7 +106,7 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
 
 /** Measures `describe_queue` for a queue that has a dead-letter queue, among few and among many other queues. */
 export async function measureDescribeQueue(broker: Broker, {file}: NodejsRuntime): Promise<string> {
-  const env = buildEnv(broker.url, broker.folder)
+  const env = buildEnv(broker.url, broker.directory)
   const toArgv = (build: string): [string, ...string[]] => [file, build, 'describe_queue', 'orders.0']
   const listArgv = [file, program, 'list_queues']
   const adminArgvs = buildAdminArgvs(broker, 'queues show --name orders.0')

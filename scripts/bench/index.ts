@@ -72,7 +72,7 @@ export async function bench(filters: readonly string[]): Promise<number> {
 /** For sections that run rabbitmqadmin v2, or leave objects behind. */
 async function measureOnDedicatedBroker(measure: (broker: Broker) => Promise<string>): Promise<string> {
   const broker = await startBroker({version: '4.2.5', hasDefaultIntervals: true})
-  return `RabbitMQ ${broker.release}.\n\n${await measure(broker).finally(() => broker.stop())}`
+  return `RabbitMQ ${broker.version}.\n\n${await measure(broker).finally(() => broker.stop())}`
 }
 
 /** The other sections leave 10,000 queues on their broker, which would slow down the floor. */
@@ -95,5 +95,5 @@ function describeMachine(): string {
 
 function describeVersions(broker: Broker, runtimes: readonly NodejsRuntime[], hyperfineVersion: string): string {
   const curl = execFileSync('curl', ['--version'], {encoding: 'utf8'}).split(' ', 2).join(' ')
-  return `RabbitMQ ${broker.release}, Node.js ${runtimes.map(({version}) => version).join(', ')}, ${curl}, ${hyperfineVersion}`
+  return `RabbitMQ ${broker.version}, Node.js ${runtimes.map(({version}) => version).join(', ')}, ${curl}, ${hyperfineVersion}`
 }

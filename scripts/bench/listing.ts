@@ -25,7 +25,7 @@ export async function measureListing(
   runtimes: readonly NodejsRuntime[],
   sizes: readonly number[],
 ): Promise<string> {
-  const env = buildEnv(broker.url, broker.folder)
+  const env = buildEnv(broker.url, broker.directory)
   const rows: string[][] = []
   let declaredCount = 0
   for (const size of sizes) {
@@ -66,7 +66,7 @@ export async function measureStubListing(
   try {
     const port = await new Promise<number>((resolve) => server.once('message', resolve))
     const url = `http://127.0.0.1:${port}`
-    const env = buildEnv(url, broker.folder)
+    const env = buildEnv(url, broker.directory)
     const {each, curl: curlTiming} = timeOnEachRuntime(
       runtimes,
       {curl: buildCurlArgv({...broker, url})},

@@ -14,9 +14,9 @@ const listArgs = ['list_queues', 'name', 'messages']
  * with an empty cache directory, as in a container or a CI step.
  */
 export async function measureStartup(broker: Broker, runtimes: readonly NodejsRuntime[]): Promise<string> {
-  const env = buildEnv(broker.url, broker.folder)
+  const env = buildEnv(broker.url, broker.directory)
   const script = writeBaselineScript(broker)
-  const coldCacheDirectory = join(broker.folder, 'no_cache')
+  const coldCacheDirectory = join(broker.directory, 'no_cache')
   await declareQueues(broker, 0, 1)
   const rows = runtimes.map((runtime) => {
     const {file} = runtime

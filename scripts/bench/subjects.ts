@@ -28,10 +28,10 @@ export const buildEnv = (url: string, home: string): NodeJS.ProcessEnv => ({
 /** Writes a ten-line script that sends one request with undici and validates nothing. Returns its path. */
 export function writeBaselineScript({
   url,
-  folder,
+  directory,
   ...credentials
-}: Pick<Broker, 'url' | 'folder'> & Credentials): string {
-  const file = join(folder, 'ten_lines.cjs')
+}: Pick<Broker, 'url' | 'directory'> & Credentials): string {
+  const file = join(directory, 'ten_lines.cjs')
   writeFileSync(
     file,
     `const {request} = require(${JSON.stringify(undiciPath)})

@@ -78,7 +78,7 @@ async function runDemo(broker: BrokerInfo) {
     firstFailureCode ||= exitCode
   }
   console.log(`
-RabbitMQ ${broker.release} is still running as ${broker.node}:
+RabbitMQ ${broker.version} is still running as ${broker.node}:
   ${broker.url} (user ${broker.username}, password ${broker.password}), ${broker.amqpUrl}
 Next steps:
   npm start -- list_queues -p demo name messages     run one command (npm --silent start hides npm's output)

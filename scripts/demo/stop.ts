@@ -11,7 +11,7 @@ export async function stop() {
   const broker = findRunningBroker()
   process.kill(pid, 'SIGTERM')
   if (!(await waitUntil(() => findDaemonPid() === undefined, 10_000))) process.kill(pid, 'SIGKILL')
-  const dataDirectory = broker?.folder
+  const dataDirectory = broker?.directory
   await waitUntil(() => findDaemonPid() === undefined && !(dataDirectory && existsSync(dataDirectory)), 10_000)
   removeStateFiles()
   console.error('Stopped the demo broker and removed its data.')

@@ -37,8 +37,8 @@ const retentionConfig = ['global', 'basic', 'detailed'].map(
 async function startCluster(nodes: Broker[]) {
   const members = nodes.map(({node}, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${node}`)
   const config = ['cluster_formation.peer_discovery_backend = classic_config', ...members, ...retentionConfig]
-  for (const {folder, node} of nodes) {
-    const hostDirectory = join(folder, node.replace(/.*@/, ''))
+  for (const {directory, node} of nodes) {
+    const hostDirectory = join(directory, node.replace(/.*@/, ''))
     appendFileSync(join(hostDirectory, 'rabbitmq.conf'), `${config.join('\n')}\n`)
     writeFileSync(join(hostDirectory, 'start'), '')
   }

@@ -72,7 +72,7 @@ export class Testbed {
     (await listNodes(await this.findServingNode())).filter((node) => node.being_drained).map(({name}) => name)
 
   copyLogs(directory: string): void {
-    for (const {folder: tempDirectory, node} of [...this.nodes, ...(this.#peer ? [this.#peer] : [])])
+    for (const {directory: tempDirectory, node} of [...this.nodes, ...(this.#peer ? [this.#peer] : [])])
       cpSync(join(tempDirectory, node.replace(/@.*/, ''), 'log'), directory, {recursive: true})
   }
 

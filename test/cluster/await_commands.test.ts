@@ -38,7 +38,7 @@ describe('side by side: waits on one node', () => {
 
   it.skipIf(isOld)('reports that the version has no mirrors', async () => {
     const args = ['await_online_synchronized_mirror', '-q']
-    const stderr = `Error: RabbitMQ ${broker.release} cannot mirror classic queues (3.13 was the last version with mirroring): use quorum queues instead.\n`
+    const stderr = `Error: RabbitMQ ${broker.version} cannot mirror classic queues (3.13 was the last version with mirroring): use quorum queues instead.\n`
     expect(await runRmqctl(broker, args, {link: createToolLink(upgrade)})).toEqual({exitCode: 69, stdout: '', stderr})
   })
 })

@@ -9,7 +9,7 @@ import {waitForBroker} from '../helpers/live/clients.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = !isVersionAtLeast('4.0')
 /** From 4.1 on, a broker refuses frames below 8192 bytes. */
 const hasSmallFrames = !isVersionAtLeast('4.1')
@@ -129,7 +129,7 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
 
     it('finds the same in an export, without the applications', async () => {
       const {body} = await callApi(broker, 'GET', '/definitions')
-      const file = join(broker.folder, 'export.json')
+      const file = join(broker.directory, 'export.json')
       writeFileSync(file, JSON.stringify(body))
       expect(await check('4.3', '--file', file)).toMatchObject({
         exitCode: 69,
@@ -158,10 +158,10 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
 
 describe.runIf(isNewest)('a node of 4.3', () => {
   const configure = (change: (text: string) => string) => {
-    const file = join(broker.folder, broker.node.replace(/@.*/, ''), 'rabbitmq.conf')
+    const file = join(broker.directory, broker.node.replace(/@.*/, ''), 'rabbitmq.conf')
     writeFileSync(file, change(readFileSync(file, 'utf8')))
   }
-  const output = () => readFileSync(join(broker.folder, 'output.log'), 'utf8')
+  const output = () => readFileSync(join(broker.directory, 'output.log'), 'utf8')
   const locator = {arguments: {'x-queue-master-locator': 'client-local'}}
 
   it('has nothing to upgrade', async () => {

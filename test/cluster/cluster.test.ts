@@ -6,7 +6,7 @@ import {findListeners, findProcesses, isLoopback} from '../helpers/broker/proces
 import {matchesVersion} from '../helpers/broker/versions.js'
 import {waitForCleanup} from '../helpers/live/cleanup.js'
 
-const version = inject('release')
+const version = inject('version')
 
 describe('a cluster', () => {
   it('starts nodes of one version on loopback, joins them, and leaves nothing behind', async () => {
@@ -16,19 +16,19 @@ describe('a cluster', () => {
       for (const broker of nodes) {
         const {stdout} = await broker.rabbitmqctl('eval', '{node(), lists:sort([node() | nodes()])}.')
         expect(stdout.replace(/\s/g, '')).toBe(`{'${broker.node}',['${names.join("','")}']}`)
-        expect(matchesVersion(version, broker.release)).toBe(true)
+        expect(matchesVersion(version, broker.version)).toBe(true)
       }
       const [one, two] = nodes
       await callApi(one, 'PUT', '/vhosts/shared', {})
       expect((await two?.rabbitmqctl('-q', 'list_vhosts'))?.stdout).toContain('shared')
 
-      const listeners = findListeners(findProcesses(one.folder))
+      const listeners = findListeners(findProcesses(one.directory))
       expect(listeners.filter((listener) => !isLoopback(listener))).toEqual([])
       const ports = nodes.flatMap(({amqpPort, managementPort}) => [amqpPort, managementPort])
       expect(listeners.map(({port}) => port)).toEqual(expect.arrayContaining(ports))
     } finally {
       await stop()
     }
-    await waitForCleanup(nodes[0].folder)
+    await waitForCleanup(nodes[0].directory)
   })
 })

@@ -10,7 +10,7 @@ import {createSimulatedHosts, type SimulatedHosts} from '../helpers/broker/simul
 import {readGuideLines} from './guide.js'
 import {ClusterModel, type ClusterView} from './model.js'
 
-const version = inject('release')
+const version = inject('version')
 const limitMs = 120_000
 
 let all: SimulatedHosts

@@ -46,7 +46,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
   const killed = new Set<number>()
 
   beforeAll(async () => {
-    cluster = await startCluster({version: inject('release'), size: 3})
+    cluster = await startCluster({version: inject('version'), size: 3})
     proxies = cluster.nodes.map(({managementPort}) => new TcpProxy(managementPort))
     await Promise.all(proxies.map((gate) => gate.open()))
     pids = await Promise.all(cluster.nodes.map(pidOf))

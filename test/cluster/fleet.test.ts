@@ -69,6 +69,6 @@ describe('three versions, a stopped cluster and an unresponsive one, each with s
 
   it('are checked by one run of check_upgrade', async () => {
     const results = await runOnAll('check_upgrade', '4.3')
-    expect(results.slice(0, 3)).toMatchObject(brokers.map(({release: version}) => ({exit: 0, result: {from: version}})))
+    expect(results.slice(0, 3)).toMatchObject(brokers.map(({version}) => ({exit: 0, result: {from: version}})))
   })
 })

@@ -136,7 +136,7 @@ describe('a cluster of three nodes', () => {
     await three.rabbitmqctl('stop_app')
     onTestFinished(async () => void (await two.tool('rabbitmq-upgrade', ['revive'])))
     expect(await two.tool('rabbitmq-upgrade', ['drain'])).toMatchObject({exitCode: 0})
-    const running = {state: 'running', version: one.release, alarms: [], uptime: expect.any(Number)}
+    const running = {state: 'running', version: one.version, alarms: [], uptime: expect.any(Number)}
     await expect
       .poll(() => Promise.all([one, two, three].map(listNode)))
       .toMatchObject([

@@ -16,7 +16,7 @@ import {
 } from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const version = inject('release')
+const version = inject('version')
 const vhost = '/'
 const [small, large] = ['small ä/b "c"', 'large']
 

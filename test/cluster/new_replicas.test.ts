@@ -16,7 +16,7 @@ let one: Broker
 let two: Broker
 
 beforeAll(async () => {
-  cluster = await startCluster({version: inject('release'), size: 3, hasDefaultIntervals: true})
+  cluster = await startCluster({version: inject('version'), size: 3, hasDefaultIntervals: true})
   ;[one, two] = cluster.nodes as [Broker, Broker]
 })
 afterAll(() => cluster.stop())

@@ -16,7 +16,7 @@ import {getSharedCluster} from '../helpers/live/shared_cluster.js'
 import {asRmqctl, createToolLink, evalErlang, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version.startsWith('3.')
 /** From 4.3 on the commands and their messages are about all queue types on Raft. */
 const isGeneral = isVersionAtLeast('4.3')

@@ -429,13 +429,13 @@ async function connectClient({broker, vhost}: CaseContext): Promise<void> {
 }
 
 const diagnostics: Record<string, Case | Case[]> = {
-  status: {shows: ({broker}) => new RegExp(`RabbitMQ version: ${broker.release}[^]*Total memory used: 0\\.\\d+`)},
+  status: {shows: ({broker}) => new RegExp(`RabbitMQ version: ${broker.version}[^]*Total memory used: 0\\.\\d+`)},
   cluster_status: {
     shows: ({state, broker}) =>
       new RegExp(
         state.statisticsSetting
           ? `Partitions\\n\\n\\(unknown.*${state.statisticsSetting}`
-          : `: RabbitMQ ${broker.release} on`,
+          : `: RabbitMQ ${broker.version} on`,
       ),
   },
   report: {...statistics, shows: /^orders\ttrue/m},
@@ -468,7 +468,7 @@ const diagnostics: Record<string, Case | Case[]> = {
   check_upgrade: {
     exitCode: ({state}) =>
       /^3\.[68]\./.test(state.version) || (isCluster(state) && state.incident !== 'upgraded') ? 69 : 0,
-    shows: (context) => new RegExp(describeIncident(context) || `RabbitMQ ${context.broker.release}`),
+    shows: (context) => new RegExp(describeIncident(context) || `RabbitMQ ${context.broker.version}`),
   },
   await_online_nodes: {args: '1'},
   wait: {args: '--timeout 20 /nonexistent/pid', shows: /are running on node/},
@@ -480,7 +480,7 @@ const diagnostics: Record<string, Case | Case[]> = {
     {
       shows: ({broker, state}) =>
         new RegExp(
-          `^${broker.node}\t${broker.release}\trunning\tfalse\t\\[\\]\t${state.statisticsSetting ? '' : '\\d+'}$`,
+          `^${broker.node}\t${broker.version}\trunning\tfalse\t\\[\\]\t${state.statisticsSetting ? '' : '\\d+'}$`,
           'm',
         ),
     },
@@ -496,7 +496,7 @@ const diagnostics: Record<string, Case | Case[]> = {
   'diagnostics:listeners': {...statistics, shows: /protocol: amqp/},
   'diagnostics:log_location': {...statistics, shows: /\.log/},
   'diagnostics:memory_breakdown': {shows: /^code: [\d.]+ gb \([1-9][\d.]*%\)$/m},
-  'diagnostics:server_version': {shows: ({broker}) => new RegExp(`^${broker.release}$`, 'm')},
+  'diagnostics:server_version': {shows: ({broker}) => new RegExp(`^${broker.version}$`, 'm')},
   'diagnostics:is_running': {shows: /fully booted and running/},
   'diagnostics:check_port_listener': {args: '{port}'},
   'diagnostics:check_protocol_listener': {args: 'amqp'},

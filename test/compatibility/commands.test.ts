@@ -49,8 +49,8 @@ function listCauses({
   isLocal,
   needs = [],
 }: Pick<Case, 'since' | 'before' | 'isLocal' | 'needs'>): RegExp[] {
-  const servingVersion = fixture.broker.release
-  const oldestVersion = isLocal ? servingVersion : fixture.cluster.nodes[0].release
+  const servingVersion = fixture.broker.version
+  const oldestVersion = isLocal ? servingVersion : fixture.cluster.nodes[0].version
   const {incident, statisticsSetting} = state
   const causes = [
     since &&

@@ -109,7 +109,7 @@ async function populate(first: Broker, last: Broker): Promise<void> {
   await put(`/parameters/federation-upstream/${sharedVhost}/origin`, {value: {uri: 'amqp://'}})
   await put('/global-parameters/region', {value: 'north'})
   await put(`/queues/${sharedVhost}/busy`, {durable: true})
-  if (meetsMinVersion('3.8', first.release))
+  if (meetsMinVersion('3.8', first.version))
     await put(`/queues/${sharedVhost}/replicated`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
   for (const [name, node] of first === last
     ? [['orders', first] as const]

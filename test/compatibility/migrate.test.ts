@@ -14,7 +14,7 @@ let source: Broker
 let target: Broker
 beforeAll(async () => {
   const brokers = await Promise.all(
-    [inject('release'), targetVersion].map((version) => startBroker({version, hasDefaultIntervals: true})),
+    [inject('version'), targetVersion].map((version) => startBroker({version, hasDefaultIntervals: true})),
   )
   ;[source, target] = brokers as [Broker, Broker] & typeof brokers
   return () => Promise.all(brokers.map(({stop}) => stop()))

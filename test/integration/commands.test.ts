@@ -632,20 +632,20 @@ const cluster: Record<string, Test> = {
   list_nodes: (run) =>
     expectRow(run, [], {
       name: node,
-      version: broker.release,
+      version: broker.version,
       state: 'running',
       maintenance: false,
       alarms: [],
       uptime: expect.any(Number),
     }),
   ping: prints('Ping succeeded'),
-  status: eventuallyPrints(`RabbitMQ version: ${broker.release}`),
+  status: eventuallyPrints(`RabbitMQ version: ${broker.version}`),
   cluster_status: eventuallyPrints(`Running Nodes\n\n${node}\n`),
   report: eventuallyPrints(/^classic\ttrue\tfalse\t/m),
   environment: prints(new RegExp(`tcp_listeners,.*${broker.amqpPort}`, 's')),
   doctor: eventuallyPrints('No problems found', '-p', '/'),
   async check_upgrade(run) {
-    await expect.poll(() => rowsOf(run)).toMatchObject({from: broker.release})
+    await expect.poll(() => rowsOf(run)).toMatchObject({from: broker.version})
   },
   await_startup: prints(/^$/),
   wait: prints(`are running on node '${node}'`, '--no-quiet', '--pid', `${process.pid}`),
@@ -696,7 +696,7 @@ const cluster: Record<string, Test> = {
   'diagnostics:is_booting': prints(`${node} is fully booted`),
   'diagnostics:is_running': prints(`${node} is fully booted and running`),
   'diagnostics:listeners': prints(`port: ${broker.amqpPort}, protocol: amqp`),
-  'diagnostics:server_version': prints(`${broker.release}\n`),
+  'diagnostics:server_version': prints(`${broker.version}\n`),
   'diagnostics:memory_breakdown': prints(/^binary: [\d.]+ gb/m),
   async 'diagnostics:erlang_version'(run) {
     expect(await run()).toContain(`Erlang/OTP ${Number.parseInt((await get('/overview')).erlang_version, 10)}`)
@@ -841,7 +841,7 @@ describe.each(Object.entries(groups))('%s', (_, tests) => {
       it(`${id} reports that this version lacks it`, async () => {
         expect(await runRmqctl(broker, [...command, ...args], asRmqctl)).toMatchObject({
           exitCode: 69,
-          stderr: expect.stringContaining(`RabbitMQ ${broker.release} `),
+          stderr: expect.stringContaining(`RabbitMQ ${broker.version} `),
         })
       })
   }

@@ -16,7 +16,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version === '3.10.8'
 const hasProtection = isVersionAtLeast('4.0.6')
 const {create, prepare, state, clear} = createAccessFixture(broker)
@@ -269,7 +269,7 @@ describe.skipIf(hasProtection)('on a version without deletion protection', () =>
     it(`refuses ${args.join(' ')}, and changes nothing`, async () => {
       await prepare()
       const before = await state()
-      const stderr = `Error: RabbitMQ ${broker.release} does not have deletion protection of virtual hosts, added in 4.0.6.\n`
+      const stderr = `Error: RabbitMQ ${broker.version} does not have deletion protection of virtual hosts, added in 4.0.6.\n`
       expect(await runRmqctl(broker, ['-q', ...args])).toEqual({exitCode: 69, stdout: '', stderr})
       expect(await state()).toEqual(before)
     })

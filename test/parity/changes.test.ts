@@ -8,7 +8,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {clearState, namePrefix, snapshotState} from '../helpers/live/state.js'
 import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const isOld = inject('release') === '3.10.8'
+const isOld = inject('version') === '3.10.8'
 
 const user = `${namePrefix} ä/b "c"`
 const vhost = `${namePrefix} v/ä "1"`

@@ -19,8 +19,8 @@ import {
 
 // These tests count all connections of a node. On the shared broker, 3.10.8 sometimes goes on listing an internal connection of an
 // earlier test, even after its virtual host was deleted.
-const broker = await startBroker({version: inject('release')})
-const isOld = inject('release') === '3.10.8'
+const broker = await startBroker({version: inject('version')})
+const isOld = inject('version') === '3.10.8'
 
 const vhost = 'clo ä/b "c"'
 const user = 'clo ü "1"'
@@ -119,7 +119,7 @@ describe('side by side: close_connection', () => {
   }
 
   const warning = 'Warning: the management API cannot send this reason verbatim; clients receive "schön ???? ?".\n'
-  const failsBeyondLatin1 = inject('release') === '3.13.7'
+  const failsBeyondLatin1 = inject('version') === '3.13.7'
 
   it.runIf(failsBeyondLatin1)(
     'sends the client the Latin-1 characters of a reason that makes rabbitmqctl fail',

@@ -11,7 +11,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {omitUndefinedQueueTypes} from '../helpers/live/state.js'
 import {createToolLink, normalizeStderr, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version === '3.10.8'
 /** Up to 4.0 rabbitmqctl writes pairs instead of maps, and omits internal exchanges. */
 const isLossy = isOld || version === '4.0.5'

@@ -11,7 +11,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const version = inject('release')
+const version = inject('version')
 const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-q'], ['-s'], ['--formatter', 'json'], ['--formatter', 'table']]
 

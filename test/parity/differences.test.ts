@@ -6,7 +6,7 @@ import {callApi} from '../helpers/broker/api.js'
 import {compareOutcomes, compareRows, csvListDifference} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
-const isOld = inject('release') === '3.10.8'
+const isOld = inject('version') === '3.10.8'
 
 const vhost = 'dif v/ä'
 const user = 'dif_user'

@@ -10,7 +10,7 @@ import {waitForBroker} from '../helpers/live/clients.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {runRabbitmqctl} from '../helpers/live/tools.js'
 
-const isOld = inject('release') === '3.10.8'
+const isOld = inject('version') === '3.10.8'
 
 type Row = [name: string, pattern: string, applyTo: string, priority: number, definition: NamedPolicy['definition']]
 

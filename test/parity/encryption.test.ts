@@ -22,7 +22,7 @@ import {
 import {isVersionAtLeast} from '../helpers/live/version.js'
 import {mainBundle} from '../helpers/paths.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version === '3.10.8'
 /** 4.0 added commands for rabbitmq.conf, and changed the banners and errors of the others. */
 const hasConfValues = isVersionAtLeast('4.0')

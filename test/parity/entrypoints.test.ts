@@ -14,7 +14,7 @@ let pidFile: string
 beforeAll(async () => {
   cluster = await startNodes(1)
   broker = cluster.nodes[0]
-  pidFile = join(broker.folder, broker.node.replace(/@.*/, ''), 'mnesia', `${broker.node}.pid`)
+  pidFile = join(broker.directory, broker.node.replace(/@.*/, ''), 'mnesia', `${broker.node}.pid`)
 })
 afterAll(() => cluster.stop())
 
@@ -39,7 +39,7 @@ it('wait times out on a stopped node, and returns when a starting node can be pr
 
   const args = ['wait', '--timeout', '200', pidFile]
   const waiting = runRmqctl(broker, args)
-  cluster.startWithVersion(broker, inject('release'))
+  cluster.startWithVersion(broker, inject('version'))
   const outcome = await waiting
   expect(await runRmqctl(broker, ['add_user', 'alice', 's3cret'])).toMatchObject({exitCode: 0})
   expect(outcome).toEqual(await runRabbitmqctl(broker, args))

@@ -10,7 +10,7 @@ import {waitForBroker} from '../helpers/live/clients.js'
 import {compareOn, compareOnce, type ParityCase, sortJsonKeys} from '../helpers/live/compare.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version === '3.10.8'
 const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-q'], ['-s'], ['--formatter', 'json']]

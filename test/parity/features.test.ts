@@ -16,7 +16,7 @@ import {
 } from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version === '3.10.8'
 const hasOptIn = isVersionAtLeast('4.0')
 
@@ -58,7 +58,7 @@ describe.runIf(isOld)('deprecated features of a version without them', () => {
       const {exitCode, stderr} = await runRmqctl(broker, [...args], {link: createToolLink(tool)})
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
-        `Error: RabbitMQ ${broker.release} does not have a list of deprecated features, added in 3.13.\n`,
+        `Error: RabbitMQ ${broker.version} does not have a list of deprecated features, added in 3.13.\n`,
       )
     })
   }

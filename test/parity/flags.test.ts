@@ -13,7 +13,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const isOld = inject('release') === '3.10.8'
+const isOld = inject('version') === '3.10.8'
 
 const [diagnostics, streams, queues, upgrade, plugins] = [
   'rabbitmq-diagnostics',

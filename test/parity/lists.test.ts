@@ -10,7 +10,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {buildTopology, removeTopology, specialVhost} from '../helpers/live/topology.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version.startsWith('3.')
 const newer = matrixVersions.filter((each) => !each.startsWith('3.'))
 let connection: ChannelModel

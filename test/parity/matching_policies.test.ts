@@ -6,7 +6,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const isOld = inject('release') === '3.10.8'
+const isOld = inject('version') === '3.10.8'
 
 const tool = 'rabbitmq-diagnostics'
 const vhost = 'mat ä/b'

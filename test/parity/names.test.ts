@@ -84,7 +84,7 @@ const hasNewline = (name: string) => /[\r\n]/.test(name)
 
 /** The JSON of 3.10.8 and 4.0.5 reverses the digits in the escape of a control character: U+0001 is `\u1000` there. */
 const toRabbitmqctlJson = (name: string) =>
-  inject('release') !== '4.3' ? name.replace(/\p{Cc}/gu, reverseEscape) : name
+  inject('version') !== '4.3' ? name.replace(/\p{Cc}/gu, reverseEscape) : name
 
 function reverseEscape(control: string): string {
   if (control > '\x1f' || '\b\t\n\f\r'.includes(control)) return control

@@ -10,7 +10,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {normalizeInfoKeyOrder} from '../helpers/live/tools.js'
 import {listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.js'
 
-const version = inject('release')
+const version = inject('version')
 
 interface CatalogueEntry {
   name: string

@@ -8,7 +8,7 @@ import {createVhost} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {exportWithRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version === '3.10.8'
 
 const vhost = 'par a/b "c"'

@@ -12,7 +12,7 @@ import {encodeMqttConnect} from '../helpers/live/mqtt_client.js'
 import {runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version === '3.10.8'
 const [ports] = await findFreePorts(1)
 const [mqtt, stomp] = [ports?.amqp ?? 0, ports?.stream ?? 0]

@@ -53,7 +53,7 @@ export async function runRabbitmqadmin(
 ): Promise<CommandOutcome> {
   script ??= fetchScript(broker)
   const scriptArgs = withPortArgs(broker, args)
-  recordComparison(broker.release, ['rabbitmqadmin', ...args])
+  recordComparison(broker.version, ['rabbitmqadmin', ...args])
   const child = spawn(python, [await script, ...scriptArgs], {
     cwd: workDirectory,
     env: {PATH: process.env.PATH ?? '', LANG: 'C.UTF-8', COLUMNS: '80', ...env},
@@ -123,7 +123,7 @@ export function expectSame(
   expected: CommandOutcome,
 ): void {
   const hasCrashed = expected.stderr.startsWith('Traceback')
-  const appliesToVersion = differs?.on?.includes(inject('release')) ?? true
+  const appliesToVersion = differs?.on?.includes(inject('version')) ?? true
   const difference = (appliesToVersion && differs) || (hasCrashed ? crashDifference : undefined)
   if (difference) {
     recordDifference(difference.reason)

@@ -7,7 +7,7 @@ import {compareOutcomes, pollComparison} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const version = inject('release')
+const version = inject('version')
 const vhost = 'report ä/b "c"'
 const path = encodeURIComponent(vhost)
 

@@ -8,7 +8,7 @@ import {isVersionAtLeast} from '../helpers/live/version.js'
 
 // The tests check that the permissions in each command's help are sufficient, and that less is not.
 
-const version = inject('release')
+const version = inject('version')
 const commands = readCommands()
 
 const vhost = 'need ä/"1"'

@@ -8,7 +8,7 @@ import {compareChanges, compareOn, compareOutcomes, type ParityCase} from '../he
 import {broker} from '../helpers/live/shared_broker.js'
 import {normalizeStderr, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const isOld = inject('release').startsWith('3.')
+const isOld = inject('version').startsWith('3.')
 const json = ['--formatter', 'json']
 
 describe('side by side: the name of the cluster', () => {
@@ -221,7 +221,7 @@ describe('side by side: queues that cannot be synchronised', () => {
         const {exitCode, stderr} = await runRmqctl(broker, [command, '-p', vhost, queue])
         expect(exitCode).toBe(69)
         expect(stderr).toBe(
-          `Error: RabbitMQ ${broker.release} cannot mirror classic queues (3.13 was the last version with mirroring): use quorum queues instead.\n`,
+          `Error: RabbitMQ ${broker.version} cannot mirror classic queues (3.13 was the last version with mirroring): use quorum queues instead.\n`,
         )
       }
     })

@@ -11,7 +11,7 @@ import {
 import {broker} from '../helpers/live/shared_broker.js'
 import {recordDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
 
-const isOld = inject('release').startsWith('3.')
+const isOld = inject('version').startsWith('3.')
 
 const formatters = ['table', 'json', 'json_stream', 'csv', 'erlang', 'string']
 

@@ -7,7 +7,7 @@ import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const isOld = inject('release') === '3.10.8'
+const isOld = inject('version') === '3.10.8'
 
 /** delete_shovel of 4.0.5 crashes if the name has non-ASCII characters. */
 const vhost = 'lnk "a"/b'

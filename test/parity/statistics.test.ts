@@ -13,7 +13,7 @@ describe('reset_stats_db', () => {
     {args: ['reset_stats_db', '-n', broker.node, '--dry-run']},
   ]
   // Debian's 3.10.8 does not find the command of its own plugin.
-  if (inject('release') !== '3.10.8') for (const each of cases) it(formatTitle(each), () => compareOnce(broker, each))
+  if (inject('version') !== '3.10.8') for (const each of cases) it(formatTitle(each), () => compareOnce(broker, each))
   else
     it('resets the statistics', async () => {
       for (const {args} of cases) expect(await runRmqctl(broker, args)).toMatchObject({exitCode: 0, stderr: ''})

@@ -10,7 +10,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version === '3.10.8'
 const hasTags = isVersionAtLeast('4.0.4')
 

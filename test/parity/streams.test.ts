@@ -15,7 +15,7 @@ import {StreamClient} from '../helpers/live/stream_client.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const isOld = inject('release') === '3.10.8'
+const isOld = inject('version') === '3.10.8'
 
 const tool = 'rabbitmq-streams'
 const vhost = 'str ä/b'

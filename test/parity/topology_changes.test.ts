@@ -8,7 +8,7 @@ import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {exportWithRabbitmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const isOld = inject('release') === '3.10.8'
+const isOld = inject('version') === '3.10.8'
 
 const vhost = 'tpc a/b "c"'
 const segment = encodeURIComponent(vhost)
@@ -258,5 +258,5 @@ const invalidWithLatestUsage = [
 describe('side by side: usage errors of policies and queues', () =>
   compareOutcomes(
     broker,
-    [...wrong, ...(inject('release') === '4.3' ? invalidWithLatestUsage : [])].map((args) => ({args})),
+    [...wrong, ...(inject('version') === '4.3' ? invalidWithLatestUsage : [])].map((args) => ({args})),
   ))

@@ -7,7 +7,7 @@ import {type BrokerVersion, matchesVersion} from '../helpers/broker/versions.js'
 import {compareOutcomes, type ParityCase, stripUsage} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
-const brokerVersion = inject('release')
+const brokerVersion = inject('version')
 
 interface CatalogueEntry {
   name: string

@@ -14,7 +14,7 @@ import {createToolLink, runRabbitmqctl, runRmqctl, toSortedRows} from '../helper
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-way-'))
 const log = join(directory, 'log')
-const isOld = inject('release') === '3.10.8'
+const isOld = inject('version') === '3.10.8'
 const user = 'via_user'
 
 /** Writes a program for --via that runs the node's own tools and logs their command lines. */
@@ -169,7 +169,7 @@ describe('standard input with --via', () => {
 })
 
 it('reads at once what was just changed, and reaches a node under maintenance', async () => {
-  const actual = await startBroker({version: inject('release')})
+  const actual = await startBroker({version: inject('version')})
   const env = {RMQCTL_VIA: writeViaProgram(actual, 'other')}
   const options = {env, link: createToolLink('rabbitmq-plugins')}
   const upgrade = {env, link: createToolLink('rabbitmq-upgrade')}

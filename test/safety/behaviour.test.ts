@@ -11,7 +11,7 @@ import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const isVersion3 = inject('release').startsWith('3.')
+const isVersion3 = inject('version').startsWith('3.')
 /** A policy key that makes quorum queues ignore the whole policy. */
 const classicOnly = isVersion3 ? {'ha-mode': 'all'} : {'queue-mode': 'lazy'}
 const statistics = {timeout: 60_000, interval: 500}

@@ -14,7 +14,7 @@ import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
 import {expectNoLoss, Worker} from './worker.js'
 
-const version = inject('release')
+const version = inject('version')
 const isOld = version === '3.10.8'
 afterAll(async () => {
   for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy'])

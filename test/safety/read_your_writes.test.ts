@@ -126,7 +126,7 @@ describe('right after a write', () => {
   })
 
   it('a plugin is enabled', async ({skip}) => {
-    skip(broker.release === '3.10.8', 'only the statistics have the plugins')
+    skip(broker.version === '3.10.8', 'only the statistics have the plugins')
     await broker.tool('rabbitmq-plugins', ['enable', 'rabbitmq_random_exchange'])
     await read('plugins is_enabled rabbitmq_random_exchange')
   })

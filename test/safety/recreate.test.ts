@@ -187,7 +187,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
   })
 
   // After a crash, older versions leave shovels that hold messages and do nothing. rmqctl waits for each, which takes minutes.
-  it.runIf(inject('release') === '4.3')('loses nothing if the broker is killed', async () => {
+  it.runIf(inject('version') === '4.3')('loses nothing if the broker is killed', async () => {
     const vhost = 'broker killed'
     await build(vhost)
     const before = await fetchRelatedObjects(vhost)

@@ -12,7 +12,7 @@ describe('rolling_restart of three nodes under load', {timeout: 900_000}, () => 
   let mq3: Broker
 
   beforeAll(async () => {
-    fixture = await RestartFixture.start(inject('release'))
+    fixture = await RestartFixture.start(inject('version'))
     ;[mq1, mq2, mq3] = fixture.nodes
     await fixture.startLoad('classic', 'quorum', 'stream')
     // The broker takes two leaders on each node for balanced, so only six replicated queues need all three nodes.

@@ -21,7 +21,7 @@ interface Side {
 }
 
 async function start(): Promise<Side> {
-  const broker = await startBroker({version: inject('release')})
+  const broker = await startBroker({version: inject('version')})
   const {url, close} = await startCliServer(broker)
   // A new node has all flags enabled, so the module would have nothing to change.
   await broker.rabbitmqctl('eval', 'rabbit_feature_flags:mark_as_enabled_locally(drop_unroutable_metric, false).')

@@ -5,7 +5,7 @@ import {startBroker} from '../helpers/broker/index.js'
 import {runRmqctl} from '../helpers/live/tools.js'
 
 // doctor checks the whole broker, and one test stops its statistics.
-const broker = await startBroker({version: inject('release')})
+const broker = await startBroker({version: inject('version')})
 const prefix = 'doctor'
 const secret = 'hunter2-ä'
 const [restrictedUser, tagless] = [`${prefix}_management`, `${prefix}_`]

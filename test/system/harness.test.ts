@@ -8,7 +8,7 @@ import {findListeners, findProcesses, isLoopback} from '../helpers/broker/proces
 import {spawnAbandoningProcess, waitForCleanup} from '../helpers/live/cleanup.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
-const version = inject('release')
+const version = inject('version')
 const started: StartedBroker[] = []
 
 async function start(options?: Parameters<typeof startBroker>[0]) {
@@ -42,16 +42,16 @@ describe('startBroker', () => {
     const names = await Promise.all([one, two].map(({tool}) => tool('rabbitmqctl', ['eval', 'node().'])))
     expect(names.map(({stdout}) => stdout)).toEqual([`'${one.node}'\n`, `'${two.node}'\n`])
 
-    for (const {folder: directory, amqpPort, managementPort} of [one, two]) {
+    for (const {directory, amqpPort, managementPort} of [one, two]) {
       const listeners = findListeners(findProcesses(directory))
       expect(listeners.filter((listener) => !isLoopback(listener))).toEqual([])
       expect(listeners.map(({port}) => port)).toEqual(expect.arrayContaining([amqpPort, managementPort]))
     }
     await one.stop()
-    await waitForCleanup(one.folder)
+    await waitForCleanup(one.directory)
     expect(await two.tool('rabbitmq-diagnostics', ['-q', 'ping'])).toMatchObject({exitCode: 0})
     await two.stop()
-    await waitForCleanup(two.folder)
+    await waitForCleanup(two.directory)
   })
 
   it('chooses other ports if some are in use, and detects when the node exits', async () => {
@@ -65,7 +65,7 @@ describe('startBroker', () => {
     await broker.rabbitmqctl('stop')
     expect(await broker.exited).toMatch('exit code 0')
     await broker.stop()
-    await waitForCleanup(broker.folder)
+    await waitForCleanup(broker.directory)
   })
 
   it('shows the end of the log of a node that does not start', async () => {
@@ -77,7 +77,7 @@ describe('startBroker', () => {
 
 describe.concurrent('a broker stops with the run that started it', () => {
   it.each(['return', 'throw'] as const)('when the run ends with a %s', async (how) => {
-    const {exited, folder: directory} = await spawnAbandoningProcess(how, version)
+    const {exited, directory} = await spawnAbandoningProcess(how, version)
     expect((await exited)[0]).toBe(how === 'return' ? 0 : 1)
     await waitForCleanup(directory)
   })
@@ -86,7 +86,7 @@ describe.concurrent('a broker stops with the run that started it', () => {
     ['SIGINT', 1],
     ['SIGKILL', 2],
   ] as const)('when the run gets %s, with nodes: %i', async (signal, size) => {
-    const {run, exited, folder: directory} = await spawnAbandoningProcess('wait', version, size)
+    const {run, exited, directory} = await spawnAbandoningProcess('wait', version, size)
     expect(findProcesses(directory).length).toBeGreaterThan(1 + size)
     run.kill(signal)
     expect((await exited)[1]).toBe(signal)

@@ -9,7 +9,7 @@ import {pages, parseSteps} from '../helpers/pages.js'
 let cluster: Cluster
 let broker: Broker
 beforeAll(async () => {
-  cluster = await startCluster({version: inject('release'), size: 1})
+  cluster = await startCluster({version: inject('version'), size: 1})
   broker = cluster.nodes[0]
 })
 afterAll(() => cluster?.stop())

@@ -10,7 +10,7 @@ const cliPool = new PersistentCliPool()
 afterAll(() => cliPool.close())
 
 /** All persistent processes load their code from one directory, which is in their command lines. */
-const processes = () => findProcesses(join(broker.folder, 'resident'))
+const processes = () => findProcesses(join(broker.directory, 'resident'))
 
 const rabbitmqctl: Record<string, string[]> = {
   'a usage error': ['list_users', 'too', 'much'],

@@ -88,7 +88,7 @@ describe('side by side: plugins', () => {
 
   // This test needs its own broker, because enabling a plugin changes the order of the listeners.
   it('list and is_enabled notice when a plugin is enabled or disabled', async () => {
-    const dedicatedBroker = await startBroker({version: inject('release')})
+    const dedicatedBroker = await startBroker({version: inject('version')})
     const runOnDedicated = (...args: string[]) => runRmqctl(dedicatedBroker, args, {link: createToolLink(tool)})
     const argv = ['is_enabled', '-s', 'rabbitmq_top']
     try {

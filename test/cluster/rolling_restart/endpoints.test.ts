@@ -7,7 +7,7 @@ describe('rolling_restart through one URL', {timeout: 900_000}, () => {
   let fixture: RestartFixture
 
   beforeAll(async () => {
-    fixture = await RestartFixture.start(inject('release'))
+    fixture = await RestartFixture.start(inject('version'))
     await fixture.startLoad('quorum', 'stream')
   })
   afterEach(() => fixture.control.reset())

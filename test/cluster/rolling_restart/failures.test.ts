@@ -16,7 +16,7 @@ describe('a rolling restart that fails repeatedly', {timeout: 900_000}, () => {
   let mq3: Broker
 
   beforeAll(async () => {
-    fixture = await RestartFixture.start(inject('release'))
+    fixture = await RestartFixture.start(inject('version'))
     ;[mq1, mq2, mq3] = fixture.nodes
     await fixture.startLoad('classic', 'quorum', 'stream')
   })

@@ -15,7 +15,7 @@ describe('rolling_restart with mirrored queues and Mnesia', {timeout: 900_000}, 
   let mq3: Broker
 
   beforeAll(async () => {
-    fixture = await RestartFixture.start(inject('release'))
+    fixture = await RestartFixture.start(inject('version'))
     ;[mq1, , mq3] = fixture.nodes
   })
   afterEach(() => fixture.control.reset())

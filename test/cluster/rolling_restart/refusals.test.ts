@@ -17,7 +17,7 @@ let mq2: Broker
 let mq3: Broker
 
 beforeAll(async () => {
-  fixture = await RestartFixture.start(inject('release'))
+  fixture = await RestartFixture.start(inject('version'))
   ;[mq1, mq2, mq3] = fixture.nodes
 })
 afterAll(() => fixture?.close())

@@ -174,7 +174,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
         'repaired',
       ])
 
-      const file = join(node.folder, 'export.json')
+      const file = join(node.directory, 'export.json')
       await node.tool('rabbitmqctl', ['export_definitions', file])
       const {findings} = await upgrade.check('4.2', '--file', file)
       expect(listNames(findings.filter(({rule}) => rule.startsWith('undefined'))).sort()).toEqual([

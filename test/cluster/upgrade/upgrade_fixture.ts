@@ -166,7 +166,7 @@ export class UpgradeFixture {
    * @returns `started`, or the output of a node that has failed to boot
    */
   async boot(node: Broker, version: BrokerVersion): Promise<string> {
-    const readLog = () => readFileSync(join(node.folder, 'output.log'), 'utf8')
+    const readLog = () => readFileSync(join(node.directory, 'output.log'), 'utf8')
     const offset = readLog().length
     const otherPids = findProcesses(directoryOf(node))
     this.cluster.startWithVersion(node, version)
@@ -200,7 +200,7 @@ export class UpgradeFixture {
   }
 }
 
-const directoryOf = ({folder: directory, node}: Broker) => join(directory, node.replace(/@.*/, ''))
+const directoryOf = ({directory, node}: Broker) => join(directory, node.replace(/@.*/, ''))
 
 const configFileOf = (node: Broker) => join(directoryOf(node), 'rabbitmq.conf')
 

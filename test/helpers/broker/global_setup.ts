@@ -7,7 +7,7 @@ import type {BrokerVersion} from './versions.js'
 declare module 'vitest' {
   export interface ProvidedContext {
     /** The RabbitMQ version under test. */
-    release: BrokerVersion
+    version: BrokerVersion
     /** The shared broker of `npm test`; `undefined` in the matrix. */
     broker?: BrokerInfo
     /** Whether statistics refresh at RabbitMQ's default interval. */
@@ -20,12 +20,12 @@ declare module 'vitest' {
  * version, as in `npm test`, it starts a broker of whichever version is installed or can be downloaded.
  */
 export default async function setup(project: TestProject) {
-  const {release: version}: {release?: BrokerVersion} = project.getProvidedContext()
+  const {version}: {version?: BrokerVersion} = project.getProvidedContext()
   const installation = locateInstallationOrExit(version)
   if (version) return
   console.error(`Starting RabbitMQ ${installation.version} …`)
   const {rabbitmqctl, tool, exited, stop, ...info} = await startBroker({installation})
   project.provide('broker', info)
-  project.provide('release', info.release)
+  project.provide('version', info.version)
   return stop
 }

@@ -18,7 +18,7 @@ import {type BrokerVersion, matchesVersion} from './versions.js'
 /** Describes a running node. It is serializable, so it can be passed to another process. */
 export interface BrokerInfo {
   /** The RabbitMQ version, such as `3.10.8`. */
-  release: string
+  version: string
   /** The node name, such as `rmqctl-x7f3Qa-1@localhost`. */
   node: string
   /** The URL of the management API, without credentials. */
@@ -30,7 +30,7 @@ export interface BrokerInfo {
   amqpPort: number
   managementPort: number
   /** The data directory, shared by the nodes of a cluster. */
-  folder: string
+  directory: string
   tools: CliTools
 }
 
@@ -284,7 +284,7 @@ async function start(installation: Installation, ports: NodePorts[], options: St
     while (!failure) {
       const version = await probeNode(info, nodes.length)
       if (version) {
-        brokers.push(attachBroker({release: version, ...info, folder: home, tools}))
+        brokers.push(attachBroker({version, ...info, directory: home, tools}))
         break
       }
       if (Date.now() > deadline) failure = `it did not respond within ${startTimeoutMs / 1000} seconds`
@@ -295,7 +295,7 @@ async function start(installation: Installation, ports: NodePorts[], options: St
     const index = brokers.indexOf(broker)
     const {plan, tools} = locateInstallation(console.error, version).launch(settings)
     commands[index] = plan.processes.at(index - settings.length) as ProcessSpec
-    Object.assign(broker, attachBroker({...broker, release: version, tools: tools[index] as CliTools}))
+    Object.assign(broker, attachBroker({...broker, version, tools: tools[index] as CliTools}))
     startProcess(commands[index])
   }
   const restart = async (...killed: Broker[]) => {

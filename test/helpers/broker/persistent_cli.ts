@@ -52,7 +52,7 @@ function decodeOutcome(response: Buffer): CommandOutcome {
 }
 
 /** Compiles persistent_cli.erl, once per broker and test process, and returns the output directory. */
-function compileModule({folder: directory, tools: {prefix, env}}: BrokerInfo) {
+function compileModule({directory, tools: {prefix, env}}: BrokerInfo) {
   const moduleDirectory = join(directory, `resident-${process.pid}`)
   if (existsSync(join(moduleDirectory, 'persistent_cli.beam'))) return moduleDirectory
   mkdirSync(moduleDirectory, {recursive: true})

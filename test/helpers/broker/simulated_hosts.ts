@@ -103,11 +103,11 @@ export async function createSimulatedHosts(version: BrokerVersion, size: number)
     nodes: settings.map(({node, ports}, i) =>
       attachBroker({
         ...{
-          release: version,
+          version,
           node,
           username: defaultUsername,
           password: defaultPassword,
-          folder: home,
+          directory: home,
           tools: nodeTools[i] as CliTools,
         },
         ...{url: `http://127.0.0.1:${ports.management}`, amqpPort: ports.amqp, managementPort: ports.management},

@@ -4,6 +4,6 @@ import type {BrokerVersion} from './versions.js'
 
 const [exitMode, version, size] = process.argv.slice(2)
 const {nodes} = await startCluster({version: version as BrokerVersion, size: Number(size)})
-console.log(nodes[0].folder)
+console.log(nodes[0].directory)
 if (exitMode === 'throw') throw new Error('A run that fails')
 if (exitMode === 'wait') setInterval(() => {}, 1000)

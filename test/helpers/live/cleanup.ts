@@ -25,5 +25,5 @@ export async function spawnAbandoningProcess(exitMode: 'return' | 'throw' | 'wai
   const run = spawn(process.execPath, args, {stdio: ['ignore', 'pipe', 'ignore']})
   const exited = once(run, 'exit')
   const [line] = await once(run.stdout.setEncoding('utf8'), 'data')
-  return {run, exited, folder: String(line).trim()}
+  return {run, exited, directory: String(line).trim()}
 }

@@ -40,7 +40,7 @@ export interface ParityCase {
   contains?: string
 }
 
-const version = inject('release')
+const version = inject('version')
 const identity = (text: string) => text
 
 export const formatTitle = ({tool, args, stdin}: ParityCase) =>

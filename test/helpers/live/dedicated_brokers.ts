@@ -6,7 +6,7 @@ type Options = Omit<StartOptions, 'hasDefaultIntervals'>
 
 /** The project always determines the statistics interval, and provides the default version. */
 const withProjectSettings = (options: Options): StartOptions => ({
-  version: inject('release'),
+  version: inject('version'),
   ...options,
   hasDefaultIntervals: inject('hasDefaultIntervals') ?? false,
 })

@@ -126,11 +126,11 @@ require('node:http')
 `
 
 /** The harness knows 4.3 by its series, and all other versions in full. */
-const findInstalledVersion = ({release: brokerVersion}: Broker): BrokerVersion =>
+const findInstalledVersion = ({version: brokerVersion}: Broker): BrokerVersion =>
   matrixVersions.find((version) => matchesVersion(version, brokerVersion)) ?? brokerVersion
 
 /** Returns the OS process ID of a node from its PID file, or `undefined` if it is not running. It may be frozen. */
-export function findRunningPid({folder: directory, node}: Broker): number | undefined {
+export function findRunningPid({directory, node}: Broker): number | undefined {
   try {
     const pid = Number(readFileSync(join(directory, node.replace(/@.*/, ''), 'mnesia', `${node}.pid`), 'utf8'))
     return pid > 0 && existsSync(`/proc/${pid}`) ? pid : undefined

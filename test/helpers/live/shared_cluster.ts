@@ -11,7 +11,7 @@ let cluster: Promise<Cluster> | undefined
  * @returns the nodes, and a function that waits until every node accepts clients and sees its peers
  */
 export async function getSharedCluster() {
-  cluster ??= startCluster({version: inject('release'), size: 3})
+  cluster ??= startCluster({version: inject('version'), size: 3})
   const {nodes, restart} = await cluster
   return {nodes: nodes as [Broker, Broker, Broker], waitForAllNodes: () => restart()}
 }

@@ -16,7 +16,7 @@ import {assertQuietSuccess, scanOutcome, traceEnv} from '../secret_scan.js'
 import {recordRun} from './last_run.js'
 
 /** Erlang 26, which the tools of later versions run on, does not order the keys of a map. */
-const hasOrderedKeys = inject('release') === '3.10.8'
+const hasOrderedKeys = inject('version') === '3.10.8'
 
 const linkDirectory = join(tmpdir(), `rmqctl-links-${process.pid}`)
 
@@ -136,7 +136,7 @@ export function runRabbitmqctl(
   args: string[],
   {tool = 'rabbitmqctl', ...options}: RabbitmqctlOptions = {},
 ) {
-  recordComparison(broker.release, [tool, ...args])
+  recordComparison(broker.version, [tool, ...args])
   return runCliTool(broker, tool, args, options)
 }
 

@@ -205,7 +205,7 @@ async function putPolicies(broker: Broker): Promise<void> {
   const vhost = encodeURIComponent(routingVhosts.special)
   const names = [...specialNames, 'über-policy', 'политика', '策略']
   for (const [i, name] of names.entries()) {
-    const kinds = listPolicyTargets(broker.release)
+    const kinds = listPolicyTargets(broker.version)
     const target = kinds[i % kinds.length]
     await put(broker, `/policies/${vhost}/${encodeURIComponent(name)}`, {
       pattern: ['', '^x\\.', 'ä|"\\d+"\t', '^(?!amq\\.).*$'][i % 4],

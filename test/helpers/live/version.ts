@@ -3,4 +3,4 @@ import {inject} from 'vitest'
 import {type BrokerVersion, meetsMinVersion} from '../broker/versions.js'
 
 /** Whether the version under test is `minVersion` or newer. */
-export const isVersionAtLeast = (minVersion: BrokerVersion) => meetsMinVersion(minVersion, inject('release'))
+export const isVersionAtLeast = (minVersion: BrokerVersion) => meetsMinVersion(minVersion, inject('version'))
