@@ -106,10 +106,10 @@ describe('a cluster of two nodes', () => {
   })
 
   it('cancel_sync_queue makes a waiting sync_queue fail, but not the next one', async () => {
-    // At this rate the synchronisation would take 200 seconds, so it cannot finish before it is cancelled.
-    await limitSynchronisation(10_000)
+    // At this rate the synchronisation takes 40 seconds, many times longer than the statistics need to show it.
+    await limitSynchronisation(50_000)
     const waiting = runRmqctl(one, ['sync_queue', large])
-    const isSyncing = async () => (await callApi(two, 'GET', `/queues/%2F/${large}`)).body.state === 'syncing'
+    const isSyncing = async () => (await callApi(two, 'GET', `/queues/%2F/${large}`)).body.sync_messages >= 0
     await waitForBroker('start to synchronise', isSyncing)
     expect(await runRmqctl(two, ['cancel_sync_queue', '-q', large])).toMatchObject({exitCode: 0, stdout: ''})
     expect(await waiting).toMatchObject({exitCode: 69})

@@ -48,6 +48,19 @@ describe('sync_queue', () => {
     expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
+  it('keeps waiting while 3.13.7 reports progress for a running queue', async () => {
+    vi.useFakeTimers({toFake: ['hrtime']})
+    get().reply(200, queue('running', []))
+    post().reply(204)
+    for (const count of [100, 200, 300])
+      get().reply(200, () => {
+        vi.advanceTimersByTime(9_000)
+        return {...queue('running', []), sync_messages: count}
+      })
+    get().reply(200, queue('running', ['rabbit@two', 'rabbit@three']))
+    expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+  })
+
   it('does not wait if no mirror runs', async () => {
     get().reply(200, queue('running', [], []))
     post().reply(204)

@@ -71,6 +71,6 @@ export function mockMirrors(path: string) {
   const mirrors = management()
     .get(path)
     .query({columns: 'type,slave_nodes,synchronised_slave_nodes', disable_stats: 'true'})
-  management().get(path).query({columns: 'type,state'}).optionally().reply(200, {type: 'classic'})
+  management().get(path).query({columns: 'type,state,sync_messages'}).optionally().reply(200, {type: 'classic'})
   return mirrors
 }

@@ -17,6 +17,9 @@ export async function listUnsynchronised(client: HttpClient): Promise<Queue[]> {
   )
 }
 
+/** 3.13.7 reports the state `running` throughout, so that only the progress shows a synchronisation. */
+const isSynchronising = ({state, sync_messages}: Queue) => state === 'syncing' || sync_messages !== undefined
+
 const pollIntervalMs = 250
 /**
  * The state comes from statistics, which usually refresh every 5 seconds, so a synchronising queue may appear idle for
@@ -50,10 +53,10 @@ export const startSynchronising = (client: HttpClient, vhost: string, name: stri
  * @throws ToolError (69) if the queue is missing (65 from 3.11.16 on) or cannot have mirrors
  */
 export async function cancel(client: HttpClient, vhost: string, name: string): Promise<boolean> {
-  const {slave_nodes, state} = await getClassicQueue(client, vhost, name)
-  if (!slave_nodes) return false
+  const queue = await getClassicQueue(client, vhost, name)
+  if (!queue.slave_nodes) return false
   await startAction(client, vhost, name, 'cancel_sync')
-  return state === 'syncing'
+  return isSynchronising(queue)
 }
 
 /**
@@ -76,8 +79,9 @@ const startAction = (client: HttpClient, vhost: string, name: string, action: 's
 /** Polls until all mirrors are synchronised. A state other than `syncing` may be stale. */
 async function waitUntilSynchronised(client: HttpClient, vhost: string, name: string): Promise<void> {
   const isSynchronised = async (resetTimeout: () => void) => {
-    const {state, slave_nodes = [], synchronised_slave_nodes = []} = await getClassicQueue(client, vhost, name)
-    if (state === 'syncing') resetTimeout()
+    const queue = await getClassicQueue(client, vhost, name)
+    const {slave_nodes = [], synchronised_slave_nodes = []} = queue
+    if (isSynchronising(queue)) resetTimeout()
     return slave_nodes.every((node) => synchronised_slave_nodes.includes(node))
   }
   const wait = () => poll(isSynchronised, {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: idleTimeoutMs})
@@ -94,7 +98,7 @@ async function getClassicQueue(client: HttpClient, vhost: string, name: string):
   // Only the statistics have the state `syncing`, but their mirrors are stale.
   const [record, statistics] = await Promise.all([
     request({columns: 'type,slave_nodes,synchronised_slave_nodes', ...noStatistics}),
-    request({columns: 'type,state'}),
+    request({columns: 'type,state,sync_messages'}),
   ])
   const queue = record && {...statistics, ...record}
   if (queue?.slave_nodes) return queue

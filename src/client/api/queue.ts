@@ -42,5 +42,7 @@ export interface Queue {
   online?: string[]
   slave_nodes?: string[]
   synchronised_slave_nodes?: string[]
+  /** The number of messages copied so far. Present only while mirrors are synchronising. */
+  sync_messages?: number
   message_stats?: PollCounters & {publish?: number; disk_reads?: number; disk_writes?: number}
 }
