@@ -328,6 +328,15 @@ Notes:
       expect(cluster.node('mq2').startedAt).toBeGreaterThan(caughtUpAt)
     })
 
+    it('does not request a synchronisation that is in progress', async () => {
+      cluster.addQueue('orders', 'classic', {...allMirrors, synchronised_slave_nodes: [], sync_messages: 100})
+      expect(await restartAll('--timeout', '20')).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining('unsynchronised mirror'),
+      })
+      expect(cluster.events).toEqual([])
+    })
+
     it('synchronises mirrors, whatever the queue itself and the statistics report', async () => {
       cluster.addQueue('orders', 'classic', {
         ...allMirrors,

@@ -18,7 +18,8 @@ export async function listUnsynchronised(client: HttpClient): Promise<Queue[]> {
 }
 
 /** 3.13.7 reports the state `running` throughout, so that only the progress shows a synchronisation. */
-const isSynchronising = ({state, sync_messages}: Queue) => state === 'syncing' || sync_messages !== undefined
+export const isSynchronising = ({state, sync_messages}: Partial<Queue>) =>
+  state === 'syncing' || sync_messages !== undefined
 
 const pollIntervalMs = 250
 /**

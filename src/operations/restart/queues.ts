@@ -16,6 +16,7 @@ const statisticsFields = [
   'message_bytes',
   'message_bytes_persistent',
   'consumers',
+  'sync_messages',
   'effective_policy_definition',
   'members',
   'online',

@@ -85,7 +85,7 @@ export class ReplicaMonitor {
     const isDue = (queue: QueueState) =>
       clock.now() - (this.#syncRequestedAt.get(toQueueKey(queue)) ?? Number.NEGATIVE_INFINITY) > syncRetryMs
     const unsynchronised = queues.filter((queue) => this.#listUnsynchronised(queue).length > 0)
-    const idle = unsynchronised.filter(({state}) => state !== 'syncing')
+    const idle = unsynchronised.filter(({state, statistics}) => !mirrors.isSynchronising({...statistics, state}))
     const freeSlots = Math.max(0, concurrency - (unsynchronised.length - idle.length))
     for (const queue of idle.filter(isDue).slice(0, freeSlots)) {
       await mirrors.startSynchronising(client, queue.vhost, queue.name)
