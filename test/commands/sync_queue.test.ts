@@ -58,7 +58,7 @@ describe('sync_queue', () => {
         return {...queue('running', []), sync_messages: count}
       })
     get().reply(200, queue('running', ['rabbit@two', 'rabbit@three']))
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
   it('does not wait if no mirror runs', async () => {
