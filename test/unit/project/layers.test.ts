@@ -175,7 +175,7 @@ describe('src', () => {
       'lib/json.ts', // V8
     ]
     // These only trim a message for display.
-    const trimming = ['cli/base/api.ts', 'cli/help/rmqctl_pages.ts', 'output/nagios.ts']
+    const trimming = ['cli/base/api.ts', 'cli/help/rmqctl_pages.ts']
     expect([...outsideClient, ...inClient].sort()).toEqual([...foreignText, ...trimming].sort())
   })
 
