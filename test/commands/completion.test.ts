@@ -49,8 +49,14 @@ describe('__complete', () => {
   })
   afterEach(() => rmSync(home, {recursive: true}))
 
+  // The timeout counts from the start of the process, which is this worker.
   const complete = (env: NodeJS.ProcessEnv, ...words: string[]) =>
-    runAs('rmqctl', {XDG_CACHE_HOME: home, RMQCTL_TAB_MS: '20000', ...env}, '__complete', ...words)
+    runAs(
+      'rmqctl',
+      {XDG_CACHE_HOME: home, RMQCTL_TAB_MS: `${performance.now() + 20_000}`, ...env},
+      '__complete',
+      ...words,
+    )
 
   it.each([
     ['update_policy limit max-l', /^max-length=\nmax-length-bytes=$/m],
