@@ -28,6 +28,13 @@ const conditionTexts = {
   },
 }
 
+/**
+ * With a name, `perform` counts the ready messages, and `queues.remove` checks the conditions and sends
+ * `DELETE /api/queues/VHOST/NAME`. With --if-exists, `ApiCommand.run` turns the error for a missing queue into success.
+ *
+ * With --match or --where, `BulkRemoval` lists the queues of `targets`. With --yes, it calls `#removeSelected` for each
+ * one that still matches.
+ */
 export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queues.Queue> {
   static override summary = 'Delete a queue'
   static override usage = 'delete_queue [--vhost <vhost>] <queue_name> [--if-empty|-e] [--if-unused|-u] [--force]'
@@ -107,6 +114,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     return error
   }
 
+  /** In a selection, --if-empty also counts unacknowledged messages, and both flags work for every queue type. */
   protected override impliedConditions() {
     return this.#conditions.map((condition) => conditionTexts[condition].filter)
   }

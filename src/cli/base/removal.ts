@@ -13,12 +13,14 @@ import {ApiCommand, type ApiFlags} from './api.js'
 /**
  * A command that removes one object by name. Outside compatibility mode, it also removes all objects that --match and
  * --where select. Without --yes it only lists them. Its `flags` include `bulkFlags`.
+ *
+ * A selection replaces the first argument, even though that is `required` (`getArgDefinitions`), and the banner.
  */
 export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCommand<T> {
   static override effect: Effect = 'write'
   static override exits = {
     differs: 'With --match or --where: nothing was changed, because --yes is missing',
-    partial: 'With --match or --where: some objects were skipped or failed',
+    partial: 'With --match or --where: some objects failed',
   }
   /** The columns that conditions can refer to. */
   static columns: Columns<never> = {}

@@ -66,7 +66,7 @@ export class BulkRemoval<R> {
     }
     client.changes.expectedCount = items.length
     const outcomes = await removeWithRevalidation(snapshot, targets, () => this.#takeSnapshot([]))
-    await this.#printOutcomes(outcomes)
+    await this.#printOutcomes(outcomes, snapshot.protectedCount)
     const failed = outcomes.filter(({error}) => error)
     if (failed.length > 0) throw createFailureError(failed, outcomes.length, wording)
   }
@@ -120,14 +120,10 @@ export class BulkRemoval<R> {
     const number = selected.size === 0 ? 'No' : formatCount(selected.size)
     const heading = `${number} ${selected.size === 1 ? `${one} matches` : `${many} match`}${rows.length > 0 ? ':' : '.'}\n`
     const table = rows.length > 0 ? formatRows(rows, this.#options.printer.formatOptions) : ''
-    const note =
-      protectedCount > 0
-        ? `Excluded: ${formatCount(protectedCount)} protected (built-in, exclusive, or used by rmqctl or your login).\n`
-        : ''
-    await this.#print(heading + table + note, rows)
+    await this.#print(heading + table + formatExclusionNote(protectedCount), rows)
   }
 
-  async #printOutcomes(outcomes: readonly RemovalOutcome[]): Promise<void> {
+  async #printOutcomes(outcomes: readonly RemovalOutcome[], protectedCount: number): Promise<void> {
     const {one, many, done} = this.#options.wording
     const removed = outcomes.filter(({result}) => result === 'done').length
     const subject = removed === 1 ? `${one} was` : `${many} were`
@@ -138,7 +134,7 @@ export class BulkRemoval<R> {
       lines.push(`Not ${done} (${reason}):`, ...remaining.map(({name}) => `  ${name}`))
     }
     const rows = outcomes.map(({name, result, reason = ''}): Row => Object.entries({name, result, reason}))
-    await this.#print(lines.map((line) => `${line}\n`).join(''), rows)
+    await this.#print(lines.map((line) => `${line}\n`).join('') + formatExclusionNote(protectedCount), rows)
   }
 
   /** Prints the text or the rows, depending on the formatter. */
@@ -146,6 +142,9 @@ export class BulkRemoval<R> {
     return this.#options.printer.printResult({text, object: rows.map((row) => new TermMap(row)), rows})
   }
 }
+
+const formatExclusionNote = (count: number) =>
+  count > 0 ? `Excluded: ${formatCount(count)} protected (built-in, exclusive, or used by rmqctl or your login).\n` : ''
 
 /** The exit code is that of the failures if all objects failed with the same one. */
 function createFailureError(failed: readonly RemovalOutcome[], total: number, {many, done}: RemovalWording): ToolError {
