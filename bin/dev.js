@@ -11,7 +11,8 @@ const root = dirname(import.meta.dirname)
 register({tsconfig: join(root, 'tsconfig.json')})
 settings.enableAutoTranspile = false
 
-const pjson = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+const text = readFileSync(join(root, 'package.json'), 'utf8')
+const pjson = JSON.parse(text.replaceAll('./dist/hooks/', './src/hooks/'))
 Object.assign(pjson.oclif, {commands: './src/commands', helpClass: './src/cli/help/help_class.ts'})
 const {run} = await import('../src/main.js')
 const plugin = new Plugin({root, pjson, isRoot: true, ignoreManifest: true, errorOnManifestCreate: true})

@@ -25,8 +25,7 @@ const readJson = (file: string) => JSON.parse(readFileSync(inRoot(file), 'utf8')
 const projects = suiteProjects.map(({test}) => ({name: test.name, version: test.provide.version}))
 const missing = projects.filter(({name}) => !existsSync(inRoot(resultsFile(name))))
 if (missing.length > 0) {
-  const advice = 'run npm run test:matrix to update docs/internals/parity.md and docs/internals/faults.md'
-  console.error(`${missing.length} of ${projects.length} projects have no results: ${advice}.`)
+  console.error('Kept docs/internals/parity.md and faults.md, which change only after a full npm run test:matrix.')
 } else {
   const results = matrixVersions.map((version) =>
     projects.filter((project) => project.version === version).flatMap(({name}) => readJson(resultsFile(name))),

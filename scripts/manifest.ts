@@ -1,4 +1,5 @@
-import {readFileSync} from 'node:fs'
+import {existsSync, readFileSync} from 'node:fs'
+import {join} from 'node:path'
 
 import {Plugin} from '@oclif/core/config'
 import type {Manifest} from '@oclif/core/interfaces'
@@ -11,7 +12,7 @@ import {mapValues} from '../src/lib/collections.js'
  * Has oclif compute the manifest of the build, with the options of `oclif manifest`. That command lists the commands in the
  * order of the file system; here they are sorted.
  *
- * @throws Error if a command cannot be loaded, or does not declare its effect
+ * @throws Error if a hook is missing, or if a command cannot be loaded or is incomplete
  */
 export async function createManifest(root: string): Promise<Manifest> {
   settings.enableAutoTranspile = false
@@ -24,6 +25,13 @@ export async function createManifest(root: string): Promise<Manifest> {
       throw new TypeError(
         `The command ${id} needs a base class from src/cli/base/, and \`static override effect = 'read' as const\` or 'write'.`,
       )
+  for (const [id] of commands)
+    if (!('work' in (await plugin.findCommand(id, {must: true})).prototype))
+      throw new TypeError(`The command ${id} must implement work(): its base class has run() and parses the flags.`)
+  // oclif ignores a hook that it cannot find.
+  for (const {target} of Object.values(plugin.hooks).flat())
+    if (!existsSync(join(root, `${target}.cjs`)))
+      throw new Error(`The hook ${target} in package.json must be ./dist/hooks/NAME, for the file src/hooks/NAME.ts.`)
   return {...plugin.manifest, commands: Object.fromEntries(commands)}
 }
 

@@ -179,6 +179,16 @@ describe('oclif.manifest.json', () => {
     expect(committed === formatManifest(await createManifest(root)), 'run npm run manifest').toBe(true)
   })
 
+  it.each([
+    ['has no effect', 'work() {}', {}, 'needs a base class'],
+    ['has no work', "static effect = 'read'", {}, 'must implement work()'],
+    ['lacks its hook', "static effect = 'read'; work() {}", {init: './dist/hooks/audit'}, 'hook ./dist/hooks/audit'],
+  ])('is not generated for a command that %s', async (name, members, hooks, message) => {
+    write(`${name}/package.json`, {name: 'cli', version: '1.0.0', oclif: {commands: './commands', hooks}})
+    write(`${name}/commands/a.cjs`, `module.exports = class { static run() {} ${members} }`)
+    await expect(createManifest(join(directory, name))).rejects.toThrow(message)
+  })
+
   it('changes no output if `oclif manifest` lists the commands in another order, or if it is missing', () => {
     const commandLines = [
       ['help'],

@@ -90,12 +90,12 @@ describe('src', () => {
   })
 
   it('reads the environment only through the context', () => {
-    // The DNS resolver reads RES_OPTIONS from the real environment, and oclif reads SHELL.
-    expect(findSources(/\bprocess\.env\b|\benv\} = process\b/).sort()).toEqual([
-      'cli/oclif/config.ts',
-      'config/connect.ts',
-      'output/context.ts',
-    ])
+    // The DNS resolver reads RES_OPTIONS from the real environment, oclif reads SHELL, and hooks have no context.
+    expect(
+      findSources(/\bprocess\.env\b|\benv\} = process\b/)
+        .filter((file) => !file.startsWith('hooks/'))
+        .sort(),
+    ).toEqual(['cli/oclif/config.ts', 'config/connect.ts', 'output/context.ts'])
   })
 
   it('keeps the client away from the streams and the signals of the process', () => {
