@@ -30,7 +30,7 @@ const hasConfValues = isVersionAtLeast('4.0')
 /** Runs many command lines in one process of rmqctl, with all algorithms that OpenSSL calls legacy. */
 async function runWithLegacyProvider(lines: string[][]): Promise<string[]> {
   const script = `const {main} = await import(${JSON.stringify(mainBundle)})
-    for (const line of JSON.parse(process.argv[1])) process.stdout.write('\\0' + (await main(line, 'rabbitmqctl')) + '\\0')`
+    for (const line of JSON.parse(process.argv[1])) process.stdout.write('\\0' + (await main(line, {program: 'rabbitmqctl'})) + '\\0')`
   const args = ['--openssl-legacy-provider', '--input-type=module', '-e', script, JSON.stringify(lines)]
   const {stdout} = await promisify(execFile)(process.execPath, args)
   const parts = stdout.split('\0')
