@@ -24,7 +24,7 @@ import {identifyTool, type Tool} from './cli/parser/tools.js'
 import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
 import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
 import {AlreadyReported, exitCodes, ToolError} from './lib/errors.js'
-import {type Context, createContext} from './output/context.js'
+import {type Context, createContext, type ProcessLike} from './output/context.js'
 import {Shutdown} from './output/signals.js'
 
 interface MainOptions {
@@ -32,6 +32,8 @@ interface MainOptions {
   program: string
   /** For oclif's `Config.load`. By default, the commands are those of the build. */
   loadOptions?: Options | undefined
+  /** Provides the streams and the environment. Default: this process. */
+  runtime?: ProcessLike
   shutdown?: Shutdown
 }
 
@@ -64,12 +66,17 @@ export async function run(loadOptions?: Options): Promise<void> {
  * @returns the exit code
  */
 export async function main(argv: readonly string[], mainOptions: MainOptions): Promise<number> {
-  const {program, loadOptions = {root: dirname(import.meta.dirname)}, shutdown = new Shutdown()} = mainOptions
+  const {
+    program,
+    loadOptions = {root: dirname(import.meta.dirname)},
+    runtime = process,
+    shutdown = new Shutdown(),
+  } = mainOptions
   const loadProgram = async (tool: Tool) => ({tool, manifest: readManifest(await loadConfig(loadOptions), tool)})
   if (argv.length === 1 && argv[0] === '--auto-complete') return exitCodes.success
   if (argv[0] === '__complete') {
     const {printCompletions} = await import('./cli/completion/complete.js')
-    const context = createContext({isQuiet: true, shutdown})
+    const context = createContext({isQuiet: true, runtime, shutdown})
     return printCompletions(context, await loadProgram(identifyTool(program)), argv.slice(1))
   }
   const rawArgv = expandLeadingFlag(argv)
@@ -77,9 +84,9 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
   const {options, tokens} = commandLine
   const tool = identifyTool(lastValue(options, 'script-name') ?? program)
   const isQuiet = options.get('quiet') === true || options.get('silent') === true
-  const context = createContext({isCompatibilityMode: tool.isCompatibilityMode, isQuiet, shutdown})
+  const context = createContext({isCompatibilityMode: tool.isCompatibilityMode, isQuiet, runtime, shutdown})
   // The process list would otherwise show the arguments, passwords included.
-  process.title = tool.name
+  runtime.title = tool.name
   let invocation: Invocation | undefined
   try {
     if (process.platform === 'win32') checkCmdQuotes(context.io, argv)

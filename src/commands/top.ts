@@ -39,6 +39,7 @@ export default class Top extends ApiCommand<typeof Top> {
     const {formatter, count} = this.flags
     if (!this.io.stdout.canRedraw || !this.io.stdin.isTTY || formatter !== undefined || count !== undefined)
       return this.#printFrames(view)
+    // The full-screen view needs raw mode and resize events, which `Io` does not provide.
     const {stdin: input, stdout: output} = process
     const first = await this.#refresh(view, getScreenSize(output).rows - reservedRows)
     const options = {context: this.context, input, output}

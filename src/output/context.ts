@@ -1,4 +1,6 @@
-import {Io, type Output} from './io.js'
+import type {Writable} from 'node:stream'
+
+import {type Input, Io, type Output} from './io.js'
 import {Shutdown} from './signals.js'
 
 /**
@@ -13,25 +15,38 @@ export interface Context {
   readonly shutdown: Shutdown
 }
 
+type OutputStream = Writable & Partial<Pick<Output, 'isTTY' | 'columns' | 'rows' | 'fd'>>
+
+/** The parts of `process` that a caller of `main` can replace. */
+export interface ProcessLike {
+  readonly stdin: Input
+  readonly stdout: OutputStream
+  readonly stderr: OutputStream
+  readonly env: NodeJS.ProcessEnv
+  title?: string
+}
+
 interface ContextOptions {
   isCompatibilityMode?: boolean
   isQuiet?: boolean
+  runtime?: ProcessLike
   shutdown?: Shutdown
 }
 
-/** Creates the context of this process. */
+/** Creates a root context, by default that of this process. */
 export function createContext({
   isCompatibilityMode = false,
   isQuiet = false,
+  runtime = process,
   shutdown = new Shutdown(),
 }: ContextOptions = {}): Context {
-  const {env} = process
+  const {env} = runtime
   const streams = {
     get stdin() {
-      return process.stdin
+      return runtime.stdin
     },
-    stdout: toOutput(process.stdout, env, isCompatibilityMode),
-    stderr: toOutput(process.stderr, env, isCompatibilityMode),
+    stdout: toOutput(runtime.stdout, env, isCompatibilityMode),
+    stderr: toOutput(runtime.stderr, env, isCompatibilityMode),
   }
   const io = new Io(streams, {
     isCompatibilityMode,
@@ -43,7 +58,7 @@ export function createContext({
   return {io, env, signal: shutdown.signal, shutdown}
 }
 
-function toOutput(stream: NodeJS.WriteStream, env: NodeJS.ProcessEnv, isCompatibilityMode: boolean): Output {
+function toOutput(stream: OutputStream, env: NodeJS.ProcessEnv, isCompatibilityMode: boolean): Output {
   const {NO_COLOR, FORCE_COLOR, TERM} = env
   const isTTY = stream.isTTY === true
   const canRedraw = isTTY && TERM !== 'dumb'
@@ -53,10 +68,14 @@ function toOutput(stream: NodeJS.WriteStream, env: NodeJS.ProcessEnv, isCompatib
     get columns() {
       return stream.columns
     },
+    get rows() {
+      return stream.rows
+    },
+    fd: stream.fd,
     isInteractive: isTTY && !isCompatibilityMode,
     canRedraw,
     hasColor: isColorEnabled && !NO_COLOR,
     isBuffered: false,
-    write: (chunk) => stream.write(chunk),
+    write: (chunk, onWritten) => stream.write(chunk, onWritten),
   }
 }

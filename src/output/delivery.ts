@@ -23,11 +23,12 @@ export function assertUnbuffered({stdout}: Io): void {
  */
 export async function flushDurably({io, shutdown}: Context): Promise<void> {
   assertUnbuffered(io)
+  const {fd} = io.stdout
   await new Promise<void>((resolve) => {
-    process.stdout.write('', (writeError) => {
+    io.stdout.write('', (writeError) => {
       if (writeError) return
       try {
-        if (fstatSync(1).isFile()) fsyncSync(1)
+        if (fd !== undefined && fstatSync(fd).isFile()) fsyncSync(fd)
         resolve()
       } catch (error) {
         shutdown.failOutput(error as Error)

@@ -12,8 +12,11 @@ const waitLogRepeatMs = 29_000
 /** Standard output or standard error, with its display capabilities. */
 export interface Output {
   readonly isTTY: boolean
-  /** The width of a terminal. Some terminals do not report it. */
+  /** The size of a terminal. Some terminals do not report it. */
   readonly columns?: number | undefined
+  readonly rows?: number | undefined
+  /** The file descriptor, unless the stream is in memory. */
+  readonly fd?: number | undefined
   /** Whether it is a terminal outside compatibility mode. rmqctl may then print more than rabbitmqctl does. */
   readonly isInteractive: boolean
   /** Whether text can be redrawn in place. Editors and simple consoles set TERM=dumb. */
@@ -21,8 +24,8 @@ export interface Output {
   readonly hasColor: boolean
   /** Whether output is held in memory, and is therefore lost if the process exits. */
   readonly isBuffered: boolean
-  /** Writes without redaction or escaping. Use the methods of `Io` instead. */
-  write(chunk: string | Uint8Array): unknown
+  /** Writes without redaction or escaping. Use the methods of `Io` instead. Buffered output ignores `onWritten`. */
+  write(chunk: string | Uint8Array, onWritten?: (error?: Error | null) => void): unknown
 }
 
 export type Input = Readable & {isTTY?: boolean}

@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {management} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {run, runAs, withStreams} from '../helpers/run.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'batch-'))
 afterAll(() => rmSync(directory, {recursive: true}))
@@ -43,8 +43,6 @@ describe('batch', () => {
   })
 
   it('only counts the changes on a terminal, and prints what fails or lists something', async () => {
-    const wasTTY = process.stdout.isTTY
-    process.stdout.isTTY = true
     grant('alice')
     grant('bob', 403)
     management()
@@ -52,8 +50,7 @@ describe('batch', () => {
       .query(true)
       .reply(200, [{name: 'orders'}])
     const argv = ['--keep-going', '--parallel', '1', file(grantLine('alice'), grantLine('bob'), '-q list_vhosts name')]
-    const {stdout, stderr} = await runAs('rmqctl', {}, 'batch', ...argv)
-    process.stdout.isTTY = wasTTY
+    const {stdout, stderr} = await withStreams({stdout: {isTTY: true}}).run('batch', ...argv)
     expect(stdout).toMatch(/^Running 3 commands \.\.\.\n/)
     expect(stdout).not.toContain(banner('alice'))
     expect(stdout).toMatch(/name\norders\n3 of 3 commands done, 1 failed\n$/)

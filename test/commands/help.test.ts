@@ -2,7 +2,7 @@ import {stripVTControlCharacters} from 'node:util'
 
 import {describe, expect, it} from 'vitest'
 
-import {run, runAs} from '../helpers/run.js'
+import {run, runAs, withStreams} from '../helpers/run.js'
 
 describe('help', () => {
   it('lists all commands, with rarely used ones last', async () => {
@@ -31,9 +31,7 @@ describe('help', () => {
   })
 
   it('wraps text at word boundaries on a terminal', async () => {
-    const {isTTY, columns} = process.stdout
-    Object.assign(process.stdout, {isTTY: true, columns: 50})
-    const {stdout} = await run('help', 'apply').finally(() => Object.assign(process.stdout, {isTTY, columns}))
+    const {stdout} = await withStreams({stdout: {isTTY: true, columns: 50}}).run('help', 'apply')
     const text = stripVTControlCharacters(stdout)
     expect(text).toContain('\n  --expect <plan.json>\n')
     // Examples are for copying.

@@ -11,7 +11,7 @@ import {
   origin,
 } from '../helpers/management.js'
 import {useSettledStatistics} from '../helpers/network.js'
-import {run} from '../helpers/run.js'
+import {run, withStreams} from '../helpers/run.js'
 
 const [one, two] = ['rabbit@one', 'rabbit@two'] as const
 const columns = {
@@ -206,11 +206,7 @@ describe('status', () => {
   it('omits lines without a value on a terminal, and names them in one line', async () => {
     mockOverview('3.10.8')
     arrange(supported())
-    const {isTTY} = process.stdout
-    process.stdout.isTTY = true
-    const {stdout, stderr} = await run('status').finally(() => {
-      process.stdout.isTTY = isTTY
-    })
+    const {stdout, stderr} = await withStreams({stdout: {isTTY: true}}).run('status')
     expect(stdout).not.toMatch(/: $|: ,/m)
     expect(stdout).toContain('\nTotal: unknown, limit: 19903\n')
     expect(stderr).toBe(

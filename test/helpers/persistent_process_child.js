@@ -1,31 +1,33 @@
 // Runs commands of the built program in one process, which persistent_process.ts starts. Each IPC message is one
 // command line.
-import {Readable} from 'node:stream'
+import {Readable, Writable} from 'node:stream'
 import {pathToFileURL} from 'node:url'
 
 const {main} = await import(pathToFileURL(process.argv[2]).href)
 
-/** Collects what is written to a stream instead of printing it. */
-function kept(stream) {
-  const chunks = []
-  stream.write = (chunk, ...rest) => {
-    chunks.push(Buffer.from(chunk))
-    rest.find((each) => typeof each === 'function')?.()
-    return true
+/** Collects what is written to it. */
+class MemoryStream extends Writable {
+  #chunks = []
+
+  _write(chunk, _encoding, onWritten) {
+    this.#chunks.push(Buffer.from(chunk))
+    onWritten()
   }
-  return () => Buffer.concat(chunks).toString()
+
+  get text() {
+    return Buffer.concat(this.#chunks).toString()
+  }
 }
 
 process.on('message', async ({program, args, env, stdin}) => {
-  const [stdout, stderr] = [kept(process.stdout), kept(process.stderr)]
-  // stdin cannot be read twice, so each command line gets a new one.
-  Object.defineProperty(process, 'stdin', {
-    value: Readable.from(stdin ? [Buffer.from(stdin, 'base64')] : []),
-    configurable: true,
-  })
-  process.env = env
-  const exitCode = await main(args, {program})
-  process.send({exitCode, stdout: stdout(), stderr: stderr()})
+  const runtime = {
+    stdin: Readable.from(stdin ? [Buffer.from(stdin, 'base64')] : []),
+    stdout: new MemoryStream(),
+    stderr: new MemoryStream(),
+    env,
+  }
+  const exitCode = await main(args, {program, runtime})
+  process.send({exitCode, stdout: runtime.stdout.text, stderr: runtime.stderr.text})
 })
 process.on('disconnect', () => process.exit())
 process.send('ready')

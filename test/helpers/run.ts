@@ -1,3 +1,5 @@
+import {Readable, Writable} from 'node:stream'
+
 import {main} from '../../src/main.js'
 import {assertNetworkBlocked, withHealthyBroker} from './network.js'
 import {assertQuietSuccess, scanOutcome, traceEnv} from './secret_scan.js'
@@ -9,44 +11,59 @@ export interface RunOutcome {
   stderr: string
 }
 
-/** Environment variables of the test machine that must not reach a command. */
-const hostVariablePattern = /^(RMQCTL_|RABBITMQ_|XDG_CONFIG_HOME$|https?_proxy$|no_proxy$|NO_COLOR$|FORCE_COLOR$)/i
-
-/**
- * Runs the sources in this process, under the given program name and environment, with retries disabled.
- *
- * @throws Error if the output or the HTTP trace contains a test secret
- */
-export async function runAs(program: string, env: NodeJS.ProcessEnv, ...argv: string[]): Promise<RunOutcome> {
-  assertNetworkBlocked()
-  const outcome = {exitCode: 0, stdout: '', stderr: ''}
-  const previous = {env: process.env, title: process.title, out: process.stdout.write, err: process.stderr.write}
-  const inheritedEnv = Object.entries(previous.env).filter(([name]) => !hostVariablePattern.test(name))
-  process.env = {
-    ...Object.fromEntries(inheritedEnv),
-    XDG_CONFIG_HOME: '/nonexistent',
-    RMQCTL_RETRIES: '0',
-    ...traceEnv,
-    ...env,
-  }
-  process.stdout.write = createCapturingWrite((text) => (outcome.stdout += text))
-  process.stderr.write = createCapturingWrite((text) => (outcome.stderr += text))
-  try {
-    outcome.exitCode = await withHealthyBroker(() => main(argv, {program, loadOptions: sourceLoadOptions}))
-  } finally {
-    process.env = previous.env
-    process.title = previous.title
-    process.stdout.write = previous.out
-    process.stderr.write = previous.err
-  }
-  return assertQuietSuccess(program, scanOutcome(outcome, argv, env))
+interface TerminalOptions {
+  isTTY?: boolean
+  columns?: number
 }
 
-export const run = (...argv: string[]) => runAs('rmqctl', {}, ...argv)
+/** By default, stdin is empty and no stream is a terminal. */
+interface StreamOptions {
+  stdin?: string
+  stdout?: TerminalOptions
+  stderr?: TerminalOptions
+}
 
-const createCapturingWrite = (onText: (text: string) => void) =>
-  ((chunk: string | Uint8Array, onWritten?: unknown) => {
-    onText(Buffer.from(chunk as Uint8Array).toString())
-    if (typeof onWritten === 'function') onWritten()
-    return true
-  }) as typeof process.stdout.write
+/** A command inherits only the variables that are needed to start other programs. */
+const inheritedEnv = Object.entries(process.env).filter(([name]) => /^(PATH|PATHEXT|SystemRoot)$/i.test(name))
+
+const defaultEnv = {
+  ...Object.fromEntries(inheritedEnv),
+  HOME: '/nonexistent',
+  XDG_CONFIG_HOME: '/nonexistent',
+  RMQCTL_RETRIES: '0',
+  ...traceEnv,
+}
+
+/** Returns `run` and `runAs` for commands that have the given streams. */
+export function withStreams(streams: StreamOptions) {
+  /**
+   * Runs the sources in this process, under the given program name and environment, with retries disabled.
+   *
+   * @throws Error if the output or the HTTP trace contains a test secret
+   */
+  async function runAs(program: string, env: NodeJS.ProcessEnv, ...argv: string[]): Promise<RunOutcome> {
+    assertNetworkBlocked()
+    const output = {stdout: '', stderr: ''}
+    const runtime = {
+      stdin: Readable.from(streams.stdin ? [Buffer.from(streams.stdin)] : []),
+      stdout: createOutputStream((text) => (output.stdout += text), streams.stdout),
+      stderr: createOutputStream((text) => (output.stderr += text), streams.stderr),
+      env: {...defaultEnv, ...env},
+    }
+    const exitCode = await withHealthyBroker(() => main(argv, {program, loadOptions: sourceLoadOptions, runtime}))
+    return assertQuietSuccess(program, scanOutcome({exitCode, ...output}, argv, env))
+  }
+  return {runAs, run: (...argv: string[]) => runAs('rmqctl', {}, ...argv)}
+}
+
+export const {run, runAs} = withStreams({})
+
+function createOutputStream(onText: (text: string) => void, terminal: TerminalOptions = {}) {
+  const stream = new Writable({
+    write(chunk: Buffer, _encoding, onWritten) {
+      onText(chunk.toString())
+      onWritten()
+    },
+  })
+  return Object.assign(stream, terminal)
+}

@@ -1,3 +1,4 @@
+import type {Output} from '../io.js'
 import {renderLine, type ScreenLine} from './lines.js'
 
 export interface ScreenSize {
@@ -6,7 +7,7 @@ export interface ScreenSize {
 }
 
 /** Defaults to 80×24, since some terminals do not report their size. */
-export const getScreenSize = ({columns, rows}: Partial<ScreenSize>): ScreenSize => ({
+export const getScreenSize = ({columns, rows}: Pick<Output, 'columns' | 'rows'>): ScreenSize => ({
   columns: columns || 80,
   rows: rows || 24,
 })

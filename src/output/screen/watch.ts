@@ -57,7 +57,7 @@ class LiveRegion implements LiveView {
 
   /** @param text `undefined` keeps the previous output, after an error */
   update(text: string | undefined, errorMessage: string): void {
-    const {rows} = getScreenSize(process.stdout)
+    const {rows} = getScreenSize(this.#io.stdout)
     const outputLines = text === undefined ? this.#previousLines : text.trimEnd().split('\n')
     this.#failingSince = errorMessage === '' ? undefined : (this.#failingSince ?? new Date())
     const maxLines = rows - 2
@@ -83,7 +83,7 @@ class LiveRegion implements LiveView {
   }
 
   #draw(lines: readonly ScreenLine[]): void {
-    const {columns} = getScreenSize(process.stdout)
+    const {columns} = getScreenSize(this.#io.stdout)
     const height = this.#visibleLines.length
     // Erases line by line, because tmux saves a fully cleared screen to its history.
     const staleLineCount = Math.max(0, height - lines.length)

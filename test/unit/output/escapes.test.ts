@@ -2,11 +2,11 @@ import {mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'nod
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
+import {afterAll, describe, expect, it} from 'vitest'
 
 import {management, mockOverview, notFound} from '../../helpers/management.js'
 import {mockNetwork} from '../../helpers/network.js'
-import {run, runAs} from '../../helpers/run.js'
+import {withStreams} from '../../helpers/run.js'
 
 mockNetwork()
 
@@ -21,16 +21,8 @@ const directory = mkdtempSync(join(tmpdir(), 'rmqctl-escapes-'))
 afterAll(() => rmSync(directory, {recursive: true}))
 const file = join(directory, 'batch')
 
-const wasTTY = {out: process.stdout.isTTY, err: process.stderr.isTTY}
-const onTerminal = (is: boolean) => {
-  process.stdout.isTTY = is
-  process.stderr.isTTY = is
-}
-beforeEach(() => onTerminal(true))
-afterEach(() => {
-  process.stdout.isTTY = wasTTY.out
-  process.stderr.isTTY = wasTTY.err
-})
+const terminal = {isTTY: true}
+const {run, runAs} = withStreams({stdout: terminal, stderr: terminal})
 
 const queues = () =>
   management()
@@ -68,7 +60,7 @@ describe('a batch', () => {
   })
 
   it('prints control characters unchanged in a pipe', async () => {
-    onTerminal(false)
+    const {run} = withStreams({})
     writeFileSync(file, 'list_queues name\n')
     queues()
     expect((await run('-q', 'batch', file)).stdout).toBe(`name\n${[...names].sort().join('\n')}\n`)

@@ -95,7 +95,16 @@ describe('src', () => {
       findSources(/\bprocess\.env\b|\benv\} = process\b/)
         .filter((file) => !file.startsWith('hooks/'))
         .sort(),
-    ).toEqual(['cli/oclif/config.ts', 'config/connect.ts', 'output/context.ts'])
+    ).toEqual(['cli/oclif/config.ts', 'config/connect.ts'])
+  })
+
+  it('uses the standard streams only through the context, where tests scan them for secrets', () => {
+    // The exceptions manage the real process or its terminal.
+    expect(findSources(/(?<!`)\bprocess\.std|\bstd(in|out|err)\b.*\} = process\b/).sort()).toEqual([
+      'commands/top.ts',
+      'main.ts',
+      'output/signals.ts',
+    ])
   })
 
   it('keeps the client away from the streams and the signals of the process', () => {

@@ -1,25 +1,20 @@
 import {writeFileSync} from 'node:fs'
 
-import {afterEach, beforeEach, describe, expect, it} from 'vitest'
+import {describe, expect, it} from 'vitest'
 
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {management, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {createClassicQueue, mockBroker} from '../../../helpers/provisioning.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {withStreams} from '../../../helpers/run.js'
 
 mockNetwork()
 
 /** What rmqctl prints only on a terminal, and only under its own name. */
 
-const wasTTY = {out: process.stdout.isTTY, err: process.stderr.isTTY}
-const onTerminal = (out: boolean, err: boolean) => {
-  process.stdout.isTTY = out
-  process.stderr.isTTY = err
-}
-beforeEach(() => onTerminal(true, true))
-afterEach(() => onTerminal(wasTTY.out, wasTTY.err))
+const terminal = {isTTY: true}
+const {run, runAs} = withStreams({stdout: terminal, stderr: terminal})
 
 const config = useConfigFile()
 const deletion = () => management().delete('/api/vhosts/orders').reply(204)
@@ -32,19 +27,15 @@ describe('a change', () => {
   })
 
   it('wraps its banner at word boundaries', async () => {
-    const originalWidth = process.stdout.columns
-    process.stdout.columns = 40
+    const {run} = withStreams({stdout: {isTTY: true, columns: 40}})
     deletion()
     const {stdout} = await run('delete_vhost', 'orders')
-    process.stdout.columns = originalWidth
     expect(stdout).toBe('Deleting vhost "orders" on\nhttp://localhost:15672 ...\n')
   })
 
   it('wraps its usage at word boundaries if the command line is invalid', async () => {
-    const originalWidth = process.stderr.columns
-    process.stderr.columns = 50
+    const {run} = withStreams({stderr: {isTTY: true, columns: 50}})
     const {stderr} = await run('list_queues', '--where', 'x')
-    process.stderr.columns = originalWidth
     expect(stderr).toContain('\nUsage: rmqctl list_queues ')
     expect(stderr.split('\n').filter((line) => line.length > 50)).toEqual([])
   })
@@ -59,7 +50,7 @@ describe('a change', () => {
   it('has the banner of rabbitmqctl in a pipe, and in compatibility mode', async () => {
     deletion()
     expect((await runAs('rabbitmqctl', {}, 'delete_vhost', 'orders')).stdout).toBe('Deleting vhost "orders" ...\n')
-    onTerminal(false, true)
+    const {run} = withStreams({stderr: terminal})
     deletion()
     expect((await run('delete_vhost', 'orders')).stdout).toBe('Deleting vhost "orders" ...\n')
   })
@@ -115,13 +106,14 @@ it('names the command that checks a connection, with its options', async () => {
 describe('RMQCTL_URL together with RMQCTL_PROFILE', () => {
   const warning =
     'Warning: RMQCTL_URL takes precedence over the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.\n'
-  const list = async (program: string, ...argv: string[]) => {
+  const list = async (program: string, argv: string[] = [], stderr = terminal) => {
     writeFileSync(config.file, '[prod]\nurl = "http://localhost:15672"\n[bare]\nvhost = "x"\n', {mode: 0o600})
     management()
       .get('/api/users')
       .query(true)
       .reply(200, [{name: 'guest', tags: []}])
     const env = {RMQCTL_CONFIG: config.file, RMQCTL_PROFILE: 'prod', RMQCTL_URL: 'http://localhost:15672'}
+    const {runAs} = withStreams({stdout: terminal, stderr})
     return (await runAs(program, env, '-q', 'list_users', ...argv)).stderr
   }
 
@@ -130,11 +122,10 @@ describe('RMQCTL_URL together with RMQCTL_PROFILE', () => {
   })
 
   it('causes none if an option decides, in a pipe, and in compatibility mode', async () => {
-    expect(await list('rmqctl', '--profile', 'prod')).toBe('')
-    expect(await list('rmqctl', '--url', 'http://localhost:15672')).toBe('')
+    expect(await list('rmqctl', ['--profile', 'prod'])).toBe('')
+    expect(await list('rmqctl', ['--url', 'http://localhost:15672'])).toBe('')
     expect(await list('rabbitmqctl')).toBe('')
-    onTerminal(true, false)
-    expect(await list('rmqctl')).toBe('')
+    expect(await list('rmqctl', [], {isTTY: false})).toBe('')
   })
 })
 

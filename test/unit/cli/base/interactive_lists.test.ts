@@ -1,19 +1,13 @@
-import {afterEach, beforeEach, describe, expect, it} from 'vitest'
+import {describe, expect, it} from 'vitest'
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {management, mockOverview, notFound} from '../../../helpers/management.js'
 import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
 import {mockQueueSources} from '../../../helpers/queue_sources.js'
-import {runAs} from '../../../helpers/run.js'
+import {withStreams} from '../../../helpers/run.js'
 
 mockNetwork()
 
-const wasTTY = process.stdout.isTTY
-beforeEach(() => {
-  process.stdout.isTTY = true
-})
-afterEach(() => {
-  process.stdout.isTTY = wasTTY
-})
+const {runAs} = withStreams({stdout: {isTTY: true}})
 
 const queues = (...found: object[]) => management().get('/api/queues/orders').query(true).reply(200, found)
 const whoami = () =>
@@ -111,14 +105,12 @@ describe('a list on a terminal', () => {
 
   it('keeps a requested empty column, even on a narrow terminal', async () => {
     const all = [{name: 'invoices.of.the.last.year.and.the.year.before', policy: 'short-lived-messages', ...known}]
-    const originalWidth = process.stdout.columns
-    process.stdout.columns = 45
+    const {runAs} = withStreams({stdout: {isTTY: true, columns: 45}})
     mockQueueSources(all, all)
     const list = async (...columns: string[]) => {
       return (await runAs('rmqctl', plain, '-q', 'list_queues', '-p', 'orders', ...columns)).stdout
     }
     expect(await list('name', 'policy', 'head_message_timestamp')).toMatch(/^head_message_timestamp:? +-$/m)
-    process.stdout.columns = originalWidth
   })
 
   it('names the profile that was chosen', async () => {

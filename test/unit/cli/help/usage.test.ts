@@ -3,7 +3,7 @@ import {compareSections} from '../../../../src/cli/help/compatibility_pages.js'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import {management} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {run, runAs, withStreams} from '../../../helpers/run.js'
 
 mockNetwork()
 
@@ -240,14 +240,10 @@ describe('the name of the program', () => {
 })
 
 describe('on a terminal', () => {
-  const wasTTY = process.stderr.isTTY
-  afterEach(() => {
-    process.stderr.isTTY = wasTTY
-  })
+  const {runAs} = withStreams({stderr: {isTTY: true}})
 
   for (const input of [[], ['nonesuch\u001b[7m'], ['list_users', 'x\u001b[7m']]) {
     it(`has bold headings, and escapes what was typed, for ${JSON.stringify(input)}`, async () => {
-      process.stderr.isTTY = true
       const {exitCode, stderr} = await runAs('rabbitmqctl', {TERM: 'xterm'}, ...input)
       expect(exitCode).toBe(64)
       expect(stderr).toContain('\n\u001b[1mUsage\u001b[0m\n')

@@ -1,5 +1,4 @@
 import {readFileSync} from 'node:fs'
-import {Readable} from 'node:stream'
 
 import fc from 'fast-check'
 import nock from 'nock'
@@ -126,12 +125,8 @@ const responses = [[404, notFound], [200, []], [200, {}], [204], [401, {error: '
 const response = fc.constantFrom(...responses)
 
 const documented = [...read('docs/reference/exit-codes.md').matchAll(/^\| (\d+) \|/gm)].map(([, code]) => Number(code))
-const {stdin} = process
-
-const readFrom = (value: Readable) => Object.defineProperty(process, 'stdin', {value, configurable: true})
 
 afterEach(() => {
-  readFrom(stdin)
   nock.cleanAll()
 })
 
@@ -149,7 +144,6 @@ it('no command line causes a stack trace, an internal error or an undocumented e
   const holds = async (argv: string[], given: (typeof responses)[number]) => {
     nock.cleanAll()
     mockAllRequests(given)
-    readFrom(Readable.from([]))
     const {exitCode, stdout, stderr} = await runAs('rmqctl', {RMQCTL_TIMEOUT: '1'}, ...argv)
     expect(documented).toContain(exitCode)
     expect(stderr).not.toMatch(/this is a bug in|^ +at .*:\d+:\d+/m)

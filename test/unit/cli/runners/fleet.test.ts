@@ -1,13 +1,12 @@
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {Readable} from 'node:stream'
 import nock from 'nock'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {runAs} from '../../../helpers/run.js'
+import {runAs, withStreams} from '../../../helpers/run.js'
 
 mockNetwork()
 
@@ -73,8 +72,6 @@ describe('--profile with a pattern', () => {
   })
 
   it('gives all clusters the same standard input', async () => {
-    const given = Object.getOwnPropertyDescriptor(process, 'stdin') as PropertyDescriptor
-    Object.defineProperty(process, 'stdin', {value: Readable.from(['s3cret-new\n']), configurable: true})
     const requests = ['mq', 'two'].map((host) =>
       nock(`http://${host}:15672`)
         .defaultReplyHeaders({vary: 'origin'})
@@ -83,8 +80,16 @@ describe('--profile with a pattern', () => {
         .put('/api/users/alice', {password: 's3cret-new', tags: ''})
         .reply(201),
     )
-    const {exitCode} = await run('--profile', 'prod-*', '--yes', 'add_user', 'alice')
-    Object.defineProperty(process, 'stdin', given)
+    const {runAs} = withStreams({stdin: 's3cret-new\n'})
+    const {exitCode} = await runAs(
+      'rmqctl',
+      {RMQCTL_CONFIG: config},
+      '--profile',
+      'prod-*',
+      '--yes',
+      'add_user',
+      'alice',
+    )
     expect(exitCode).toBe(0)
     for (const request of requests) request.done()
   })
