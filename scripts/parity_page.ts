@@ -5,7 +5,7 @@ export interface CatalogueCommand {
   name: string
   tools: string[]
   class: keyof typeof httpSupport
-  releases: string[]
+  versions: string[]
 }
 
 /** The comparisons of one command on one version. */
@@ -38,7 +38,7 @@ function summarize(results: TestResult[], isSelected: ArgvPredicate): Summary {
 
 /** The catalogue may have a patch version, such as `4.3.6` for `4.3`. */
 const existsIn = (command: CatalogueCommand, version: string) =>
-  command.releases.some((known) => known === version || known.startsWith(`${version}.`))
+  command.versions.some((known) => known === version || known.startsWith(`${version}.`))
 
 const formatPercent = (part: number, whole: number) => (whole === 0 ? '–' : `${((100 * part) / whole).toFixed(1)} %`)
 

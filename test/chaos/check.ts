@@ -100,7 +100,7 @@ export interface Outcome {
   output: string
 }
 
-/** What a run says about the broker. An internal error (70) or an undocumented exit code is `invalid`. */
+/** What a run reports about the broker. An internal error (70) or an undocumented exit code is `invalid`. */
 export type Claim = 'done' | 'unchanged' | 'incomplete' | 'invalid'
 
 /** @see docs/reference/exit-codes.md */

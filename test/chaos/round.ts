@@ -25,7 +25,7 @@ export interface Step {
   isTrigger: (request: string) => boolean
   /** What must hold after exit code 0. */
   checkDone: Check
-  /** What must hold, besides unchanged definitions, if rmqctl says that it has changed nothing. */
+  /** What must hold, besides unchanged definitions, if rmqctl reports that it has changed nothing. */
   checkUnchanged?: Check
   /** A command line that would lose messages. It runs after the first run, before the fault ends, and must fail. */
   forbiddenArgs?: string[]
@@ -130,7 +130,7 @@ export class Round {
     return outcome
   }
 
-  /** Runs a command under the planned fault, heals the cluster, checks what the command said, and runs it again. */
+  /** Runs a command under the planned fault, heals the cluster, checks what the command reported, and runs it again. */
   async runUnderFault(step: Step): Promise<Outcome> {
     const checkSnapshot = await this.#takeSnapshot()
     const outcome = await this.#runFirst(step)

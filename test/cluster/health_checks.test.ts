@@ -119,7 +119,7 @@ describe('a cluster of three nodes', () => {
 
   it('finds the other nodes critical after one has stopped', async () => {
     await three.rabbitmqctl('stop_app')
-    await waitForBroker('miss a node', async () => {
+    await waitForBroker('report a node as down', async () => {
       const {body} = await callApi(one, 'GET', '/nodes')
       return body.some(({running}: {running: boolean}) => !running)
     })

@@ -4,9 +4,9 @@ import {management, mockOverview, notFound, specialChars} from '../helpers/manag
 import {mockMirrors} from '../helpers/mirroring.js'
 import {run} from '../helpers/run.js'
 
-const at = (queue = 'invoices', vhost = 'orders') => `/api/queues/${vhost}/${queue}`
-const get = (path = at()) => mockMirrors(path)
-const post = (path = at()) => management().post(`${path}/actions`, {action: 'cancel_sync'}).reply(204)
+const queuePath = (queue = 'invoices', vhost = 'orders') => `/api/queues/${vhost}/${queue}`
+const get = (path = queuePath()) => mockMirrors(path)
+const post = (path = queuePath()) => management().post(`${path}/actions`, {action: 'cancel_sync'}).reply(204)
 const queue = (state: string) => ({
   type: 'classic',
   state,
@@ -28,7 +28,7 @@ describe('cancel_sync_queue', () => {
   })
 
   it('encodes special characters in names', async () => {
-    const path = at(specialChars.segment, specialChars.segment)
+    const path = queuePath(specialChars.segment, specialChars.segment)
     get(path).reply(200, queue('syncing'))
     post(path)
     expect(await run('cancel_sync_queue', '-p', specialChars.name, specialChars.name)).toMatchObject({

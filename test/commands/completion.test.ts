@@ -50,12 +50,12 @@ describe('__complete', () => {
   afterEach(() => rmSync(home, {recursive: true}))
 
   // The timeout counts from the start of the process, which is this worker.
-  const complete = (env: NodeJS.ProcessEnv, ...words: string[]) =>
+  const complete = (env: NodeJS.ProcessEnv, ...argv: string[]) =>
     runAs(
       'rmqctl',
       {XDG_CACHE_HOME: home, RMQCTL_TAB_MS: `${performance.now() + 20_000}`, ...env},
       '__complete',
-      ...words,
+      ...argv,
     )
 
   it.each([
@@ -88,7 +88,7 @@ describe('__complete', () => {
       .query({page: '1', page_size: '500', disable_stats: 'true', columns: 'name,type', ...query})
       .reply(200, {items: names.map((name) => ({name, type: name === 's' ? 'stream' : 'classic'}))})
 
-  for (const [words, stdout] of [
+  for (const [argv, stdout] of [
     [['purge_q'], 'purge_queue\tDelete all ready messages from a queue\n:4\n'],
     [['diagnostics', 'check_al'], 'check_alarms\tFail if a resource alarm is in effect in the cluster\n:4\n'],
     [['list_queues', '--onl'], '--online\tList only queues on reachable nodes\n:4\n'],
@@ -107,8 +107,8 @@ describe('__complete', () => {
     [['no_such_command', ''], ':4\n'],
     [['change_password', 'alice', ''], ':4\n'],
   ] as [string[], string][]) {
-    it(`completes ${words.join(' ')}`, async () => {
-      expect(await complete({}, ...words)).toEqual(printed(stdout))
+    it(`completes ${argv.join(' ')}`, async () => {
+      expect(await complete({}, ...argv)).toEqual(printed(stdout))
     })
   }
 

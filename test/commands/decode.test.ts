@@ -49,7 +49,7 @@ describe('decode', () => {
     ['broken Base64', [`<<"${base64.slice(1)}">>`, 'pw']],
     ['no Base64', ['<<"not base 64 !!!">>', 'pw']],
     ['too few bytes', ['<<"abcd">>', 'pw']],
-    ['nothing behind the salt', ['<<"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=">>', 'pw']],
+    ['nothing after the salt', ['<<"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=">>', 'pw']],
     ['an atom', ['foo', 'pw']],
     ['another pair', ['{plaintext, <<"x">>}', 'pw']],
     ['no term', [`encrypted:${base64}`, 'pw']],

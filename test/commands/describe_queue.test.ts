@@ -87,7 +87,7 @@ describe('describe_queue', () => {
 
   it.each([
     ['a queue without statistics', {}, 'basic', 'unknown', ''],
-    ['a broker that collects none', {consumers: 0}, 'none', 'unknown', ''],
+    ['a broker without statistics', {consumers: 0}, 'none', 'unknown', ''],
     ['an unused queue', {consumers: 0}, 'basic', '0.0 published', {publish: 0}],
   ])('distinguishes unknown rates from 0 for %s', async (_, statistics, mode, text, rates) => {
     serve({

@@ -84,8 +84,8 @@ To apply this, add --replace --allow-data-loss.
   it('shows the name of the environment in names, if a file has that name too', async () => {
     mockBroker([])
     const file = writeDefinitionsFile("queues: [{name: 'orders-${env:STAGE}'}, {name: 'orders-${env:OTHER}'}]")
-    const {stdout} = await runAs('rmqctl', {STAGE: 'wanted', OTHER: 'unknown'}, 'diff', file)
-    expect(stdout).toContain('orders-wanted')
+    const {stdout} = await runAs('rmqctl', {STAGE: 'desired', OTHER: 'unknown'}, 'diff', file)
+    expect(stdout).toContain('orders-desired')
     expect(stdout).toContain('orders-${env:OTHER}')
   })
 

@@ -140,10 +140,10 @@ describe('doctor', () => {
     const open = await serve()
     const {exitCode, stderr, rows} = await doctor('--url', closed, '--url', open, '--url', 'http://nope.invalid:15672')
     expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error: 2 checks failed.\n'})
-    const of = (endpoint: string) => rows.filter((row) => row.endpoint === endpoint).map(({status}) => status)
-    expect(of(closed)).toEqual(['ok', 'failed'])
-    expect(of(open)).toEqual(passed.map(() => 'ok'))
-    expect(of('http://nope.invalid:15672')).toEqual(['failed'])
+    const statusesOf = (endpoint: string) => rows.filter((row) => row.endpoint === endpoint).map(({status}) => status)
+    expect(statusesOf(closed)).toEqual(['ok', 'failed'])
+    expect(statusesOf(open)).toEqual(passed.map(() => 'ok'))
+    expect(statusesOf('http://nope.invalid:15672')).toEqual(['failed'])
     expect(rows.find(({endpoint, check}) => endpoint === closed && check === 'tcp')).toMatchObject({
       detail: expect.stringContaining('127.0.0.1 (ECONNREFUSED)'),
       advice: expect.stringContaining('rabbitmq_management plugin is enabled'),
@@ -208,7 +208,7 @@ describe('doctor', () => {
       'vhost failed',
       /or the user has no access to it/,
     ],
-    ['that nobody has asked for the virtual host /', {vhosts: []}, 0, 'vhost ok', /^the user cannot access "\/"$/],
+    ['that the virtual host / was not requested', {vhosts: []}, 0, 'vhost ok', /^the user cannot access "\/"$/],
     [
       'a monitor user',
       {whoami: {name: 'alice', tags: ['monitoring']}},
@@ -249,7 +249,7 @@ describe('doctor: TLS', () => {
       /^expired on 20/,
     ],
     [
-      'one of the future',
+      'one that is not valid yet',
       ca.signNotYetValid('early', 'IP:127.0.0.1'),
       ['--cacert', ca.cert],
       ['expiry failed'],
@@ -257,7 +257,7 @@ describe('doctor: TLS', () => {
       /^not valid before 2090-01-01$/,
     ],
     [
-      'one that ends soon',
+      'one that expires soon',
       ca.sign('soon', 'IP:127.0.0.1', 5),
       ['--cacert', ca.cert],
       ['expiry warning'],
@@ -273,7 +273,7 @@ describe('doctor: TLS', () => {
       /not trusted/,
     ],
     [
-      'what --insecure lets pass',
+      'what --insecure accepts',
       ca.sign('bad', 'DNS:x', 60),
       ['--insecure'],
       ['chain warning', 'hostname warning'],

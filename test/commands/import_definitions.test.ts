@@ -210,7 +210,7 @@ describe('import_definitions', () => {
   })
 
   describe('--skip-if-unchanged', () => {
-    const there = (users: object[]) => {
+    const mockExistingUsers = (users: object[]) => {
       management()
         .get('/api/definitions')
         .reply(200, {...definitions, users})
@@ -221,7 +221,7 @@ describe('import_definitions', () => {
     }
 
     it('skips the import if the broker has all definitions', async () => {
-      there([{name: 'z'}, {tags: [], name: 'a', limits: {}}])
+      mockExistingUsers([{name: 'z'}, {tags: [], name: 'a', limits: {}}])
       expect(await run(...argv, '--skip-if-unchanged')).toEqual({
         exitCode: 0,
         stdout: `${banner}\n`,
@@ -231,7 +231,7 @@ describe('import_definitions', () => {
 
     for (const users of [[], [{name: 'a', tags: ['x']}], [{name: 'a'}]]) {
       it(`imports the file if the broker has the users ${JSON.stringify(users)}`, async () => {
-        there(users)
+        mockExistingUsers(users)
         vhosts('orders')
         post().reply(204)
         expect(await run('-q', ...argv, '--skip-if-unchanged')).toEqual({exitCode: 0, stdout: '', stderr: ''})

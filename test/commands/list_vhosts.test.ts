@@ -64,7 +64,7 @@ describe('list_vhosts', () => {
     [['management'], "Note: the list is limited to objects visible to user 'guest'.\n"],
     ['', "Note: the list is limited to objects visible to user 'guest'.\n"],
   ] as const) {
-    it(`${shown ? 'says' : 'does not say'} that an empty list may be filtered for the tags ${JSON.stringify(tags)}`, async () => {
+    it(`${shown ? 'warns' : 'does not warn'} that an empty list may be filtered for the tags ${JSON.stringify(tags)}`, async () => {
       get().reply(200, [])
       mockWhoami(tags)
       expect(await run('-s', 'list_vhosts')).toMatchObject({exitCode: 0, stderr: shown})

@@ -10,13 +10,13 @@ const banner = (node = 'rabbit@one', ms = 60_000) =>
 const get = () => management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'})
 const nodes = (...nodes: object[]) =>
   management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, nodes)
-const at = (node: string) => ['--url', origin, '-n', node, 'ping']
+const pingArgv = (node: string) => ['--url', origin, '-n', node, 'ping']
 const failed = (node: string, ms = 60_000) => `Error:\nFailed to connect and authenticate to ${node} in ${ms} ms\n`
 
 beforeEach(() => void useFakeClock())
 
 describe('ping', () => {
-  testBrokerCommand({argv: at('rabbit@one'), banner: banner(), firstRequest: get})
+  testBrokerCommand({argv: pingArgv('rabbit@one'), banner: banner(), firstRequest: get})
 
   for (const [options, stdout] of Object.entries({
     '': `${banner()}\nPing succeeded\n`,
@@ -37,7 +37,7 @@ describe('ping', () => {
 
   it('succeeds if the node given by -n is the serving node', async () => {
     mockOverview()
-    expect(await run(...at('rabbit@one'), '-q')).toEqual({exitCode: 0, stdout: 'Ping succeeded\n', stderr: ''})
+    expect(await run(...pingArgv('rabbit@one'), '-q')).toEqual({exitCode: 0, stdout: 'Ping succeeded\n', stderr: ''})
   })
 
   const cluster = [
@@ -50,7 +50,7 @@ describe('ping', () => {
     mockOverview()
     nodes(...cluster)
     const stdout = `${banner('rabbit@two')}\nPing succeeded\n`
-    expect(await run(...at('rabbit@two'))).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await run(...pingArgv('rabbit@two'))).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   for (const [description, node] of [
@@ -65,7 +65,7 @@ describe('ping', () => {
       ] as const) {
         mockOverview()
         nodes(...cluster)
-        const outcome = await run(...at(node), '-t', '3', ...options)
+        const outcome = await run(...pingArgv(node), '-t', '3', ...options)
         expect(outcome).toEqual({exitCode: 69, stdout, stderr: failed(node, 3000)})
       }
     })
@@ -74,7 +74,7 @@ describe('ping', () => {
   for (const status of [500, 503]) {
     it(`fails when the broker returns ${status}, and prints the reason`, async () => {
       get().reply(status, {error: 'internal', reason: 'no luck'})
-      const {exitCode, stderr} = await run(...at('rabbit@one'))
+      const {exitCode, stderr} = await run(...pingArgv('rabbit@one'))
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
         `${failed('rabbit@one')}${origin} returned ${status} for GET /api/overview?columns=node%2Crabbitmq_version&disable_stats=true: no luck.\n`,
@@ -92,7 +92,7 @@ describe('ping', () => {
   })
 
   it('exits with 69 if the timeout is 0, as rabbitmqctl does', async () => {
-    const {exitCode, stderr} = await run(...at('rabbit@one'), '-t', '0')
+    const {exitCode, stderr} = await run(...pingArgv('rabbit@one'), '-t', '0')
     expect(exitCode).toBe(69)
     expect(stderr).toContain(failed('rabbit@one', 0))
   })

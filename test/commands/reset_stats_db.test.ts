@@ -17,7 +17,7 @@ describe('reset_stats_db', () => {
   for (const [options, stdout] of Object.entries({
     '': 'Resetting statistics database on node rabbit@one\n',
     '-q': '',
-    '-q words that it has no use for': '',
+    '-q surplus arguments': '',
     '--formatter json': '',
   })) {
     it(`resets the statistics of the serving node, with ${options || 'no option'}`, async () => {

@@ -309,7 +309,7 @@ Notes:
       expect(stderr).not.toContain('timed out')
     })
 
-    it('waits for a member to reach the index that the leader had, and says so', async () => {
+    it('waits for a member to reach the index that the leader had, and reports it', async () => {
       let caughtUpAt = 0
       afterRestartOf('mq1', () => (caughtUpAt = Date.now() + 60_000))
       // The leader stays ahead for ever, as it does under load.

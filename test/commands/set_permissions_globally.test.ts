@@ -79,7 +79,7 @@ describe('set_permissions_globally', () => {
     })
   })
 
-  it('continues after a vhost that cannot be sent in a path, and says so', async () => {
+  it('continues after a vhost that cannot be sent in a path, and reports it', async () => {
     vhosts('a', '..', 'b')
     put('a').reply(204)
     put('b').reply(204)

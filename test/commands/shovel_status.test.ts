@@ -71,7 +71,7 @@ describe('shovel_status', () => {
   for (const [options, stdout] of Object.entries({
     '': `${banner}destination\tlast_changed\tname\tsource\tstate\ttermination_reason\ttype\tvhost\n${startingRow}${runningRow}`,
     '-s': startingRow + runningRow,
-    '-s extra words': startingRow + runningRow,
+    '-s extra arguments': startingRow + runningRow,
     '--formatter erlang': `${banner}[#{destination => <<>>,last_changed => <<"2026-11-22 14:00:00">>,
    name => <<"b">>,source => <<>>,state => starting,
    termination_reason => <<>>,type => dynamic,vhost => <<"/">>},
@@ -115,8 +115,8 @@ describe('shovel_status', () => {
     arrange([running, starting])
     const {stdout} = await run('-q', 'shovel_status', '--formatter', 'pretty_table')
     const [, head, , first, , second] = stdout.split('\n').map((line) => line.split('│').map((cell) => cell.trim()))
-    const at = head?.indexOf('state') ?? -1
-    expect([first?.[at], second?.[at]]).toEqual(['starting', 'running'])
+    const index = head?.indexOf('state') ?? -1
+    expect([first?.[index], second?.[index]]).toEqual(['starting', 'running'])
   })
 
   for (const [version, rows] of [

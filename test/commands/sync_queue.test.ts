@@ -4,9 +4,9 @@ import {management, mockOverview, notFound, specialChars} from '../helpers/manag
 import {mockMirrors} from '../helpers/mirroring.js'
 import {run} from '../helpers/run.js'
 
-const at = (queue = 'invoices', vhost = 'orders') => `/api/queues/${vhost}/${queue}`
-const get = (path = at()) => mockMirrors(path)
-const post = (path = at()) => management().post(`${path}/actions`, {action: 'sync'})
+const queuePath = (queue = 'invoices', vhost = 'orders') => `/api/queues/${vhost}/${queue}`
+const get = (path = queuePath()) => mockMirrors(path)
+const post = (path = queuePath()) => management().post(`${path}/actions`, {action: 'sync'})
 const queue = (state: string, synchronised: string[], slaves = ['rabbit@two', 'rabbit@three']) => ({
   type: 'classic',
   state,
@@ -86,7 +86,7 @@ describe('sync_queue', () => {
   }
 
   it('encodes special characters in names', async () => {
-    const path = at(specialChars.segment, specialChars.segment)
+    const path = queuePath(specialChars.segment, specialChars.segment)
     get(path).reply(200, queue('running', []))
     post(path).reply(204)
     get(path).reply(200, queue('running', ['rabbit@two', 'rabbit@three']))

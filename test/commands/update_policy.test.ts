@@ -71,7 +71,7 @@ describe('update_policy', () => {
     expect(broker.writes).toEqual([])
   })
 
-  it('needs --allow-data-loss to drop messages, and says so in a dry run', async () => {
+  it('needs --allow-data-loss to drop messages, and reports it in a dry run', async () => {
     broker.addQueue('orders', createMessages(10))
     const stdout = expect.stringMatching(/! queue +orders .*add --allow-data-loss/s)
     expect(await update('max-length=3', '--dry-run')).toMatchObject({exitCode: 0, stdout})

@@ -129,7 +129,7 @@ describe('validate', () => {
   it('takes a file with --override for the same virtual host, and merges its objects with those of other files', async () => {
     const base = write('base.yaml', 'rmqctl: {vhost: orders}\nqueues: [{name: a, type: quorum}]')
     const production = write('production.yaml', 'queues: [{name: a, type: classic}]')
-    const usersFile = write('people.yaml', 'users: [{name: alice}]')
+    const usersFile = write('users.yaml', 'users: [{name: alice}]')
     expect(await run('validate', base, usersFile, '--override', production)).toMatchObject({
       exitCode: 0,
       stdout: 'The files are valid: 2 objects.\n',

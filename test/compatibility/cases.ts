@@ -88,7 +88,7 @@ async function awaitListed(broker: Broker, path: string, field: string, value: s
   return vi.waitUntil(find, clusterPollOptions)
 }
 
-/** What `doctor` and `check_upgrade` must say about the incident of a state. */
+/** What `doctor` and `check_upgrade` must report about the incident of a state. */
 function describeIncident({state, lastNode}: CaseContext): string {
   if (state.statisticsSetting) return state.statisticsSetting
   const texts = {

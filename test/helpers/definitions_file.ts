@@ -7,7 +7,7 @@ import {onTestFinished} from 'vitest'
 export function writeDefinitionsFile(text: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'definitions-'))
   onTestFinished(() => rmSync(directory, {recursive: true}))
-  const path = join(directory, 'wanted.yaml')
+  const path = join(directory, 'desired.yaml')
   writeFileSync(path, text)
   return path
 }

@@ -30,7 +30,7 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
   ]
   const argv = [command, '--formatter', 'json']
 
-  // list_web_mqtt_connections has the same columns on all versions, so it does not ask for the version.
+  // list_web_mqtt_connections has the same columns on all versions, so it does not request the version.
   const hasLegacyColumns = command === 'list_mqtt_connections'
 
   for (const version of ['3.10.8', '4.3.6']) {

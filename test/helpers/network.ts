@@ -40,7 +40,7 @@ export function blockNetwork(): void {
   afterEach(() => {
     const pendingMocks = nock.pendingMocks()
     nock.cleanAll()
-    expect(unmatchedRequests.splice(0), 'requests that no test told of').toEqual([])
+    expect(unmatchedRequests.splice(0), 'requests without a mock').toEqual([])
     expect(pendingMocks, 'requests that were never made').toEqual([])
   })
 }

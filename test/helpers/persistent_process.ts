@@ -39,7 +39,7 @@ export class PersistentProcess {
     try {
       this.#child ??= spawnChild(this.#nodePath)
       const child = await this.#child
-      if (!child.connected) throw new Error('the process of our tool has ended')
+      if (!child.connected) throw new Error('the rmqctl process has exited')
       child.send(invocation)
       return await receiveMessage<CommandOutcome>(child)
     } catch (error) {
@@ -70,7 +70,7 @@ async function receiveMessage<Message>(child: ChildProcess) {
   const controller = new AbortController()
   const {signal} = controller
   const exited = once(child, 'exit', {signal}).then(([code]) => {
-    throw new Error(`our tool ended its process with ${code}`)
+    throw new Error(`the rmqctl process exited with ${code}`)
   })
   try {
     const [message] = await Promise.race([once(child, 'message', {signal}), exited])

@@ -69,7 +69,7 @@ const traceLinePattern = /^[A-Z]+ https?:\/\/\S+ \S+ \d+ ms\n/gm
 export function assertQuietSuccess<O extends {exitCode: number; stderr: string}>(program: string, outcome: O): O {
   const message = outcome.stderr.replace(traceLinePattern, '')
   if (outcome.exitCode === 0 && message !== '' && identifyTool(program).isCompatibilityMode)
-    throw new Error(`${program} succeeds and says on stderr: ${message}`)
+    throw new Error(`${program} succeeded but wrote to stderr: ${message}`)
   return outcome
 }
 

@@ -23,7 +23,7 @@ export function testTracing(name: string, tracing: boolean, banner: string, resu
     '': `${banner}\n${line}\n`,
     '-q': `${line}\n`,
     '-s': `${line}\n`,
-    '-q words that it has no use for': `${line}\n`,
+    '-q surplus arguments': `${line}\n`,
     '--formatter table': `${banner}\n${line}\n`,
     '--formatter erlang': `${banner}\n<<"${line}">>\n`,
     '--formatter json': `${JSON.stringify({node: 'rabbit@one', result: 'ok', value: line})}\n`,

@@ -13,7 +13,7 @@ export interface RecordedInvocation {
 
 /** Writes a program that prints its arguments, stdin and environment as JSON. */
 export function writeRecorder(directory: string): string {
-  const path = join(directory, 'tell')
+  const path = join(directory, 'recorder')
   writeFileSync(
     path,
     `#!${process.execPath}

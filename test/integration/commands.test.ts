@@ -798,7 +798,7 @@ const impossible = {
   'erases the statistics that other files wait for (test/parity/)': ['reset_stats_db'],
 }
 
-/** The commands that this version of RabbitMQ cannot serve, with arguments. They must say so. */
+/** The commands that this version of RabbitMQ cannot serve, with arguments. They must report that. */
 const unsupported: Record<string, string[]> = {
   ...(!isVersionAtLeast('3.10.8') && {close_all_user_connections: [user, 'maintenance']}),
   ...(!isVersionAtLeast(isVersionAtLeast('3.11') ? '3.11.5' : '3.10.13') && {

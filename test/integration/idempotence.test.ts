@@ -89,7 +89,7 @@ it('add_user --if-not-exists keeps the password and the tags of an existing user
   expect(await sendRequest(broker, 'GET', `/users/${user}`)).toEqual(before)
 })
 
-it('a dry run changes nothing, and says so only under the name rmqctl', async () => {
+it('a dry run changes nothing, and reports it only under the name rmqctl', async () => {
   const args = ['delete_user', outsider, '--dry-run']
   const outcome = {exitCode: 0, stdout: `Deleting user "${outsider}" ...\n`}
   expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({...outcome, stderr: 'Dry run: nothing was changed.\n'})

@@ -31,7 +31,7 @@ const env = {
 
 /** Runs a command with a file. The harness searches all output for `s3cret`. */
 function run(text: string, ...argv: string[]) {
-  const file = join(directory, 'wanted.yaml')
+  const file = join(directory, 'desired.yaml')
   writeFileSync(file, text)
   return runRmqctl(broker, [...argv, file], {...asRmqctl, env})
 }

@@ -33,7 +33,7 @@ describe('in compatibility mode', () => {
   })
 
   it('a command that fails prints the reason', async () => {
-    const {exitCode, stderr} = await runRmqctl(broker, ['delete_vhost', 'remarks nosuch'])
+    const {exitCode, stderr} = await runRmqctl(broker, ['delete_vhost', 'warnings nosuch'])
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('does not exist')})
   })
 

@@ -125,7 +125,7 @@ const vhosts: ParityCase[] = [
   {args: ['trace_on', ...vhostArgs]},
   {args: ['trace_on', ...vhostArgs, ...jsonArgs]},
   {args: ['trace_on', ...vhostArgs, '-s']},
-  {args: ['trace_on', ...vhostArgs, 'extra', 'words']},
+  {args: ['trace_on', ...vhostArgs, 'extra', 'arguments']},
   {args: ['trace_on', ...vhostArgs, '-n', broker.node, '--formatter', 'erlang']},
   {args: ['trace_on', ...vhostArgs, '-n', broker.node, '--dry-run']},
   {args: ['trace_off', ...vhostArgs]},

@@ -98,7 +98,7 @@ describe('lists for unknown users and virtual hosts', () => {
 })
 
 describe('user tags', () => {
-  const as = async (tag: string, ...args: string[]) => {
+  const runWithTag = async (tag: string, ...args: string[]) => {
     const name = `acc_${tag}`
     await callApi(broker, 'PUT', `/users/${name}`, {password: 's3cret', tags: tag})
     await callApi(broker, 'PUT', `/permissions/${bare}/${name}`, {configure: '', write: '', read: ''})
@@ -108,10 +108,12 @@ describe('user tags', () => {
   }
 
   it('lets a policymaker set and clear the limits of a virtual host', async () => {
-    expect(await as('policymaker', 'set_vhost_limits', '-p', bare, '{"max-queues":3}')).toMatchObject({exitCode: 0})
-    const listed = await as('management', 'list_vhost_limits', '-p', bare)
+    expect(await runWithTag('policymaker', 'set_vhost_limits', '-p', bare, '{"max-queues":3}')).toMatchObject({
+      exitCode: 0,
+    })
+    const listed = await runWithTag('management', 'list_vhost_limits', '-p', bare)
     expect(listed).toEqual({exitCode: 0, stdout: '{"max-queues":3}\n', stderr: ''})
-    expect(await as('policymaker', 'clear_vhost_limits', '-p', bare)).toMatchObject({exitCode: 0})
+    expect(await runWithTag('policymaker', 'clear_vhost_limits', '-p', bare)).toMatchObject({exitCode: 0})
   })
 
   for (const [tag, ...args] of [
@@ -130,7 +132,7 @@ describe('user tags', () => {
     ['monitoring', 'trace_on', '-p', bare],
   ] as [string, ...string[]][]) {
     it(`refuses ${args.join(' ')} to a user with the tag ${tag}`, async () => {
-      expect(await as(tag, ...args)).toMatchObject({exitCode: 77, stdout: ''})
+      expect(await runWithTag(tag, ...args)).toMatchObject({exitCode: 77, stdout: ''})
     })
   }
 })

@@ -274,7 +274,7 @@ describe('definitions', () => {
 
   const withMissingVhost = {queues: [{name: 'x', vhost: 'def none', durable: true, auto_delete: false}]}
 
-  it('are partly imported if one fails, and the error says so', async () => {
+  it('are partly imported if one fails, and the error reports it', async () => {
     const bad = {name: 'x', vhost: '/', pattern: '(', definition: {'max-length': 1}}
     const partly = 'Some of the definitions may have been imported.\n'
     recordDifference('rmqctl warns about a partial import')

@@ -80,14 +80,14 @@ describe('each tool decrypts what the other has encrypted', {timeout: 300_000}, 
   it('for each cipher that both list', async () => {
     const {all, supported} = await listedByBoth('list_ciphers')
     const both = all.filter((name) => supported.includes(name))
-    expect(both, 'all of the original').toEqual(all)
+    expect(both, 'every algorithm of rabbitmqctl').toEqual(all)
     await expectExchange(both.map((cipher) => ['<<"bunny">>', ['--cipher', cipher]]))
   })
 
   it('for each hash that both list, except those without a fixed length', async () => {
     const {all, supported} = await listedByBoth('list_hashes')
     const both = all.filter((name) => supported.includes(name))
-    expect(both, 'all of the original').toEqual(all)
+    expect(both, 'every algorithm of rabbitmqctl').toEqual(all)
     const usable = both.filter((name) => !name.startsWith('shake'))
     const options = (hash: string) => ['--hash', hash, '--cipher', 'aes_256_cbc', '--iterations', '3']
     await expectExchange(usable.map((hash) => ['<<"bunny">>', options(hash)]))

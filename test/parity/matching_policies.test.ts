@@ -90,7 +90,7 @@ describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   // The policy of a stream comes with its statistics, every few seconds.
   it.each(types)('prints the effective policy first, for a queue of type %s', async (type) => {
     const name = `${type} ${queue}`
-    await waitForBroker('put the policy in force', async () => (await fetchEffectivePolicy(name)) === type)
+    await waitForBroker('apply the policy', async () => (await fetchEffectivePolicy(name)) === type)
     const {stdout} = await runRmqctl(broker, list(name, '-s', '--formatter', 'table'), {link: createToolLink(tool)})
     expect(stdout.split('\t')[1]).toBe(type)
   })
@@ -105,7 +105,7 @@ describe('list_policies_that_match', () => {
     )
     let first: string | undefined
     let names: (string | undefined)[] = []
-    await waitForBroker('stay with one of them while ours asks', async () => {
+    await waitForBroker('keep the same policy while rmqctl runs', async () => {
       first = await fetchEffectivePolicy(name)
       const {stdout} = await runRmqctl(broker, list(name, '-s', '--formatter', 'table'), {link: createToolLink(tool)})
       names = stdout.split('\n').map((line) => line.split('\t')[1])

@@ -142,7 +142,7 @@ describe.each(kinds)('adversarial names of $description', (kind) => {
     const all = [...others, ...names].sort()
     expect((await namesIn(kind)).sort()).toEqual(all)
     const full = await state()
-    expect(diffRows(before, full).onlyActual, 'what was there before').toEqual([])
+    expect(diffRows(before, full).onlyActual, 'existing objects').toEqual([])
     expect(full).toHaveLength(before.length + names.length)
 
     const inJson = async (tool: typeof runRmqctl | typeof runRabbitmqctl): Promise<string[]> => {

@@ -15,7 +15,7 @@ const version = inject('version')
 interface CatalogueEntry {
   name: string
   tools: string[]
-  releases: string[]
+  versions: string[]
 }
 const file = fileURLToPath(new URL('../data/catalogue.json', import.meta.url))
 const catalogue: CatalogueEntry[] = JSON.parse(readFileSync(file, 'utf8'))
@@ -37,7 +37,7 @@ function exists(id: string): boolean {
   const [name = '', topic] = id.split(':').reverse()
   const tool = topic ? `rabbitmq-${topic}` : 'rabbitmqctl'
   const entry = catalogue.find((each) => each.name === name && each.tools.includes(tool))
-  return entry?.releases.some((each) => each.startsWith(version)) ?? false
+  return entry?.versions.some((each) => each.startsWith(version)) ?? false
 }
 
 describe('invalid arguments for node commands', () => {

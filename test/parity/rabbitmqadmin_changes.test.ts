@@ -18,7 +18,7 @@ import {
   workDirectory,
 } from './rabbitmqadmin_script.js'
 
-/** 4.0 and 4.3 cannot say what is wrong in a virtual host whose name has other characters than ASCII, nor export it. */
+/** 4.0 and 4.3 cannot say what is wrong in a virtual host whose name has non-ASCII characters, nor export it. */
 const vhost = 'adm-a/b"c"'
 const v = encodeURIComponent(vhost)
 const others = ['adm-new', 'adm-other']

@@ -127,7 +127,7 @@ export function expectSame(
   const difference = (appliesToVersion && differs) || (hasCrashed ? crashDifference : undefined)
   if (difference) {
     recordDifference(difference.reason)
-    expect(actual, `no difference any more: ${difference.reason}`).not.toEqual(expected)
+    expect(actual, `the known difference no longer exists: ${difference.reason}`).not.toEqual(expected)
   }
   const {exitCode = expected.exitCode, stdout, stderr}: Partial<RabbitmqadminDifference> = difference ?? {}
   if (stdout instanceof RegExp) expect(actual.stdout).toMatch(stdout)

@@ -26,7 +26,7 @@ const below: Partial<Record<Tag, Tag>> = {
 }
 const nameOf = (tag: Tag, grant?: Grant) => `need_${tag}_${grant ?? 'outside'}`
 
-const as = (username: string, args: string[]) =>
+const runAsUser = (username: string, args: string[]) =>
   runRmqctl(broker, args, {env: {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: 's3cret'}, link: createToolLink('rmqctl')})
 
 beforeAll(async () => {
@@ -56,7 +56,7 @@ afterAll(async () => {
 const upstream = '{"uri":"amqp://localhost"}'
 const uri = `amqp:///${v}`
 const shovel = JSON.stringify({'src-uri': uri, 'src-queue': 'classic', 'dest-uri': uri, 'dest-queue': 'stream'})
-const there = (...argv: string[]) => [argv[0] ?? '', ...inVhost, ...argv.slice(1)]
+const withVhost = (...argv: string[]) => [argv[0] ?? '', ...inVhost, ...argv.slice(1)]
 
 /** Command lines by the permissions that they need. Those that change something depend on this order. */
 const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
@@ -103,18 +103,18 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
     'management',
     'none',
     [
-      there('check_queue', 'quorum'),
-      there('list_bindings'),
-      there('list_consumers'),
-      there('list_exchanges'),
-      there('list_operator_policies'),
-      there('list_policies'),
-      there('list_queues', 'name', 'type', 'state', 'messages', 'leader', 'members', 'policy'),
-      there('list_vhost_limits'),
-      there('top'),
-      ['diagnostics', ...there('list_policies_that_match', 'classic')],
-      ['queues', ...there('quorum_status', 'quorum')],
-      ['streams', ...there('set_stream_retention_policy', 'stream', '1D')],
+      withVhost('check_queue', 'quorum'),
+      withVhost('list_bindings'),
+      withVhost('list_consumers'),
+      withVhost('list_exchanges'),
+      withVhost('list_operator_policies'),
+      withVhost('list_policies'),
+      withVhost('list_queues', 'name', 'type', 'state', 'messages', 'leader', 'members', 'policy'),
+      withVhost('list_vhost_limits'),
+      withVhost('top'),
+      ['diagnostics', ...withVhost('list_policies_that_match', 'classic')],
+      ['queues', ...withVhost('quorum_status', 'quorum')],
+      ['streams', ...withVhost('set_stream_retention_policy', 'stream', '1D')],
       ['doctor', ...inVhost],
     ],
   ],
@@ -122,26 +122,26 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
     'management',
     'all',
     [
-      there('purge_queue', 'classic'),
-      ['streams', ...there('list_stream_tracking', 'stream')],
-      ['streams', ...there('delete_super_stream', 'old')],
-      ['streams', ...there('add_super_stream', 'new', '--partitions', '1')],
-      there('delete_queue', 'classic'),
+      withVhost('purge_queue', 'classic'),
+      ['streams', ...withVhost('list_stream_tracking', 'stream')],
+      ['streams', ...withVhost('delete_super_stream', 'old')],
+      ['streams', ...withVhost('add_super_stream', 'new', '--partitions', '1')],
+      withVhost('delete_queue', 'classic'),
     ],
   ],
   [
     'policymaker',
     'none',
     [
-      there('set_policy', 'p', '.*', '{"max-length":5}'),
-      there('clear_policy', 'p'),
-      there('set_parameter', 'federation-upstream', 'u', upstream),
-      there('list_parameters'),
-      there('clear_parameter', 'federation-upstream', 'u'),
-      there('set_parameter', 'shovel', 's', shovel),
-      there('delete_shovel', 's'),
-      there('set_vhost_limits', '{"max-connections":5}'),
-      there('clear_vhost_limits'),
+      withVhost('set_policy', 'p', '.*', '{"max-length":5}'),
+      withVhost('clear_policy', 'p'),
+      withVhost('set_parameter', 'federation-upstream', 'u', upstream),
+      withVhost('list_parameters'),
+      withVhost('clear_parameter', 'federation-upstream', 'u'),
+      withVhost('set_parameter', 'shovel', 's', shovel),
+      withVhost('delete_shovel', 's'),
+      withVhost('set_vhost_limits', '{"max-connections":5}'),
+      withVhost('clear_vhost_limits'),
     ],
   ],
   [
@@ -184,15 +184,15 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
       ['set_user_limits', 'need_new', '{"max-channels":5}'],
       ['clear_user_limits', 'need_new', 'all'],
       ['set_permissions_globally', 'need_new', '.*', '.*', '.*'],
-      there('set_permissions', 'need_new', '.*', '.*', '.*'),
-      there('set_topic_permissions', 'need_new', 'amq.topic', '.*', '.*'),
+      withVhost('set_permissions', 'need_new', '.*', '.*', '.*'),
+      withVhost('set_topic_permissions', 'need_new', 'amq.topic', '.*', '.*'),
       ['list_users'],
-      there('list_permissions'),
-      there('list_topic_permissions'),
+      withVhost('list_permissions'),
+      withVhost('list_topic_permissions'),
       ['list_user_permissions', 'need_new'],
       ['list_user_topic_permissions', 'need_new'],
-      there('clear_topic_permissions', 'need_new'),
-      there('clear_permissions', 'need_new'),
+      withVhost('clear_topic_permissions', 'need_new'),
+      withVhost('clear_permissions', 'need_new'),
       ['clear_password', 'need_new'],
       ['delete_user', 'need_new'],
       ['add_vhost', 'need_new'],
@@ -211,10 +211,10 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
       ['export_definitions', '-'],
       ['enable_feature_flag', 'stream_queue'],
       ['remove_classic_queue_mirroring_from_policies'],
-      there('sync_queue', 'quorum'),
-      there('cancel_sync_queue', 'quorum'),
-      ['queues', ...there('add_member', 'quorum', broker.node)],
-      ['queues', ...there('delete_member', 'quorum', broker.node)],
+      withVhost('sync_queue', 'quorum'),
+      withVhost('cancel_sync_queue', 'quorum'),
+      ['queues', ...withVhost('add_member', 'quorum', broker.node)],
+      ['queues', ...withVhost('delete_member', 'quorum', broker.node)],
       ['queues', 'shrink', broker.node],
       ['queues', 'grow_to_count', '1', 'all'],
       ['diagnostics', 'check_if_new_quorum_queue_replicas_have_finished_initial_sync'],
@@ -263,9 +263,9 @@ const isLenient = (args: string[]) =>
 
 const listShovels = async () => (await callApi(broker, 'GET', '/shovels')).body
 
-const asAdministrator = (args: string[]) => as(nameOf('administrator', 'all'), args)
+const asAdministrator = (args: string[]) => runAsUser(nameOf('administrator', 'all'), args)
 const expectRejected = (exitCode: number) => {
-  expect(exitCode, 'it is there').not.toBe(0)
+  expect(exitCode, 'the object exists').not.toBe(0)
   return exitCode
 }
 
@@ -281,7 +281,7 @@ for (const [tag, grant, all] of lines) {
 
     const guarded = all.filter((args) => !isLenient(args))
     it.each(guarded.map((args) => [args.join(' '), args] as const))('is needed for %s', async (_, args) => {
-      const {exitCode} = await as(lessPrivilegedUser(tag, grant), args)
+      const {exitCode} = await runAsUser(lessPrivilegedUser(tag, grant), args)
       if (exitCode === 77) return
       // If the version lacks the feature, an administrator fails too. A user without a tag cannot read the version, and
       // gets the broker's response to the unknown path instead.
@@ -290,7 +290,7 @@ for (const [tag, grant, all] of lines) {
     })
 
     it.each(all.map((args) => [args.join(' '), args] as const))('is enough for %s', async (_, args) => {
-      const {exitCode, stderr} = await as(nameOf(tag, grant), args)
+      const {exitCode, stderr} = await runAsUser(nameOf(tag, grant), args)
       // The broker leaks the connection of a shovel that is deleted while it connects.
       if (args.includes(shovel)) await expect.poll(listShovels).toMatchObject([{state: 'running'}])
       if (exitCode !== 0) expect({exitCode, stderr}).toMatchObject({exitCode: (await asAdministrator(args)).exitCode})

@@ -120,7 +120,7 @@ describe('side by side: no links', () => {
     {args: ['restart_federation_link']},
     {args: ['restart_federation_link', 'a', 'b']},
     {args: ['shovel_status', 'extra']},
-    {args: ['federation_status', 'extra', 'words']},
+    {args: ['federation_status', 'extra', 'arguments']},
   ])
 })
 

@@ -7,7 +7,7 @@ import {runRmqctl} from '../helpers/live/tools.js'
 describe('reset_stats_db', () => {
   const cases: ParityCase[] = [
     {args: ['reset_stats_db']},
-    {args: ['reset_stats_db', 'extra', 'words']},
+    {args: ['reset_stats_db', 'extra', 'arguments']},
     {args: ['reset_stats_db', '--all']},
     {args: ['reset_stats_db', '-q', '--formatter', 'json']},
     {args: ['reset_stats_db', '-n', broker.node, '--dry-run']},

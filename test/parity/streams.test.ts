@@ -370,7 +370,7 @@ describe('side by side: set_stream_retention_policy', () => {
   it('names a command that sets the retention', async () => {
     const policy = async () => (await get(`/queues/${v}/kept%20%C3%A4`)).policy
     await callApi(broker, 'DELETE', `/policies/${v}/${encodeURIComponent('kept ä-retention')}`)
-    await waitForBroker('be without the policy', async () => (await policy()) !== 'kept ä-retention')
+    await waitForBroker('remove the policy', async () => (await policy()) !== 'kept ä-retention')
     const argv = [command, '-p', vhost, 'kept ä', '3D']
     const {exitCode, stderr} = await runRmqctl(broker, argv, {link: createToolLink(tool)})
     expect(exitCode).toBe(69)

@@ -68,7 +68,7 @@ const variations = [
 ]
 
 /** amqplib sends a value of type void as the string "undefined". */
-const voids = (text: string) => text.replace(/"{1,2}undefined"{1,2}/g, 'undefined')
+const unquoteUndefined = (text: string) => text.replace(/"{1,2}undefined"{1,2}/g, 'undefined')
 
 /** The formatters erlang and string print the consumers of a queue together. This sorts the groups. */
 const groups = (text: string) =>
@@ -118,7 +118,7 @@ describe('side by side: lists of a topology', () => {
     ].filter((list) => isComparable(formatter, list))) {
       it(`${list.join(' ')} prints arguments of every type as ${formatter}, which shows no types`, async () => {
         const args = [...list, '--formatter', formatter]
-        const {stdout} = await compareRowsOn(broker, {args, normalize: voids})
+        const {stdout} = await compareRowsOn(broker, {args, normalize: unquoteUndefined})
         expect(stdout).toContain('x-whole-double')
       })
     }

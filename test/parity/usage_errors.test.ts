@@ -13,7 +13,7 @@ interface CatalogueEntry {
   name: string
   tools: string[]
   class: 'full' | 'partial' | 'none'
-  releases: string[]
+  versions: string[]
 }
 
 const read = (file: string) => JSON.parse(readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8'))
@@ -50,7 +50,7 @@ const misnamed = [
 const takesAny = ['federation_status', 'reset_stats_db', 'shovel_status', 'trace_off', 'trace_on']
 
 const isAvailable = (each: CatalogueEntry) =>
-  each.class !== 'none' && each.releases.some((version) => matchesVersion(brokerVersion, version))
+  each.class !== 'none' && each.versions.some((version) => matchesVersion(brokerVersion, version))
 const hasSameUsage = ({name}: CatalogueEntry) =>
   ![...masking, ...withDifferentUsage, ...misnamed, ...(late[brokerVersion] ?? [])].includes(name)
 

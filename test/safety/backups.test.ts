@@ -354,7 +354,7 @@ describe('a restored message', {timeout: 60_000}, () => {
     await Promise.all(['many', 'others'].map((name) => declare(name)))
     await rmqctl('declare_exchange', '--type', 'fanout', 'both')
     for (const name of ['many', 'others']) await rmqctl('declare_binding', 'both', name)
-    for (let at = 0; at < 3; at++) await send('both', '', {}, `${at}`)
+    for (let index = 0; index < 3; index++) await send('both', '', {}, `${index}`)
     await inShell('"$@" > "$file"', [...backup, '3', 'many'])
     // Repeats each line, so that there is time to interrupt the command.
     const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean)

@@ -60,7 +60,7 @@ async function publishLate(count: number, vhost = 'shop') {
   const channel = await connection.createConfirmChannel()
   const publish = promisify(channel.publish.bind(channel))
   let accepted = 0
-  for (let at = 0; at < count; at++)
+  for (let index = 0; index < count; index++)
     await publish('amq.topic', 'job.late', Buffer.from('late'), {persistent: true}).then(
       () => accepted++,
       () => {},
@@ -146,7 +146,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
       () => (request: string) => request.startsWith('PUT /api/policies/shop/rmqctl-queue-'),
     ],
     [
-      'shows that it lives',
+      'renews its lease',
       (seen = 0) =>
         (request: string) =>
           isLeaseRenewal(request) && ++seen === 2,

@@ -81,7 +81,7 @@ export async function runUntil(
   return {exitCode, output}
 }
 
-/** Returns the option with which a refusal says to confirm a journal. */
+/** Returns the option with which a refusal suggests confirming a journal. */
 export function readConfirmation({exitCode, stderr}: CommandOutcome): string[] {
   expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('--trust-journal')})
   return /--trust-journal \w+/.exec(stderr)?.[0].split(' ') ?? []

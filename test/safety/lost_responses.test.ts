@@ -5,8 +5,8 @@ import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {runRmqctl} from '../helpers/live/tools.js'
 
-const queue = '/queues/%2F/lost%20answers'
-const name = 'lost answers'
+const queue = '/queues/%2F/lost%20responses'
+const name = 'lost responses'
 
 let proxy: InterceptingProxy
 beforeEach(async () => {

@@ -91,7 +91,7 @@ async function applyAlone(policies: readonly Policy[], ...options: string[]) {
 }
 
 function applyTo(url: string, policies: readonly Policy[], ...options: string[]) {
-  const file = join(directory, 'wanted.json')
+  const file = join(directory, 'desired.json')
   const listOf = (isOperatorList: boolean) =>
     policies.flatMap(({isOperators = false, ...policy}) =>
       isOperators === isOperatorList ? [{pattern: '.*', ...policy}] : [],
@@ -137,7 +137,7 @@ const cases: Record<string, {before: Policy[]; after: Policy[]; queue?: object; 
     lost: {fields: [{path: 'max-length', from: 100, to: 1}]},
     left: 1,
   },
-  'unused queues are to expire': {
+  'unused queues would expire': {
     before: [],
     after: [{name: 'temporary', definition: {expires: 3_600_000}}],
     lost: {fields: [{path: 'expires', to: 3_600_000}]},
@@ -149,7 +149,7 @@ const cases: Record<string, {before: Policy[]; after: Policy[]; queue?: object; 
     lost: {fields: [{path: 'dead-letter-exchange', from: 'amq.fanout'}]},
     left: size,
   },
-  'a pruned policy uncovers a shorter time to live': {
+  'a pruned policy uncovers a shorter TTL': {
     before: [
       {name: 'keep', priority: 5, definition: {'message-ttl': 3_600_000}},
       {name: 'short', definition: {'message-ttl': 1}},
@@ -158,11 +158,11 @@ const cases: Record<string, {before: Policy[]; after: Policy[]; queue?: object; 
     lost: {fields: [{path: 'message-ttl', from: 3_600_000, to: 1}]},
     left: size,
   },
-  'a file sets a time to live for new messages': {
+  'a file sets a TTL for new messages': {
     before: [],
     after: [{name: 'short', definition: {'message-ttl': 1}}],
   },
-  'messages may come back only a few times': {
+  'messages get a delivery limit': {
     before: [],
     after: [{name: 'limit', definition: {'delivery-limit': 5}}],
     queue: quorum,
@@ -170,7 +170,7 @@ const cases: Record<string, {before: Policy[]; after: Policy[]; queue?: object; 
     left: size,
   },
   // RabbitMQ applies the length limit to a classic queue first, while it still drops messages.
-  'a classic queue gets a length above which it refuses messages': {
+  'a classic queue gets a length limit that rejects publishes': {
     before: [],
     after: [{name: 'full', definition: {'max-length': 5, overflow: 'reject-publish'}}],
     lost: {
@@ -206,7 +206,7 @@ describe('apply, when', () => {
   afterEach(end)
 
   for (const [title, {before, after, queue = {}, lost, left = size}] of Object.entries(cases)) {
-    it(`${title}, ${lost ? 'needs --allow-data-loss and says what is lost' : 'loses nothing'}`, async () => {
+    it(`${title}, ${lost ? 'needs --allow-data-loss and reports what is lost' : 'loses nothing'}`, async () => {
       await fill(before, {one: queue, two: queue})
       const {exitCode, losses = []} = await apply(after)
       expect({exitCode, loss: losses[0]}).toMatchObject(

@@ -339,11 +339,11 @@ policies: [{name: ttl, pattern: '^c', definition: {max-length: 1}}]
     await populate()
     await send('PUT', '/users/builder', {password: 'b', tags: 'management'})
     await send('PUT', `/permissions/${v}/builder`, {configure: '.*', write: '.*', read: '.*'})
-    const as = ['--username', 'builder', '--password', 'b']
+    const credentialArgs = ['--username', 'builder', '--password', 'b']
     const queues = [{name: 'built', type: 'classic'}]
-    expect((await planOf('apply', ...as, inFile(queues))).exitCode).toBe(0)
+    expect((await planOf('apply', ...credentialArgs, inFile(queues))).exitCode).toBe(0)
     const policies = [{name: 'p', pattern: 'x', definition: {'max-length': 1}}]
-    const refused = await planOf('apply', ...as, inFile([...queues, {name: 'more'}], {policies}))
+    const refused = await planOf('apply', ...credentialArgs, inFile([...queues, {name: 'more'}], {policies}))
     expect(refused.exitCode).toBe(77)
     expect((await callApi(broker, 'GET', `/queues/${v}/more`)).status).toBe(404)
   })

@@ -175,7 +175,7 @@ vhosts: [{name: prune-c}]
 policies: [{vhost: prune-a, name: small, pattern: '^q$', definition: {max-length: 1}}]`
     const message = {routing_key: 'q', payload: 'x', payload_encoding: 'string', properties: {}}
     const act = async () => {
-      for (let at = 0; at < 3; at++) await send('POST', '/exchanges/prune-a/amq.default/publish', message)
+      for (let index = 0; index < 3; index++) await send('POST', '/exchanges/prune-a/amq.default/publish', message)
     }
     expect(await applyWhile(text, 'POST /api/definitions', act)).toEqual({
       exitCode: 3,

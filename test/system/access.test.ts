@@ -12,7 +12,7 @@ import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 const vhost = `${namePrefix}_hidden`
 const secret = 'hunter2-ä'
 
-const as = (username: string, ...args: string[]) =>
+const runAsUser = (username: string, ...args: string[]) =>
   runRmqctl(broker, args, {env: {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: secret}, ...asRmqctl})
 
 beforeAll(async () => {
@@ -26,7 +26,7 @@ afterAll(() => clearState(broker))
 
 describe('a user of the broker', () => {
   it('refuses a wrong password', async () => {
-    const {exitCode, stdout, stderr} = await as('guest', '-q', 'list_users')
+    const {exitCode, stdout, stderr} = await runAsUser('guest', '-q', 'list_users')
     expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: ''})
     expect(stderr).toMatch(
       /^Error: http:\/\/127.0.0.1:\d+ refused the user "guest" or its password \(401\): check RMQCTL_PASSWORD\.$/m,
@@ -35,7 +35,7 @@ describe('a user of the broker', () => {
   })
 
   it('names the missing tag to a user without tags', async () => {
-    const {exitCode, stderr} = await as(`${namePrefix}_`, 'list_vhosts')
+    const {exitCode, stderr} = await runAsUser(`${namePrefix}_`, 'list_vhosts')
     expect(exitCode).toBe(77)
     expect(stderr).toMatch(/has no tag.*set_user_tags/)
   })
@@ -48,7 +48,7 @@ describe('a user of the broker', () => {
       ['delete_vhost', vhost],
     ]) {
       it(`refuses ${args[0]} to a user with the tag ${tag}`, async () => {
-        const {exitCode, stderr} = await as(`${namePrefix}_${tag}`, ...args)
+        const {exitCode, stderr} = await runAsUser(`${namePrefix}_${tag}`, ...args)
         expect(exitCode).toBe(77)
         expect(stderr).toMatch(new RegExp(`^Error: .* does not let the user "${namePrefix}_${tag}" .* \\(401\\)`))
       })
@@ -57,18 +57,18 @@ describe('a user of the broker', () => {
 
   it('does not tell a user without permissions whether a virtual host exists', async () => {
     for (const name of [vhost, `${namePrefix}_missing`]) {
-      expect((await as(`${namePrefix}_management`, 'list_queues', '-p', name)).exitCode, name).toBe(77)
+      expect((await runAsUser(`${namePrefix}_management`, 'list_queues', '-p', name)).exitCode, name).toBe(77)
     }
   })
 
   it('warns a user with limited permissions that the list is filtered', async () => {
-    const {exitCode, stdout, stderr} = await as(`${namePrefix}_management`, '-q', 'list_vhosts')
+    const {exitCode, stdout, stderr} = await runAsUser(`${namePrefix}_management`, '-q', 'list_vhosts')
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: '\n'})
     expect(stderr).toBe(`Note: the list is limited to objects visible to user '${namePrefix}_management'.\n`)
   })
 
   it('reports a missing virtual host to a user who can see all of them', async () => {
-    const {exitCode, stdout, stderr} = await as(
+    const {exitCode, stdout, stderr} = await runAsUser(
       `${namePrefix}_monitoring`,
       '-q',
       'list_queues',
@@ -79,7 +79,7 @@ describe('a user of the broker', () => {
   })
 
   it('removes the permissions that the API gives the creator of a virtual host', async () => {
-    expect(await as(`${namePrefix}_administrator`, '-q', 'add_vhost', `${namePrefix}_created`)).toMatchObject({
+    expect(await runAsUser(`${namePrefix}_administrator`, '-q', 'add_vhost', `${namePrefix}_created`)).toMatchObject({
       exitCode: 0,
       stderr: '',
     })

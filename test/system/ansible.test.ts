@@ -73,7 +73,10 @@ describe("Ansible's modules, with the RabbitMQ CLI tools and with links to rmqct
     for (const tool of tools) symlinkSync(persistentCliClient, join(directory, tool))
     const [links = ''] = tools.map((tool) => dirname(createToolLink(tool)))
     const pathFrom = (first: string) => `${first}:${process.env.PATH}`
-    const persistentCliEnv = ({broker, cliServerUrl}: Side) => ({RESIDENTS: cliServerUrl, RESIDENTS_NODE: broker.node})
+    const persistentCliEnv = ({broker, cliServerUrl}: Side) => ({
+      CLI_SERVER_URL: cliServerUrl,
+      CLI_SERVER_NODE: broker.node,
+    })
     const environments = {
       rabbitmqctl: {...persistentCliEnv(rabbitmqctl), PATH: pathFrom(directory)},
       rmqctl: {

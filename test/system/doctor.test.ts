@@ -32,16 +32,16 @@ async function doctor(env: Record<string, string>, ...args: string[]) {
   }
 }
 
-const as = (username: string, password = secret) => ({RMQCTL_USERNAME: username, RMQCTL_PASSWORD: password})
+const credentialsEnv = (username: string, password = secret) => ({RMQCTL_USERNAME: username, RMQCTL_PASSWORD: password})
 
 describe('doctor', () => {
   it('reports no problems', async () => {
     const {exitCode, rows, problems} = await doctor({})
     expect({exitCode, problems}).toEqual({exitCode: 0, problems: []})
-    const of = (name: string) => rows.find(({check}) => check === name)?.detail
-    expect(of('version')).toMatch(/^RabbitMQ \d+\.\d+\.\d+ of .+@.+ on Erlang \d/)
-    expect(of('clock')).toMatch(/^in sync with this machine$|^is \d s (ahead of|behind) this machine$/)
-    expect(of('vhost')).toBe('"/": configure ".*", write ".*", read ".*"')
+    const detailOf = (name: string) => rows.find(({check}) => check === name)?.detail
+    expect(detailOf('version')).toMatch(/^RabbitMQ \d+\.\d+\.\d+ of .+@.+ on Erlang \d/)
+    expect(detailOf('clock')).toMatch(/^in sync with this machine$|^is \d s (ahead of|behind) this machine$/)
+    expect(detailOf('vhost')).toBe('"/": configure ".*", write ".*", read ".*"')
   })
 
   it('reports a node that is not in the cluster', async () => {
@@ -69,10 +69,13 @@ describe('doctor', () => {
   })
 
   it('prints the user and its permissions', async () => {
-    expect(await doctor(as('guest', 's3cret-wrong'))).toMatchObject({exitCode: 77, problems: ['user failed']})
-    expect(await doctor(as(tagless))).toMatchObject({exitCode: 77, problems: ['user failed']})
-    expect(await doctor(as(restrictedUser), '-p', prefix)).toMatchObject({exitCode: 0, problems: []})
-    expect(await doctor(as(restrictedUser), '-p', `${prefix}_nope`)).toMatchObject({
+    expect(await doctor(credentialsEnv('guest', 's3cret-wrong'))).toMatchObject({
+      exitCode: 77,
+      problems: ['user failed'],
+    })
+    expect(await doctor(credentialsEnv(tagless))).toMatchObject({exitCode: 77, problems: ['user failed']})
+    expect(await doctor(credentialsEnv(restrictedUser), '-p', prefix)).toMatchObject({exitCode: 0, problems: []})
+    expect(await doctor(credentialsEnv(restrictedUser), '-p', `${prefix}_nope`)).toMatchObject({
       exitCode: 77,
       problems: ['vhost failed'],
     })

@@ -21,15 +21,15 @@ const put = async (kind: string, name: string, body: object) => {
 
 /** Healthy clients, each of which could cause a false positive. */
 async function work(): Promise<() => Promise<void>> {
-  const at = encodeURIComponent(healthy)
-  await callApi(broker, 'DELETE', `/vhosts/${at}`)
-  await callApi(broker, 'PUT', `/vhosts/${at}`, {})
-  await callApi(broker, 'PUT', `/permissions/${at}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  const encodedVhost = encodeURIComponent(healthy)
+  await callApi(broker, 'DELETE', `/vhosts/${encodedVhost}`)
+  await callApi(broker, 'PUT', `/vhosts/${encodedVhost}`, {})
+  await callApi(broker, 'PUT', `/permissions/${encodedVhost}/guest`, {configure: '.*', write: '.*', read: '.*'})
   const clients: ChannelModel[] = []
   const timers: NodeJS.Timeout[] = []
   const repeatEvery = (ms: number, act: () => void) => timers.push(setInterval(act, ms))
   const open = async (name: string) => {
-    const client = await connectClient(`${broker.amqpUrl}/${at}`, {clientProperties: {connection_name: name}})
+    const client = await connectClient(`${broker.amqpUrl}/${encodedVhost}`, {clientProperties: {connection_name: name}})
     clients.push(client)
     return client.createChannel()
   }
@@ -87,7 +87,7 @@ async function work(): Promise<() => Promise<void>> {
   repeatEvery(100, () => worker.sendToQueue(queue, body))
 
   repeatEvery(100, () => shop.sendToQueue('source', body))
-  const [uri, protocol] = [`amqp:///${at}`, 'amqp091']
+  const [uri, protocol] = [`amqp:///${encodedVhost}`, 'amqp091']
   await put('parameters/shovel', 'shovel', {
     value: {
       ...{'src-protocol': protocol, 'src-uri': uri, 'src-queue': 'source'},
@@ -97,13 +97,13 @@ async function work(): Promise<() => Promise<void>> {
   // The broker lists new consumers after some seconds.
   await waitForBroker(
     'list all consumers',
-    async () => (await callApi(broker, 'GET', `/consumers/${at}`)).body.length >= 9,
+    async () => (await callApi(broker, 'GET', `/consumers/${encodedVhost}`)).body.length >= 9,
   )
   await put('policies', 'all', {pattern: '', definition: {'max-length': 1_000_000}, 'apply-to': 'queues'})
   return async () => {
     for (const timer of timers) clearInterval(timer)
     await Promise.all(clients.map((client) => client.close()))
-    await callApi(broker, 'DELETE', `/vhosts/${at}`)
+    await callApi(broker, 'DELETE', `/vhosts/${encodedVhost}`)
   }
 }
 
@@ -165,7 +165,7 @@ describe('doctor', () => {
     const parameterCheck = 'shovels that have not started'
     for (const [tag, hasAccess, vhost, hidden, rules] of [
       ['management', true, unhealthy, [connectionCheck, ...nodeChecks], visible],
-      // It does not see the virtual host /, but nobody has asked for that.
+      // It does not see the virtual host /, but that was not requested.
       ['management', true, undefined, [connectionCheck, ...nodeChecks], visible],
       ['monitoring', false, unhealthy, [...contents, parameterCheck], connectionRules],
       ['monitoring', false, undefined, ['virtual hosts without permissions', parameterCheck], connectionRules],

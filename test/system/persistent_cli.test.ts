@@ -10,22 +10,22 @@ const cliPool = new PersistentCliPool()
 afterAll(() => cliPool.close())
 
 /** All persistent processes load their code from one directory, which is in their command lines. */
-const processes = () => findProcesses(join(broker.directory, 'resident'))
+const processes = () => findProcesses(join(broker.directory, 'persistent-cli'))
 
 const rabbitmqctl: Record<string, string[]> = {
   'a usage error': ['list_users', 'too', 'much'],
-  'a column that is none': ['list_queues', 'nosuch'],
+  'an unknown column': ['list_queues', 'nosuch'],
   'an unknown command': ['list_user'],
   help: ['help', 'list_users'],
   'a table': ['list_vhosts', 'name', 'tracing'],
   JSON: ['list_users', '--formatter', 'json'],
-  'a term of Erlang': ['list_permissions', '--formatter', 'erlang'],
-  'an error of the broker': ['delete_vhost', 'res nosuch'],
+  'an Erlang term': ['list_permissions', '--formatter', 'erlang'],
+  'a broker error': ['delete_vhost', 'res nosuch'],
   'an error as JSON': ['delete_user', 'res nobody', '--formatter', 'json'],
   'a name that is not ASCII': ['list_user_permissions', 'ä/b "c" ключ🐰', '-q'],
   'text that is not ASCII': ['eval', 'io:format("~ts~n", [[228, 1082, 26085, 128048]]), <<"ä"/utf8>>.'],
   'an empty word': ['list_queues', '-p', ''],
-  'a node that is not there': ['-n', 'nosuch@localhost', 'list_users'],
+  'an unknown node': ['-n', 'nosuch@localhost', 'list_users'],
 }
 
 const cases = [

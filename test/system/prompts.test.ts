@@ -24,7 +24,7 @@ afterEach(() => servers.close())
 const program = join(import.meta.dirname, '../../bin/run.cjs')
 const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', TERM: 'dumb'}
 
-/** Runs the tool in a separate terminal, and types when the last line is a prompt. */
+/** Runs rmqctl in a separate terminal, and types when the last line is a prompt. */
 async function atTerminal(args: string[], typed: string, command = ['list_vhosts', '-s']) {
   const argv = [process.execPath, program, ...command, ...args].map((arg) => `'${arg}'`)
   const child = spawn('script', ['-qec', argv.join(' '), '/dev/null'], {env, stdio: 'pipe'})

@@ -8,13 +8,13 @@ import {program} from '../helpers/paths.js'
 const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', TERM: 'dumb'}
 
 describe('an interruption at a terminal', () => {
-  /** Runs the tool in a separate terminal, and prints the terminal's settings afterwards. */
+  /** Runs rmqctl in a separate terminal, and prints the terminal's settings afterwards. */
   const terminal = String.raw`
 import os, pty, signal, subprocess, sys, termios, time
-kind, *words = sys.argv[1:]
+kind, *argv = sys.argv[1:]
 leader, follower = pty.openpty()
 before = termios.tcgetattr(follower)
-child = subprocess.Popen(words, stdin=follower, stdout=follower, stderr=follower, start_new_session=True,
+child = subprocess.Popen(argv, stdin=follower, stdout=follower, stderr=follower, start_new_session=True,
   preexec_fn=lambda: __import__('fcntl').ioctl(0, termios.TIOCSCTTY, 0))
 screen = b''
 while not screen.endswith(b': '): screen += os.read(leader, 1024)
@@ -45,12 +45,12 @@ describe('the terminal of --via', () => {
    */
   const ptyDriver = `
 import fcntl, json, os, pty, subprocess, sys, termios
-*keys, words = json.loads(sys.argv[1])
+*keys, argv = json.loads(sys.argv[1])
 leader, follower = pty.openpty()
 modes = termios.tcgetattr(follower)
 modes[3] |= termios.NOFLSH
 termios.tcsetattr(follower, termios.TCSANOW, modes)
-child = subprocess.Popen(words, stdin=follower, stdout=follower, stderr=follower, start_new_session=True,
+child = subprocess.Popen(argv, stdin=follower, stdout=follower, stderr=follower, start_new_session=True,
   preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
 os.close(follower)
 screen = b''

@@ -69,7 +69,7 @@ token_command = ["sh", "-c", "false"]`
       'password_command',
       /^no-such-program of .* was not found or is not executable/,
     ],
-    ['token_command = "./folder"', 'token_command', /is not executable/],
+    ['token_command = "./directory"', 'token_command', /is not executable/],
     ['via = "ssh {host}"', 'via', /runs ssh, which passes the command to a shell/],
     ['via = "sh {nope}"', 'via', /has the unknown placeholder \{nope\}/],
     ['via = "no-such-program -- {host}"', 'via', /is not executable/],
@@ -83,7 +83,7 @@ token_command = ["sh", "-c", "false"]`
     ['node = "a b@mq"', 'node', /The node name "a b@mq" is invalid/],
   ]
   it.each(faults)('fails for %s', async (text, setting, message) => {
-    mkdirSync(join(config.directory, 'folder'), {recursive: true})
+    mkdirSync(join(config.directory, 'directory'), {recursive: true})
     const {exitCode, stderr, rows} = await check(`[a]\n${text}\n`)
     expect({exitCode, stderr}).toEqual({exitCode: 78, stderr: 'Error: 1 setting cannot be used.\n'})
     expect(rows).toContainEqual(['a', setting, 'failed', expect.stringMatching(message)])

@@ -38,21 +38,21 @@ describe('config show', () => {
     config.write(
       '[prod]\nurl = ["https://x", "https://bob:s3cret2@y/p"]\nusername = "alice"\npassword_command = "false"\nproxy = "http://u:s3cret@p"\nkey_passphrase = "s3cret"\n[other]\n',
     )
-    const of = (key: string) => `(${key} of profile "prod")`
+    const sourceOf = (key: string) => `(${key} of profile "prod")`
     const env = {RMQCTL_PROFILE: 'other', RMQCTL_VHOST: 'v', RABBITMQ_NODENAME: 'rabbit@y', RMQCTL_TRACE_HTTP: '1'}
     expect(await shown(env, '--profile', 'prod', '-t', '9', '-n', 'rabbit@x')).toEqual([
       `config=${config.file} (RMQCTL_CONFIG)`,
       'profile=prod (--profile)',
-      `url=https://x ${of('url')}`,
-      `username=alice ${of('username')}`,
-      `password=**** ${of('password_command')}`,
-      `proxy=http://p ${of('proxy')}`,
-      `url=https://y/p ${of('url')}`,
-      `username=bob ${of('url')}`,
-      `password=**** ${of('url')}`,
-      `proxy=http://p ${of('proxy')}`,
+      `url=https://x ${sourceOf('url')}`,
+      `username=alice ${sourceOf('username')}`,
+      `password=**** ${sourceOf('password_command')}`,
+      `proxy=http://p ${sourceOf('proxy')}`,
+      `url=https://y/p ${sourceOf('url')}`,
+      `username=bob ${sourceOf('url')}`,
+      `password=**** ${sourceOf('url')}`,
+      `proxy=http://p ${sourceOf('proxy')}`,
       'endpoint_order=given (built in)',
-      `key_passphrase=**** ${of('key_passphrase')}`,
+      `key_passphrase=**** ${sourceOf('key_passphrase')}`,
       'insecure=false (built in)',
       'timeout=9 (--timeout)',
       'retries=2 (built in)',

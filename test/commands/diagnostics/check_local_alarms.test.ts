@@ -49,7 +49,7 @@ describe('check_local_alarms', () => {
     expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  it('checks nothing from 4.3 on, and says so', async () => {
+  it('checks nothing from 4.3 on, and reports it', async () => {
     mockOverview('4.3.0')
     expect(await run(...argv)).toEqual({
       exitCode: 0,

@@ -45,7 +45,7 @@ async function check(...options: string[]) {
   return {...outcome, exitCode}
 }
 
-const at = (port: number, protocol = 'amqp') => ({node, protocol, ip_address: '::', port})
+const createListener = (port: number, protocol = 'amqp') => ({node, protocol, ip_address: '::', port})
 const shown = (port: number) => ({
   ...{interface: '[::]', node, port, protocol: 'amqp'},
   purpose: 'AMQP 0-9-1 and AMQP 1.0',
@@ -54,7 +54,7 @@ const address = ['--address', '127.0.0.1']
 
 describe('check_port_connectivity', () => {
   it('connects to every port of the node', async () => {
-    listeners = [at(open), {...at(closedPort), node: 'rabbit@two'}]
+    listeners = [createListener(open), {...createListener(closedPort), node: 'rabbit@two'}]
     expect(await check(...address)).toEqual({
       exitCode: 0,
       stdout: [
@@ -67,7 +67,7 @@ describe('check_port_connectivity', () => {
   })
 
   it('fails if one of the ports cannot be reached', async () => {
-    listeners = [at(open), at(closedPort)]
+    listeners = [createListener(open), createListener(closedPort)]
     expect(await check('-s', ...address)).toEqual({
       exitCode: 69,
       stdout: `Will connect to 127.0.0.1:${open}\nWill connect to 127.0.0.1:${closedPort}\nError connecting to 127.0.0.1:${closedPort}: econnrefused\n`,
@@ -76,14 +76,14 @@ describe('check_port_connectivity', () => {
   })
 
   it('prints only the result as JSON', async () => {
-    listeners = [at(open)]
+    listeners = [createListener(open)]
     const passed = {listeners: [shown(open)], node, result: 'ok'}
     expect(await check('--formatter=json', ...address)).toEqual({
       exitCode: 0,
       stdout: `${JSON.stringify(passed)}\n`,
       stderr: '',
     })
-    listeners = [at(closedPort)]
+    listeners = [createListener(closedPort)]
     const failed = {failures: [shown(closedPort)], node, result: 'error'}
     expect(await check('--formatter=json', ...address)).toEqual({
       exitCode: 69,
@@ -103,7 +103,7 @@ describe('check_port_connectivity', () => {
       ],
     ] as const) {
       brokerVersion = version
-      listeners = [at(open)]
+      listeners = [createListener(open)]
       expect(await check()).toEqual({
         exitCode: 0,
         stdout: `Testing TCP connections to all active listeners on node ${node}${how} ...\n${details}Successfully connected to ports ${open} on node ${node}${end}\n`,
@@ -113,7 +113,7 @@ describe('check_port_connectivity', () => {
   })
 
   it('fails if the host name cannot be resolved', async () => {
-    listeners = [at(open)]
+    listeners = [createListener(open)]
     const {exitCode, stdout} = await check('-q', '-a', 'nosuchhost.invalid')
     expect(exitCode).toBe(69)
     expect(stdout).toMatch(/Error connecting to nosuchhost\.invalid:\d+: nxdomain\n$/)

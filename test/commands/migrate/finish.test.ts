@@ -32,7 +32,7 @@ describe('migrate finish', () => {
       'shop (user web, 10.0.0.1:5) is still connected to http://blue:15672',
     ],
     [
-      'a shovel of somebody else',
+      'an unrelated shovel',
       [createMigrationShovel('a', 'new')],
       {'/api/connections': [{...connection, user_provided_name: 'Shovel imports'}]},
       'Shovel imports (user web, 10.0.0.1:5) is still connected to http://blue:15672',

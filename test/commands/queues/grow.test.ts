@@ -73,9 +73,9 @@ describe('queues grow', () => {
   })
 
   for (const [description, code, body] of [
-    ['a replica has no vote yet', 200, [{Membership: 'voter'}, {Membership: 'promotable'}]],
-    ['a replica is not there', 200, [{Membership: 'voter'}, {Membership: ''}]],
-    ['the queue has gone', 404, notFound],
+    ['a replica is not a voter yet', 200, [{Membership: 'voter'}, {Membership: 'promotable'}]],
+    ['a replica is missing', 200, [{Membership: 'voter'}, {Membership: ''}]],
+    ['the queue was deleted', 404, notFound],
     ['the queue is not one any more', 503, {status: 'failed', reason: 'not_quorum_queue'}],
   ] as const) {
     it(`changes nothing from 4.3 on if ${description}`, async () => {

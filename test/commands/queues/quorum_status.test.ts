@@ -16,7 +16,7 @@ const queue = () =>
     .get('/api/queues/orders/invoices')
     .query({columns: 'type,leader,members,online', disable_stats: 'true', enable_queue_totals: 'true'})
 /** Searches the queues of the virtual host, which shows whether the user may see it. */
-const among = () =>
+const mockQueueList = () =>
   management()
     .get('/api/queues/orders')
     .query({
@@ -133,7 +133,7 @@ describe('queues quorum_status', () => {
       mockOverview(version)
       status().reply(404, notFound)
       queue().reply(404, notFound)
-      among().reply(200, {items: []})
+      mockQueueList().reply(200, {items: []})
       expect(await run(...argv, '-q')).toEqual({exitCode, stdout: '', stderr})
     })
   }
@@ -142,7 +142,7 @@ describe('queues quorum_status', () => {
     mockOverview()
     status().reply(404, notFound)
     queue().reply(404, notFound)
-    among().reply(404, notFound)
+    mockQueueList().reply(404, notFound)
     mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...argv, '-q')).toEqual({exitCode: 77, stdout: '', stderr})

@@ -305,7 +305,7 @@ async function start(installation: Installation, ports: NodePorts[], options: St
       while (!(await probeNode(broker, brokers.length))) {
         if (Date.now() > restartDeadline) {
           const logTail = readFileSync(join(home, 'output.log'), 'utf8').split('\n').slice(-60).join('\n')
-          throw new Error(`${broker.node} was not one of ${brokers.length} nodes again:\n${logTail}`)
+          throw new Error(`${broker.node} did not rejoin the cluster of ${brokers.length} nodes:\n${logTail}`)
         }
         await sleep(100)
       }
@@ -389,7 +389,7 @@ export function attachBroker(info: BrokerInfo): Broker {
     // A tool that does not read stdin may exit before all input is written.
     child.stdin.on('error', () => {}).end(stdin)
     const [exitCode, signal] = await once(child, 'close').finally(() => clearTimeout(killTimer))
-    if (signal) throw new Error(`${name} ended by ${signal}: ${output.stderr}`)
+    if (signal) throw new Error(`${name} was terminated by ${signal}: ${output.stderr}`)
     return {...output, exitCode}
   }
   return {...info, tool, rabbitmqctl: (...args) => tool('rabbitmqctl', args)}

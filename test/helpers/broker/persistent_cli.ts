@@ -53,7 +53,7 @@ function decodeOutcome(response: Buffer): CommandOutcome {
 
 /** Compiles persistent_cli.erl, once per broker and test process, and returns the output directory. */
 function compileModule({directory, tools: {prefix, env}}: BrokerInfo) {
-  const moduleDirectory = join(directory, `resident-${process.pid}`)
+  const moduleDirectory = join(directory, `persistent-cli-${process.pid}`)
   if (existsSync(join(moduleDirectory, 'persistent_cli.beam'))) return moduleDirectory
   mkdirSync(moduleDirectory, {recursive: true})
   copyFileSync(erlangSource, join(moduleDirectory, 'persistent_cli.erl'))
@@ -77,7 +77,7 @@ async function startCli(broker: BrokerInfo, name: string): Promise<PersistentCli
   const child = spawn(command, args, {env, stdio: ['ignore', 'ignore', 'inherit'], detached: true})
   const [socket] = await Promise.race([
     once(server, 'connection'),
-    once(child, 'exit').then(() => Promise.reject(new Error(`${name} did not become resident`))),
+    once(child, 'exit').then(() => Promise.reject(new Error(`${name} exited before it was ready`))),
   ])
   server.close()
   return {child, socket, packets: readPackets(socket), commandCount: 0}
@@ -115,7 +115,7 @@ export class PersistentCliPool {
       .finally(() => clearTimeout(killTimer))
     if (value) return decodeOutcome(value)
     this.#processes.delete(key)
-    throw new Error(`${name} ended, or took too long: ${args.join(' ')}`)
+    throw new Error(`${name} exited or timed out: ${args.join(' ')}`)
   }
 
   async #acquire(key: string, broker: BrokerInfo, name: string): Promise<PersistentCli> {

@@ -1,14 +1,14 @@
 #!/usr/bin/env node
-// Runs the tool that its link is named after, in the residents behind the URL in RESIDENTS.
+// Runs the tool that its link is named after, on the CLI server at CLI_SERVER_URL.
 import {request} from 'node:http'
 import {basename} from 'node:path'
 
 const [, link = '', ...args] = process.argv
 const tool = basename(link)
 // Ansible's modules call the node `rabbit` by default.
-const argv = args.map((arg) => (arg === 'rabbit' ? process.env.RESIDENTS_NODE : arg))
+const argv = args.map((arg) => (arg === 'rabbit' ? process.env.CLI_SERVER_NODE : arg))
 
-request(process.env.RESIDENTS, {method: 'POST'}, (response) => {
+request(process.env.CLI_SERVER_URL, {method: 'POST'}, (response) => {
   const parts = []
   response.on('data', (part) => parts.push(part))
   response.on('end', () => {

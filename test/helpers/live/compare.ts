@@ -98,7 +98,7 @@ function expectSame(testCase: ParityCase, rmqctlOutcome: CommandOutcome, rabbitm
   expectText(actual.stdout, stdout)
   expect(actual.exitCode).toBe(exitCode)
   expectText(actual.stderr, stderr)
-  if (reason) expect(actual, `no difference any more: ${reason}`).not.toEqual(expected)
+  if (reason) expect(actual, `the known difference no longer exists: ${reason}`).not.toEqual(expected)
 }
 
 function expectSameRows(testCase: ParityCase, rmqctlOutcome: CommandOutcome, rabbitmqctlOutcome: CommandOutcome) {
@@ -113,7 +113,7 @@ function expectSameRows(testCase: ParityCase, rmqctlOutcome: CommandOutcome, rab
   expect(rmqctlOutcome.exitCode).toBe(exitCode)
   if (stderr) expect(rmqctlOutcome.stderr).toMatch(stderr)
   if (reason)
-    expect({...rmqctlOutcome, stdout: actual}, `no difference any more: ${reason}`).not.toEqual({
+    expect({...rmqctlOutcome, stdout: actual}, `the known difference no longer exists: ${reason}`).not.toEqual({
       ...rabbitmqctlOutcome,
       stdout: expected,
     })

@@ -23,7 +23,7 @@ export async function startAuthServer() {
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   return {
     credentials,
-    /** The options that make a broker ask this server about users that are not internal. */
+    /** The options that make a broker query this server about users that are not internal. */
     startOptions: {
       plugins: ['rabbitmq_auth_backend_http'],
       config: [

@@ -93,7 +93,7 @@ export class StreamClient {
     const response = this.#nextFrame(commandKeys[command])
     this.#send(command, encodeUint(++this.#correlationId, 4), ...parts)
     const code = (await response).readUInt16BE(8)
-    if (code !== 1) throw new Error(`the broker answered ${code} to ${command}`)
+    if (code !== 1) throw new Error(`the broker responded with ${code} to ${command}`)
   }
 
   #send(command: keyof typeof commandKeys, ...parts: Buffer[]): void {

@@ -290,7 +290,7 @@ async function declarePlainRouting(broker: Broker): Promise<ChannelModel> {
 
 async function put(broker: Broker, path: string, body: unknown): Promise<void> {
   const {status} = await callApi(broker, 'PUT', path, body)
-  if (status >= 300) throw new Error(`PUT ${path} was answered ${status}`)
+  if (status >= 300) throw new Error(`PUT ${path} returned ${status}`)
 }
 
 async function assertSuccess(outcome: Promise<CommandOutcome>): Promise<void> {
@@ -303,5 +303,5 @@ async function pollUntil(broker: Broker, path: string, isReady: (items: Record<s
   for (const deadline = Date.now() + 30_000; Date.now() < deadline; await sleep(200)) {
     if (isReady((await callApi(broker, 'GET', path)).body)) return
   }
-  throw new Error(`the broker did not count what ${path} shows`)
+  throw new Error(`the broker did not report the expected statistics at ${path}`)
 }

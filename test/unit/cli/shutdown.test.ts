@@ -28,7 +28,7 @@ describe('the timeout terminates the process at once', () => {
     ['a TLS handshake', async () => ['--url', `https://127.0.0.1:${await silent()}`]],
     ['a proxy', async () => ['--url', 'http://mq.example', '--proxy', `http://127.0.0.1:${await silent()}`]],
     [
-      'a proxy asked for a tunnel',
+      'a CONNECT request to a proxy',
       async () => ['--url', 'https://mq.example', '--proxy', `http://127.0.0.1:${await silent()}`],
     ],
     [

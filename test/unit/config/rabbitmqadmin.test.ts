@@ -17,13 +17,13 @@ const ca = new CertificateAuthority()
 const servers = new Servers()
 afterAll(async () => {
   await servers.close()
-  for (const folder of [home, ca.directory]) rmSync(folder, {recursive: true})
+  for (const path of [home, ca.directory]) rmSync(path, {recursive: true})
 })
 
-const said: string[] = []
-vi.spyOn(process.stderr, 'write').mockImplementation((text) => said.push(String(text)) > 0)
+const warnings: string[] = []
+vi.spyOn(process.stderr, 'write').mockImplementation((text) => warnings.push(String(text)) > 0)
 afterAll(() => vi.restoreAllMocks())
-afterEach(() => void said.splice(0))
+afterEach(() => void warnings.splice(0))
 
 const env = {HOME: home, RMQCTL_CONFIG: join(home, 'config.toml'), RMQCTL_RETRIES: '0'}
 
@@ -61,15 +61,15 @@ describe('a profile of rabbitmqadmin 1', () => {
   it('has the defaults of its file, and unchanged passwords', async () => {
     const text = '[DEFAULT]\nusername: u\n[x]\npassword = s3c;ret#%%1\nvhost = /a\n'
     expect(await resolved(text)).toMatchObject({login: {username: 'u', password: 's3c;ret#%1'}, vhost: '/a'})
-    expect(said).toEqual([])
+    expect(warnings).toEqual([])
   })
 
-  it('reads `no` as false, and says so', async () => {
+  it('reads `no` as false, and reports it', async () => {
     for (const word of ['false', 'no', '0', 'Off']) {
       expect(await first(`ssl = ${word} | password = p`)).toBe('http://localhost:15672/')
     }
-    const [line] = said
-    expect(said).toEqual([line, line, line, line])
+    const [line] = warnings
+    expect(warnings).toEqual([line, line, line, line])
     expect(line).toMatch(
       /^Warning: ssl of profile "x" in .* is read as False; rabbitmqadmin 1 reads every word except False/,
     )
@@ -96,12 +96,12 @@ describe('a profile of rabbitmqadmin 1', () => {
       response.writeHead(200, brokerHeaders).end('{}'),
     )
     const text = `[x]\nhostname=127.0.0.1\nport=${port}\nssl=True\nssl_ca_cert_file=${ca.cert}\n`
-    const ask = async (more: string) => {
+    const sendRequest = async (more: string) => {
       const {client} = await resolved(text + more)
       return client.get('/overview').finally(() => client.close())
     }
-    expect(await ask('ssl_disable_hostname_verification=True')).toEqual({})
-    await expect(ask('')).rejects.toThrow(/is not for 127\.0\.0\.1 but for DNS:other/)
+    expect(await sendRequest('ssl_disable_hostname_verification=True')).toEqual({})
+    await expect(sendRequest('')).rejects.toThrow(/is not for 127\.0\.0\.1 but for DNS:other/)
   })
 
   const refused: Array<[string, RegExp]> = [

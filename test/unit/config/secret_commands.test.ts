@@ -117,7 +117,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
     ['that prints nothing', script('empty', 'echo; echo s3cret'), /printed nothing on its first line\.$/],
     ['that floods', script('floods', 'yes s3cret'), /failed \(SIGKILL\)\.$/],
     ['that is not next to the file', './nope', /\(ENOENT\)\. Its path is relative to that file\.$/],
-    ['that is not there', '/nope/pass', /cannot be run \(ENOENT\)\.$/],
+    ['that does not exist', '/nope/pass', /cannot be run \(ENOENT\)\.$/],
   ]
   for (const [name, path, message] of failing) {
     it(`${name} is an error without its output`, async () => {

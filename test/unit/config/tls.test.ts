@@ -66,26 +66,22 @@ describe('TLS', () => {
   const garbage = write('garbage.pem', 'hello')
   const broken = write('broken.pem', '-----BEGIN CERTIFICATE-----', 'AAAA', '-----END CERTIFICATE-----')
   const cases: Array<[string, Omit<Parameters<typeof loadTls>[0], 'insecure'>, RegExp]> = [
+    ['a missing file', {cacert: file('/nope/ca', '--cacert')}, /\/nope\/ca of --cacert cannot be read \(ENOENT\)/],
     [
-      'a file that is missing',
-      {cacert: file('/nope/ca', '--cacert')},
-      /\/nope\/ca of --cacert cannot be read \(ENOENT\)/,
-    ],
-    [
-      'roots without a certificate',
+      'a CA file without a certificate',
       {cacert: file(garbage, 'RMQCTL_CACERT')},
       /garbage.pem of RMQCTL_CACERT has no valid PEM cert/,
     ],
-    ['roots that are broken', {cacert: file(broken, '--cacert')}, /has no valid PEM certificate/],
+    ['an invalid CA file', {cacert: file(broken, '--cacert')}, /has no valid PEM certificate/],
     ['a certificate without its key', {cert: file(client.cert, '--cert')}, /has no valid PEM private key/],
     ['a key without its certificate', {key: file(client.key, '--key')}, /--key requires a certificate/],
     [
-      'a file that is no key',
+      'a file that is not a key',
       {cert: file(client.cert, '--cert'), key: file(garbage, 'RMQCTL_KEY')},
       /of RMQCTL_KEY has no valid PEM private key/,
     ],
     [
-      'the key of another',
+      'a mismatched key',
       {cert: file(client.cert, '--cert'), key: file(other.key, '--key')},
       /other.key of --key does not match .*client.pem of --cert/,
     ],

@@ -166,7 +166,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
   })
 
   for (const [description, name] of [
-    ['whose number another process has by now', `${process.pid}@${hostname()}`],
+    ['whose PID has been reused', `${process.pid}@${hostname()}`],
     ['of another machine', '1@elsewhere'],
   ] as const) {
     it(`${description} is taken over when it is older than any write could take`, async () => {

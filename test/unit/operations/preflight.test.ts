@@ -86,11 +86,7 @@ describe('preflight', () => {
   })
 
   it.each<[string, Partial<Requirements>, Responses]>([
-    [
-      'faults that the operation does not mind',
-      {},
-      {...noShovels, ...noStatistics, ...nodes(stopped), ...alarm('disk')},
-    ],
+    ['faults that the operation tolerates', {}, {...noShovels, ...noStatistics, ...nodes(stopped), ...alarm('disk')}],
     ['a higher tag', {tag: 'management'}, user('policymaker')],
     ['a permission that it will grant', {...readsOrders, plannedGrants: [{...grant, read: '.*'}]}, restricted],
     ['an external administrator', readsOrders, {...restricted, ...user('administrator', {is_internal_user: false})}],

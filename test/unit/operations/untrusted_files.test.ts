@@ -17,7 +17,7 @@ let root: string
 let broker: FakeBroker
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'untrusted-'))
-  mkdirSync(at('defs'))
+  mkdirSync(inRoot('defs'))
   broker = new FakeBroker()
 })
 afterEach(() => {
@@ -25,16 +25,16 @@ afterEach(() => {
   rmSync(root, {recursive: true})
 })
 
-const at = (path: string) => join(root, path)
+const inRoot = (path: string) => join(root, path)
 
 function write(path: string, content: unknown): string {
-  mkdirSync(dirname(at(path)), {recursive: true})
-  writeFileSync(at(path), typeof content === 'string' ? content : JSON.stringify(content))
-  return at(path)
+  mkdirSync(dirname(inRoot(path)), {recursive: true})
+  writeFileSync(inRoot(path), typeof content === 'string' ? content : JSON.stringify(content))
+  return inRoot(path)
 }
 
 const define = (content: unknown) => write('defs/a.yaml', content)
-const refer = (reference: string) => define({global_parameters: [{name: 'x', value: `\${${reference}}`}]})
+const defineReference = (reference: string) => define({global_parameters: [{name: 'x', value: `\${${reference}}`}]})
 const refusal = (text: string) => ({exitCode: 65, stdout: '', stderr: expect.stringContaining(text)})
 const success = {exitCode: 0, stderr: ''}
 
@@ -44,7 +44,7 @@ describe('references', () => {
     write('defs/large.txt', text)
     const repeat = (file: string, count: number) =>
       write(file, {global_parameters: [{name: file, value: Array(count).fill(`\${${name}}`)}]})
-    const validate = () => runAs('rmqctl', {LARGE: text}, 'validate', at('defs'))
+    const validate = () => runAs('rmqctl', {LARGE: text}, 'validate', inRoot('defs'))
     repeat('defs/a.yaml', 100)
     expect(await validate()).toMatchObject(success)
     const stderr = `Error: ${repeat('defs/b.yaml', 2)}: references expand to over 10 MB in total.\n`
@@ -53,14 +53,18 @@ describe('references', () => {
 
   it('to a hidden file are allowed in the way that the error describes', async () => {
     const hidden = write('defs/.key', 's3cret')
-    expect(await run('validate', refer('file:.key'), '--allow-dir', at('defs'))).toEqual(refusal('its own path'))
-    expect(await run('validate', refer('file:.key'), '--allow-dir', hidden)).toMatchObject(success)
+    expect(await run('validate', defineReference('file:.key'), '--allow-dir', inRoot('defs'))).toEqual(
+      refusal('its own path'),
+    )
+    expect(await run('validate', defineReference('file:.key'), '--allow-dir', hidden)).toMatchObject(success)
   })
 })
 
 describe('a variable', () => {
   it('may follow a space in --allow-env', async () => {
-    expect(await runAs('rmqctl', {B: 'b'}, 'validate', refer('env:B'), '--allow-env', 'A, B')).toMatchObject(success)
+    expect(await runAs('rmqctl', {B: 'b'}, 'validate', defineReference('env:B'), '--allow-env', 'A, B')).toMatchObject(
+      success,
+    )
   })
 
   it.each(['RMQCTL_PASSWORD', 'rmqctl_Token', 'RABBITMQADMIN_PASSWORD', 'RABBITMQ_ERLANG_COOKIE', 'all_proxy'])(
@@ -76,7 +80,7 @@ describe('a variable', () => {
     'must be in --allow-env for %s',
     async (...args) => {
       const use = (name: string) =>
-        runAs('rmqctl', {[name]: 's3cret'}, ...args, refer(`env:${name}`), '--allow-env', 'A,APP_*')
+        runAs('rmqctl', {[name]: 's3cret'}, ...args, defineReference(`env:${name}`), '--allow-env', 'A,APP_*')
       expect(await use('GITHUB_TOKEN')).toEqual(refusal('GITHUB_TOKEN is not listed in --allow-env'))
       expect(await use('APP_TOKEN')).toMatchObject(success)
     },
@@ -97,9 +101,9 @@ describe('a variable', () => {
     expect(await validate('other')).toEqual(refusal("COPY holds rmqctl's own credentials"))
     expect(await validate('admin')).toMatchObject(success)
     expect(await validate('other', '--allow-env', 'COPY')).toMatchObject(success)
-    expect(await runAs('rmqctl', {COPY: 's3cret'}, 'diff', '--password', 's3cret', refer('env:COPY'))).toEqual(
-      refusal('own credentials'),
-    )
+    expect(
+      await runAs('rmqctl', {COPY: 's3cret'}, 'diff', '--password', 's3cret', defineReference('env:COPY')),
+    ).toEqual(refusal('own credentials'))
   })
 })
 
@@ -117,8 +121,8 @@ describe('a referenced file', () => {
   ])('is refused if it is %s', async (path) => {
     for (const file of ['key', 'defs/key', 'defs-2/key', 'defs/.git/config']) write(file, 's3cret')
     const links = {link: '../key', up: '..', self: '.', twisted: 'self/../key', git: '.git/config'}
-    for (const [name, target] of Object.entries(links)) symlinkSync(target, at(`defs/${name}`))
-    expect(await run('diff', refer(`file:${path}`))).toEqual(refusal('outside the given directories'))
+    for (const [name, target] of Object.entries(links)) symlinkSync(target, inRoot(`defs/${name}`))
+    expect(await run('diff', defineReference(`file:${path}`))).toEqual(refusal('outside the given directories'))
   })
 
   it('is refused for standard input in the root directory, where a container starts', async () => {
@@ -129,17 +133,23 @@ describe('a referenced file', () => {
 
   it('may be in --allow-dir, unless it is special', async () => {
     write('secrets/key', 's3cret')
-    expect(await run('validate', refer('file:../secrets/key'), '--allow-dir', at('secrets'))).toMatchObject(success)
+    expect(
+      await run('validate', defineReference('file:../secrets/key'), '--allow-dir', inRoot('secrets')),
+    ).toMatchObject(success)
     for (const path of ['/proc/self/environ', '/dev/null'])
-      expect(await run('validate', refer(`file:${path}`), '--allow-dir', '/')).toEqual(refusal('not a regular file'))
+      expect(await run('validate', defineReference(`file:${path}`), '--allow-dir', '/')).toEqual(
+        refusal('not a regular file'),
+      )
   })
 
   it.each(['config.toml', 'password', 'hard-link', 'other.key'])("is refused if it is rmqctl's %s", async (name) => {
     const config = write('defs/config.toml', '[other]\nkey = "other.key"')
     write('defs/other.key', 'hunter2')
-    linkSync(write('defs/password', 's3cret'), at('defs/hard-link'))
-    const args = ['--config', config, '--password-file', at('defs/password')]
-    expect(await run('diff', ...args, refer(`file:${name}`))).toEqual(refusal("holds rmqctl's own credentials"))
+    linkSync(write('defs/password', 's3cret'), inRoot('defs/hard-link'))
+    const args = ['--config', config, '--password-file', inRoot('defs/password')]
+    expect(await run('diff', ...args, defineReference(`file:${name}`))).toEqual(
+      refusal("holds rmqctl's own credentials"),
+    )
   })
 })
 
@@ -149,42 +159,42 @@ describe('a directory', () => {
     ['sub', '../other'],
   ])('may contain the link %s to %s only with --allow-dir', async (name, target) => {
     write('other/b.yaml', 'users: []')
-    symlinkSync(target, at(`defs/${name}`))
-    expect(await run('validate', at('defs'))).toEqual(refusal('outside the given directories'))
-    expect(await run('validate', at('defs'), '--allow-dir', at('other'))).toMatchObject(success)
+    symlinkSync(target, inRoot(`defs/${name}`))
+    expect(await run('validate', inRoot('defs'))).toEqual(refusal('outside the given directories'))
+    expect(await run('validate', inRoot('defs'), '--allow-dir', inRoot('other'))).toMatchObject(success)
   })
 
   it('must not be a link out of the working directory', async () => {
     write('other/b.yaml', 'users: []')
-    symlinkSync('../other', at('defs/link'))
-    vi.spyOn(process, 'cwd').mockReturnValue(at('defs'))
-    expect(await run('validate', at('defs/link'))).toEqual(refusal('the target of the symbolic link'))
+    symlinkSync('../other', inRoot('defs/link'))
+    vi.spyOn(process, 'cwd').mockReturnValue(inRoot('defs'))
+    expect(await run('validate', inRoot('defs/link'))).toEqual(refusal('the target of the symbolic link'))
   })
 
   it.each(['link', 'link/a.yaml'])('gives no access to other files if it is a link, as in %s', async (path) => {
     write('defs/key', 's3cret')
-    symlinkSync('defs', at('link'))
+    symlinkSync('defs', inRoot('link'))
     vi.spyOn(process, 'cwd').mockReturnValue(root)
     define('users: []')
-    expect(await run('validate', at(path))).toMatchObject(success)
-    refer('file:key')
-    expect(await run('validate', at(path))).toEqual(refusal('--allow-dir'))
-    expect(await run('validate', at(path), '--allow-dir', at('defs'))).toMatchObject(success)
+    expect(await run('validate', inRoot(path))).toMatchObject(success)
+    defineReference('file:key')
+    expect(await run('validate', inRoot(path))).toEqual(refusal('--allow-dir'))
+    expect(await run('validate', inRoot(path), '--allow-dir', inRoot('defs'))).toMatchObject(success)
   })
 
   it.each(['defs', 'defs/a.yaml'])('may be a Kubernetes volume, given as %s', async (path) => {
     write('defs/..2026_01_01/key', 's3cret')
     write('defs/..2026_01_01/a.yaml', {global_parameters: [{name: 'x', value: '${file:key}'}]})
-    symlinkSync('..2026_01_01', at('defs/..data'))
-    for (const name of ['key', 'a.yaml']) symlinkSync(`..data/${name}`, at(`defs/${name}`))
+    symlinkSync('..2026_01_01', inRoot('defs/..data'))
+    for (const name of ['key', 'a.yaml']) symlinkSync(`..data/${name}`, inRoot(`defs/${name}`))
     vi.spyOn(process, 'cwd').mockReturnValue(root)
-    expect(await run('validate', at(path))).toMatchObject(success)
+    expect(await run('validate', inRoot(path))).toMatchObject(success)
   })
 
   it('may contain cycles', async () => {
     define('users: []')
-    for (const name of ['x', 'y']) symlinkSync('.', at(`defs/${name}`))
-    expect(await run('validate', at('defs'))).toMatchObject(success)
+    for (const name of ['x', 'y']) symlinkSync('.', inRoot(`defs/${name}`))
+    expect(await run('validate', inRoot('defs'))).toMatchObject(success)
   })
 })
 

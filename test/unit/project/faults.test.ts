@@ -2,16 +2,16 @@ import {describe, expect, it} from 'vitest'
 
 import {faultsPage} from '../../../scripts/faults_page.js'
 
-const met = (kind: 'read' | 'change', message: string, status = 'passed') => ({
+const createResult = (kind: 'read' | 'change', message: string, status = 'passed') => ({
   status,
   meta: {fault: {fault: 'a | b', kind, exitCode: 69, message, state: 'unchanged'}},
 })
 
 describe('the page on faults', () => {
   const page: string = faultsPage([
-    met('read', 'It said `no` | <x>.'),
-    met('change', '', 'failed'),
-    met('read', 'never', 'skipped'),
+    createResult('read', 'It said `no` | <x>.'),
+    createResult('change', '', 'failed'),
+    createResult('read', 'never', 'skipped'),
     {status: 'passed', meta: {}},
   ])
   const rows = page.split('\n').filter((line) => line.startsWith('| a '))

@@ -3,9 +3,9 @@ import {describe, expect, it} from 'vitest'
 import {type CatalogueCommand, parityPage} from '../../../scripts/parity_page.js'
 
 const catalogue: CatalogueCommand[] = [
-  {name: 'grow', tools: ['rabbitmq-queues'], class: 'partial', releases: ['3.10.8', '4.3.6']},
-  {name: 'grow', tools: ['rabbitmq-streams'], class: 'none', releases: ['4.3.6']},
-  {name: 'list_users', tools: ['rabbitmqctl', 'rabbitmq-diagnostics'], class: 'full', releases: ['3.10.8', '4.3.6']},
+  {name: 'grow', tools: ['rabbitmq-queues'], class: 'partial', versions: ['3.10.8', '4.3.6']},
+  {name: 'grow', tools: ['rabbitmq-streams'], class: 'none', versions: ['4.3.6']},
+  {name: 'list_users', tools: ['rabbitmqctl', 'rabbitmq-diagnostics'], class: 'full', versions: ['3.10.8', '4.3.6']},
 ]
 const compared = (...argv: string[]) => ({compared: [argv]})
 const tests = [

@@ -208,9 +208,9 @@ describe('the name of the program', () => {
     }
 
     it(`is overridden by --script-name ${tool}`, async () => {
-      const as = await runAs(tool, {}, 'help')
-      expect(await run('--script-name', tool, 'help')).toEqual(as)
-      expect(await run('help', `--script-name=${tool}`)).toEqual(as)
+      const expected = await runAs(tool, {}, 'help')
+      expect(await run('--script-name', tool, 'help')).toEqual(expected)
+      expect(await run('help', `--script-name=${tool}`)).toEqual(expected)
     })
   }
 

@@ -84,13 +84,15 @@ describe('an alias', () => {
   }
 
   it('runs its command on the node if needed', async () => {
-    const carried = (...argv: string[]) => runVia(['--aliases-file', file, ...argv], {RMQCTL_VIA: 'echo'})
-    expect(await carried('sa')).toEqual({
+    const runViaEcho = (...argv: string[]) => runVia(['--aliases-file', file, ...argv], {RMQCTL_VIA: 'echo'})
+    expect(await runViaEcho('sa')).toEqual({
       exitCode: 0,
       stdout: 'rabbitmqctl stop_app --node rabbit@mq2\n',
       stderr: '',
     })
-    expect((await carried('diagnostics', 'log', '-N', '5')).stdout).toBe('rabbitmq-diagnostics log_tail --number 5\n')
+    expect((await runViaEcho('diagnostics', 'log', '-N', '5')).stdout).toBe(
+      'rabbitmq-diagnostics log_tail --number 5\n',
+    )
   })
 
   it.each(['await lu', 'aw'])('works in await, and may stand for await: %s', async (line) => {
@@ -144,7 +146,7 @@ describe('an alias', () => {
     ['is missing', join(directory, 'missing'), 'enoent'],
     ['is a directory', directory, 'eisdir'],
   ] as const) {
-    it(`is unknown if its file ${description}, and the error says so`, async () => {
+    it(`is unknown if its file ${description}, and the error reports it`, async () => {
       const {exitCode, stderr} = await run('--aliases-file', path, 'lq')
       expect(exitCode).toBe(64)
       expect(stderr).toContain(`Error reading aliases file ${path}: ${code}\nCommand 'lq' not found.`)

@@ -141,7 +141,7 @@ function mockAllRequests([status, body]: (typeof responses)[number]) {
 
 it('no command line causes a stack trace, an internal error or an undocumented exit code', async () => {
   useFakeClock()
-  const holds = async (argv: string[], given: (typeof responses)[number]) => {
+  const assertCleanExit = async (argv: string[], given: (typeof responses)[number]) => {
     nock.cleanAll()
     mockAllRequests(given)
     const {exitCode, stdout, stderr} = await runAs('rmqctl', {RMQCTL_TIMEOUT: '1'}, ...argv)
@@ -150,5 +150,5 @@ it('no command line causes a stack trace, an internal error or an undocumented e
     expect(stdout).not.toMatch(/^ +at .*:\d+:\d+/m)
     if (exitCode !== 0) expect(stderr).not.toBe('')
   }
-  await fc.assert(fc.asyncProperty(line, response, holds), {seed: 1, numRuns: 500, endOnFailure: true})
+  await fc.assert(fc.asyncProperty(line, response, assertCleanExit), {seed: 1, numRuns: 500, endOnFailure: true})
 }, 120_000)

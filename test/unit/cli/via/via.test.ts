@@ -13,7 +13,7 @@ const directory = mkdtempSync(join(tmpdir(), 'rmqctl-via-'))
 afterAll(() => rmSync(directory, {recursive: true}))
 const recorder = writeRecorder(directory)
 
-async function given(argv: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<RecordedInvocation> {
+async function recordInvocation(argv: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<RecordedInvocation> {
   const {stdout, stderr, exitCode} = await runVia(argv, {RMQCTL_VIA: recorder, ...env}, stdin)
   expect({stderr, exitCode}).toEqual({stderr: '', exitCode: 0})
   return JSON.parse(stdout)
@@ -60,24 +60,30 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
     ['--script-name rabbitmq-upgrade drain', ['rabbitmq-upgrade', 'drain']],
   ] as const) {
     it(`${line}: runs the tool with its own options and the arguments`, async () => {
-      expect((await given(line.replace('TOOL', recorder).split(' '))).argv).toEqual(argv)
+      expect((await recordInvocation(line.replace('TOOL', recorder).split(' '))).argv).toEqual(argv)
     })
   }
 
   it('each argument as one token, whatever it contains', async () => {
     const arg = ` it's\n"$(all)" \\ *`
-    expect((await given(['eval', arg])).argv.at(-1)).toBe(arg)
+    expect((await recordInvocation(['eval', arg])).argv.at(-1)).toBe(arg)
   })
 
   it("stdin, and the environment without rmqctl's variables", async () => {
-    const {stdin, env} = await given(['eval'], {RMQCTL_PASSWORD: 's3cret', RMQCTL_URL: 'http://mq', KEPT: '1'}, 'a.\nb')
+    const {stdin, env} = await recordInvocation(
+      ['eval'],
+      {RMQCTL_PASSWORD: 's3cret', RMQCTL_URL: 'http://mq', KEPT: '1'},
+      'a.\nb',
+    )
     expect({stdin, env}).toEqual({stdin: 'a.\nb', env: ['KEPT']})
   })
 
   it('the node, the virtual host and the timeout of a profile', async () => {
     const file = join(directory, 'config.toml')
     writeFileSync(file, `[x]\nvia = "${recorder}"\nnode = "rabbit@mq2"\nvhost = "orders"\ntimeout = 7\n`)
-    const {argv} = await given(['queues', 'peek', 'q', '1', '--config', file, '--profile', 'x'], {RMQCTL_VIA: ''})
+    const {argv} = await recordInvocation(['queues', 'peek', 'q', '1', '--config', file, '--profile', 'x'], {
+      RMQCTL_VIA: '',
+    })
     expect(argv).toEqual([
       ...['rabbitmq-queues', 'peek', '--node', 'rabbit@mq2', '--vhost', 'orders', '--timeout', '7', 'q', '1'],
     ])
@@ -88,14 +94,14 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
   const always = {RMQCTL_VIA_ALWAYS: '1'}
 
   it('runs on the node what the API could do', async () => {
-    expect((await given(['list_queues', '-p', 'x', 'name', '--formatter', 'json'], always)).argv).toEqual([
+    expect((await recordInvocation(['list_queues', '-p', 'x', 'name', '--formatter', 'json'], always)).argv).toEqual([
       ...['rabbitmqctl', 'list_queues', '--vhost', 'x', '--formatter', 'json', 'name'],
     ])
   })
 
   for (const line of ['add_user alice', 'change_password alice', 'authenticate_user alice']) {
     it(`${line}: passes the password by stdin`, async () => {
-      const {argv, stdin} = await given([...line.split(' '), 's3cret'], always)
+      const {argv, stdin} = await recordInvocation([...line.split(' '), 's3cret'], always)
       expect({argv, stdin}).toEqual({argv: ['rabbitmqctl', ...line.split(' ')], stdin: 's3cret\n'})
     })
   }
@@ -109,11 +115,11 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
     ['diagnostics remote_shell', 'input'],
     ['diagnostics observer', 'input'],
   ])('%s: passes stdin on only if the tool reads it', async (line, stdin) => {
-    expect((await given(line.split(' '), always, 'input')).stdin).toBe(stdin)
+    expect((await recordInvocation(line.split(' '), always, 'input')).stdin).toBe(stdin)
   })
 
   it('makes rabbitmqctl read stdin despite options', async () => {
-    const {argv} = await given(['add_user', 'alice', '-q'], always)
+    const {argv} = await recordInvocation(['add_user', 'alice', '-q'], always)
     expect(argv.join(' ')).toBe('env ERL_ZFLAGS=-noshell rabbitmqctl add_user --quiet alice')
   })
 
@@ -123,11 +129,11 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
   })
 
   it('leaves stdin alone if no password was typed', async () => {
-    expect((await given(['add_user', 'alice'], always, 's3cret\n')).stdin).toBe('s3cret\n')
+    expect((await recordInvocation(['add_user', 'alice'], always, 's3cret\n')).stdin).toBe('s3cret\n')
   })
 
   it('puts a password on the command line if that is allowed', async () => {
-    const {argv} = await given(['add_user', 'alice', 's3cret', '--via-secrets-in-argv'], always)
+    const {argv} = await recordInvocation(['add_user', 'alice', 's3cret', '--via-secrets-in-argv'], always)
     expect(argv).toEqual(['rabbitmqctl', 'add_user', 'alice', 's3cret'])
   })
 
@@ -176,11 +182,11 @@ describe.skipIf(process.platform === 'win32')('if the management API does not re
   }
 
   for (const [description, argv, extra, code] of [
-    ['a secret that would be seen', ['set_parameter', 'shovel', 'x', '{"src-uri":"amqp://a:s3cret@mq"}'], {}, 69],
+    ['a secret that would be exposed', ['set_parameter', 'shovel', 'x', '{"src-uri":"amqp://a:s3cret@mq"}'], {}, 69],
     ['a node that is not named', ['list_users'], {RMQCTL_VIA: 'ssh {host} {command}'}, 69],
-    ['a file of this machine', ['-q', 'export_definitions', join(directory, 'x')], {}, 69],
-    ['a format that it lacks', ['list_users', '--formatter', 'yaml'], {}, 69],
-    ['a time that is over', ['list_users', '-t', '0'], {}, 75],
+    ['a local file', ['-q', 'export_definitions', join(directory, 'x')], {}, 69],
+    ['an unsupported format', ['list_users', '--formatter', 'yaml'], {}, 69],
+    ['an expired timeout', ['list_users', '-t', '0'], {}, 75],
   ] as [string, string[], NodeJS.ProcessEnv, number][]) {
     it(`does not run the tool for ${description}`, async () => {
       const {stdout, stderr, exitCode} = await runVia(argv, {...env, ...extra})

@@ -68,10 +68,10 @@ describe('several endpoints', () => {
     ['whose reverse proxy returns 503', proxyError(503), ['GET a', 'GET b'], ['PUT a']],
     ['whose reverse proxy returns 504', proxyError(504), ['GET a', 'GET b'], ['PUT a']],
     ['whose check fails', replies(503, '{"status":"failed","reason":"x"}'), ['GET a'], ['PUT a']],
-    ['whose check fails without a word', replies(503, '{"status":"failed"}'), ['GET a'], ['PUT a']],
+    ['whose check fails silently', replies(503, '{"status":"failed"}'), ['GET a'], ['PUT a']],
     ['that fails', replies(500, '{"error":"x"}'), ['GET a'], ['PUT a']],
     ['that refuses the password', replies(401, '{"error":"x","reason":"Login failed"}'), ['GET a'], ['PUT a']],
-    ['that is no management API', replies(200, '<html>', {'content-type': 'text/html'}), ['GET a'], ['PUT a']],
+    ['that is not a management API', replies(200, '<html>', {'content-type': 'text/html'}), ['GET a'], ['PUT a']],
   ]
   for (const [name, first, get, put] of cases) {
     it(`are tried in turn after one ${name}, if that is safe`, async () => {
@@ -243,32 +243,32 @@ describe('the order', () => {
   })
 
   it('random starts with each endpoint at some time', async () => {
-    const firsts = new Set<string | undefined>()
+    const firstEndpoints = new Set<string | undefined>()
     for (let run = 0; run < 100; run++) {
       const order = await orderEndpoints(all, fromFlag('random'), {})
       expect([...order].sort()).toEqual(all)
-      firsts.add(order[0])
+      firstEndpoints.add(order[0])
     }
-    expect(firsts.size).toBe(3)
+    expect(firstEndpoints.size).toBe(3)
   })
 
   it('round-robin starts with the next endpoint in each run, counted in the cache directory', async () => {
     const env = {XDG_CACHE_HOME: join(directory, 'cache')}
     const [first = ''] = await orderEndpoints(all, fromFlag('round-robin'), env)
-    const at = all.indexOf(first)
+    const index = all.indexOf(first)
     const orders = []
     for (let run = 0; run < 3; run++) orders.push((await orderEndpoints(all, fromFlag('round-robin'), env)).join(''))
     const rotations = ['abc', 'bca', 'cab']
-    expect(orders).toEqual([1, 2, 3].map((turn) => rotations[(at + turn) % 3]))
+    expect(orders).toEqual([1, 2, 3].map((turn) => rotations[(index + turn) % 3]))
     expect(readFileSync(join(directory, 'cache/rmqctl/turn'), 'utf8')).toMatch(/^\d+\n$/)
   })
 
   it('round-robin starts anywhere if the file cannot be written', async () => {
     writeFileSync(join(directory, 'file'), '')
-    const firsts = new Set<string | undefined>()
+    const firstEndpoints = new Set<string | undefined>()
     const env = {XDG_CACHE_HOME: join(directory, 'file')}
-    for (let run = 0; run < 100; run++) firsts.add((await orderEndpoints(all, fromFlag('round-robin'), env))[0])
-    expect(firsts.size).toBe(3)
+    for (let run = 0; run < 100; run++) firstEndpoints.add((await orderEndpoints(all, fromFlag('round-robin'), env))[0])
+    expect(firstEndpoints.size).toBe(3)
   })
 
   it('with an unknown name is refused', async () => {

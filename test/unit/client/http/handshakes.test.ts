@@ -51,7 +51,7 @@ describe('TLS', () => {
   })
 
   const refused: Array<[string, ServerOptions, Omit<Parameters<typeof loadTls>[0], 'insecure'>, RegExp]> = [
-    ['signed by nobody known', readPair(good), {}, /is not trusted \(UNABLE_TO_VERIFY_LEAF_SIGNATURE\): .*--cacert/],
+    ['signed by an unknown CA', readPair(good), {}, /is not trusted \(UNABLE_TO_VERIFY_LEAF_SIGNATURE\): .*--cacert/],
     [
       'signed by another than the given CA',
       readPair(good),

@@ -125,8 +125,13 @@ describe('a change whose response is lost', () => {
   > = [
     ['it is a POST', [drop], (client) => client.post('/x', {})],
     ['a reverse proxy timed out, so that it may still arrive', [proxyError(504)], (client) => client.put('/x', {})],
-    ['nothing may be repeated', [drop], (client) => client.put('/x', {}), {retries: 0}],
-    ['the time is over', [() => void vi.advanceTimersByTime(1000)], (client) => client.put('/x', {}), {timeout: 1}],
+    ['retries are disabled', [drop], (client) => client.put('/x', {}), {retries: 0}],
+    [
+      'the timeout has expired',
+      [() => void vi.advanceTimersByTime(1000)],
+      (client) => client.put('/x', {}),
+      {timeout: 1},
+    ],
   ]
   for (const [name, lost, change, extra] of unknownOutcomeCases) {
     it(`has an unknown outcome if ${name}`, async () => {

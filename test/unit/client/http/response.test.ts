@@ -115,8 +115,18 @@ describe('a server that is not the management API', () => {
   const page = '<html>hello</html>'
   const cases: Array<[string, StubResponse, (client: HttpClient) => Promise<unknown>, RegExp]> = [
     ['a page', {headers: html, body: page}, (client) => client.get('/overview'), /not a management API/],
-    ['a page for a PUT', {headers: html, body: page}, (client) => client.put('/x', {}), /not a management API/],
-    ['a page for a DELETE', {headers: html, body: page}, (client) => client.delete('/x'), /not a management API/],
+    [
+      'an HTML response to a PUT',
+      {headers: html, body: page},
+      (client) => client.put('/x', {}),
+      /not a management API/,
+    ],
+    [
+      'an HTML response to a DELETE',
+      {headers: html, body: page},
+      (client) => client.delete('/x'),
+      /not a management API/,
+    ],
     [
       'text',
       {headers: {'content-type': 'text/plain'}, body: 'hello'},
@@ -150,7 +160,7 @@ describe('a server that is not the management API', () => {
       /path prefix/,
     ],
     [
-      'a port that wants TLS',
+      'a port that requires TLS',
       {status: 400, headers: html, body: 'Client sent an HTTP request to an HTTPS server.'},
       (client) => client.get('/x'),
       /try https/,

@@ -40,7 +40,7 @@ describe('retries', () => {
     ['502', replies(502)],
     ['503 of a reverse proxy', replies(503, {'content-type': 'text/html'}, '<html>')],
     ['504', replies(504)],
-    ['what a node that stops has for every path', replies(404, {'content-type': 'application/json'}, '{"error":"x"}')],
+    ['the response of a stopping node', replies(404, {'content-type': 'application/json'}, '{"error":"x"}')],
   ]
   for (const [name, fail] of repeated) {
     it(`retry a request after ${name}`, async () => {

@@ -64,7 +64,7 @@ describe('a connection', () => {
     ],
     ['reset', (socket) => socket.once('data', () => socket.resetAndDestroy()), /without a response \(ECONNRESET\)/],
     [
-      'that greets as AMQP',
+      'that responds with an AMQP header',
       (socket) => socket.once('data', () => socket.end('AMQP\0\0\x09\x01')),
       /is the AMQP port of the broker/,
     ],
@@ -79,22 +79,22 @@ describe('a connection', () => {
       /requires TLS: try https/,
     ],
     [
-      'broken off by its length',
+      'shorter than its Content-Length',
       (socket) => socket.once('data', () => socket.end(`${head}content-length: 9\r\n\r\n[1,2]`)),
       /sent an incomplete response/,
     ],
     [
-      'broken off in chunks',
+      'truncated in a chunked body',
       (socket) => socket.once('data', () => socket.end(`${head}transfer-encoding: chunked\r\n\r\n5\r\n[1,2]\r\n`)),
       /sent an incomplete response/,
     ],
     [
-      'broken off without a length',
+      'truncated without a Content-Length',
       (socket) => socket.once('data', () => socket.end(`${head}\r\n[1,2`)),
       /invalid JSON/,
     ],
     [
-      'broken off in the head',
+      'truncated in the headers',
       (socket) => socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncont')),
       /without a response/,
     ],

@@ -57,7 +57,7 @@ describe('an Erlang term in the external term format', () => {
   for (const [description, hex] of [
     ['nothing', ''],
     ['another version', '826100'],
-    ['a text that breaks off', '836d0000000561'],
+    ['truncated text', '836d0000000561'],
     ['a list of four billion', '836cffffffff6100'],
     ['an improper list', '836c0000000161016102'],
     ['a process', '8367'],

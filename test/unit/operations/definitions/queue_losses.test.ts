@@ -7,11 +7,11 @@ import {findQueueLoss} from '../../../../src/operations/definitions/plan/queue_l
 /** What a queue of this type loses if its policy changes. */
 function lossFrom(before: JsonObject, after: JsonObject, extra: Partial<Queue> = {}, version = '4.0.5') {
   const queue = {vhost: '/', name: 'q', type: 'stream', arguments: {}, ...extra} as Queue
-  const ruled = (definition: JsonObject) => ({
+  const withPolicy = (definition: JsonObject) => ({
     queue,
     policies: [{policy: undefined, operatorPolicy: undefined, definition}],
   })
-  return findQueueLoss(ruled(before), ruled(after), {version, isSetByPlan: () => false})
+  return findQueueLoss(withPolicy(before), withPolicy(after), {version, isSetByPlan: () => false})
 }
 
 describe('a queue', () => {

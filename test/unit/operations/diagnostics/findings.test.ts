@@ -203,7 +203,7 @@ describe('the rules of doctor', () => {
   it.each<[string, number[], number[], number[], boolean]>([
     ['a poison message', [90, 60, 30, 0], [93, 62, 31, 0], [3, 2, 1, 0], true],
     ['a consumer that has reconnected', [90, 90, 90, 0], [90, 90, 90, 0], [0, 0, 0, 0], false],
-    ['a consumer that works off redelivered messages', [90, 60, 30, 0], [90, 60, 30, 0], [90, 60, 30, 0], false],
+    ['a consumer that processes redelivered messages', [90, 60, 30, 0], [90, 60, 30, 0], [90, 60, 30, 0], false],
     ['a few retries among many messages', [9, 6, 3, 0], [99, 66, 33, 0], [90, 60, 30, 0], false],
   ])('detect whether %s is a redelivery loop', (_, redelivered, delivered, acknowledged, isLoop) => {
     const message_stats = {
@@ -215,8 +215,8 @@ describe('the rules of doctor', () => {
   })
 
   it.each<[string, Partial<QueueSnapshot>, string | undefined]>([
-    ['has no room for another message', {arguments: {'x-max-length-bytes': 1050}}, 'error'],
-    ['has room for one', {arguments: {'x-max-length-bytes': 1100}}, undefined],
+    ['has no capacity for another message', {arguments: {'x-max-length-bytes': 1050}}, 'error'],
+    ['has capacity for one message', {arguments: {'x-max-length-bytes': 1100}}, undefined],
     ['is a stream', {type: 'stream', arguments: {'x-max-length-bytes': 1000}}, undefined],
     ['keeps the last value', {messages_ready: 1, arguments: {'x-max-length': 1}}, 'warning'],
   ])('classify the limit of a queue that %s', (_, extra, severity) => {
@@ -230,7 +230,7 @@ describe('the rules of doctor', () => {
     const queues = [
       queue('orders', waiting),
       queue('clicks', {...waiting, type: 'stream'}),
-      queue('answers', {...waiting, exclusive: true}),
+      queue('replies', {...waiting, exclusive: true}),
       queue('mqtt-subscription-lamp', waiting),
       queue('retry', {...waiting, arguments: {'x-message-ttl': 1000, ...deadLetterTo('busy')}}),
       queue('busy', {...waiting, consumers: 1}),

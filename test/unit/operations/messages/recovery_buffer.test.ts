@@ -7,7 +7,7 @@ import type {ReceivedMessage} from '../../../../src/client/api/messages.js'
 import {RecoveryBuffer} from '../../../../src/operations/messages/backup/recovery_buffer.js'
 
 const message = {payload: 'ä "1"', queue: 'q'} as ReceivedMessage
-const missing = '/no/such/folder'
+const missing = '/no/such/directory'
 
 function keep() {
   const buffer = new RecoveryBuffer()

@@ -80,10 +80,10 @@ describe('the cost of convert_queues', {timeout: 120_000}, () => {
 
   /** Converts `count` queues of each kind: with a message, empty with a binding, and empty without. */
   async function countRequests(prefix: string, count: number) {
-    for (let at = 0; at < count; at++) {
-      addQueue(`${prefix}-full-${at}`, 1)
-      addQueue(`${prefix}-bound-${at}`)
-      addQueue(`${prefix}-unbound-${at}`, 0, {isBound: false})
+    for (let index = 0; index < count; index++) {
+      addQueue(`${prefix}-full-${index}`, 1)
+      addQueue(`${prefix}-bound-${index}`)
+      addQueue(`${prefix}-unbound-${index}`, 0, {isBound: false})
     }
     broker.requests.length = 0
     expect(await run('convert_queues', '--match', `^${prefix}-`)).toMatchObject({exitCode: 0})

@@ -502,7 +502,7 @@ describe('with an interrupted run', () => {
         {items: [createItem('orders', {bindings: [{...ownBinding, destination: 'spy'}]})]},
       ],
       ['a request for another queue', {items: [createItem('orders', {pending: {action: 'delete', queue: 'other'}})]}],
-      ['a limit that is no number', {keptOut: [{user: 'web', limit: {}}]}],
+      ['a non-numeric limit', {keptOut: [{user: 'web', limit: {}}]}],
     ])('it is reported and ignored if it has %s', async (_, fields) => {
       broker.addQueue('orders', [], quorum)
       forge(fields)
