@@ -57,20 +57,6 @@ describe('delete_user', () => {
     remove,
   })
 
-  it('reports the excluded users after a bulk deletion', async () => {
-    mockWhoami(['administrator'])
-    management()
-      .get('/api/users')
-      .query(true)
-      .reply(200, [
-        {name: 'guest', tags: []},
-        {name: 'app', tags: []},
-      ])
-    management().delete('/api/users/app').reply(204)
-    const {stdout} = await run('delete_user', '-q', '--match', '.*', '--yes')
-    expect(stdout).toMatch(/^1 user was deleted\.\nExcluded: 1 protected/)
-  })
-
   it('never selects the current user', async () => {
     mockWhoami(['administrator'])
     management()

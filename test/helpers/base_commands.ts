@@ -326,7 +326,9 @@ export function testSelection({
     remove('tmp%20%C3%A4%2Fb').reply(409, {error: 'conflict', reason: 'no majority'})
     const {exitCode, stdout, stderr} = await run('-q', ...matchArgv, '--yes')
     expect(stdout).toMatch(
-      new RegExp(`^1 .* ${pastParticiple}\\.\nNot ${pastParticiple} \\(no majority\\):\n  tmp ä/b\n$`),
+      new RegExp(
+        `^1 .* ${pastParticiple}\\.\nNot ${pastParticiple} \\(no majority\\):\n  tmp ä/b\nExcluded: 2 protected .*\n$`,
+      ),
     )
     const message = `Error: 1 of 2 ${pluralNoun} were not ${pastParticiple}: no majority.\n`
     expect({exitCode, stderr}).toEqual({exitCode: 3, stderr: message})
