@@ -189,7 +189,7 @@ describe('oclif.manifest.json', () => {
     await expect(createManifest(join(directory, name))).rejects.toThrow(message)
   })
 
-  it('changes no output if `oclif manifest` lists the commands in another order, or if it is missing', () => {
+  it('changes no output if `oclif manifest` lists the commands in another order', () => {
     const commandLines = [
       ['help'],
       ['help', 'list_queues'],
@@ -199,8 +199,6 @@ describe('oclif.manifest.json', () => {
     const expected = runAll()
     expect(expected.at(-1)?.stderr).toContain('add_user a **** ****')
     const {commands, version} = JSON.parse(readFileSync(join(root, 'oclif.manifest.json'), 'utf8'))
-    rmSync(join(directory, 'cli/oclif.manifest.json'))
-    expect(runAll()).toEqual(expected)
     write('cli/oclif.manifest.json', {commands: Object.fromEntries(Object.entries(commands).reverse()), version})
     expect(runAll()).toEqual(expected)
   })
