@@ -24,24 +24,26 @@ export async function loadConfig(options: Options): Promise<Config> {
   // oclif would look for TypeScript files if NODE_ENV is `test` or `development`.
   settings.enableAutoTranspile = false
   // With user plugins, whoever can write to the data directory could run code with the user's credentials.
-  const config = await withDefaultShell(() => Config.load({...options, logger, userPlugins: false}))
+  const config = await withOclifVariables(() => Config.load({...options, logger, userPlugins: false}))
   // The command of a plugin passes this object as the options to its own copy of oclif.
   return Object.assign(config, {logger})
 }
 
-/** A valid shell, in a spelling that tells it from the user's value. */
-const defaultShell = '/bin/./sh'
-
-/**
- * Runs a task that loads a `Config`, as `Command.run` does too. Without SHELL, that throws for a user ID that has no
- * passwd entry, as in many containers, and starts PowerShell on Windows.
- */
-export function withDefaultShell<T>(task: () => Promise<T>): Promise<T> {
-  process.env.SHELL ??= defaultShell
-  return task().finally(removeDefaultShell)
+const oclifVariables = {
+  // Without it, oclif throws for a user ID that has no passwd entry, as in many containers, and starts PowerShell on
+  // Windows. The spelling tells it from the user's value.
+  SHELL: '/bin/./sh',
+  // rmqctl has no themes, but an invalid theme.json would fail every command.
+  RMQCTL_DISABLE_THEME: 'true',
 }
 
-/** Keeps the default from a command and its child processes. */
-export function removeDefaultShell(): void {
-  if (process.env.SHELL === defaultShell) delete process.env.SHELL
+/** Sets defaults in the environment for a task that loads a `Config`, as `Command.run` does too. */
+export function withOclifVariables<T>(task: () => Promise<T>): Promise<T> {
+  for (const [name, value] of Object.entries(oclifVariables)) process.env[name] ??= value
+  return task().finally(removeOclifVariables)
+}
+
+/** Keeps the defaults from a command and its child processes. */
+export function removeOclifVariables(): void {
+  for (const [name, value] of Object.entries(oclifVariables)) if (process.env[name] === value) delete process.env[name]
 }

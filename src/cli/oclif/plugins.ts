@@ -2,7 +2,7 @@ import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
 import {UsageError} from '../../lib/errors.js'
 import {isDryRunSet} from '../parser/variables.js'
-import {withDefaultShell} from './config.js'
+import {withOclifVariables} from './config.js'
 
 /** The commands of the oclif plugins that package.json names. A built-in command of the same name wins. */
 export const listPluginCommands = (config: Config): Command.Loadable[] =>
@@ -37,5 +37,5 @@ export async function runPluginCommand(
   if (argv.find((arg) => arg === '--help' || arg === '--') === '--help') return printPluginHelp(config, command)
   if (isDryRunSet(env) && command.effect !== 'read')
     throw new UsageError(`RMQCTL_DRY_RUN is set, but the plugin ${command.pluginName} may make changes.`)
-  await withDefaultShell(() => config.runCommand(command.id, argv, command))
+  await withOclifVariables(() => config.runCommand(command.id, argv, command))
 }

@@ -5,7 +5,7 @@ import type {Runnable} from '../parser/command_class.js'
 import type {CommandInvocation} from '../parser/invocation.js'
 import {getCommandArgv} from '../parser/invocation.js'
 import {parseNested} from '../parser/parse_nested.js'
-import {removeDefaultShell, withDefaultShell} from './config.js'
+import {removeOclifVariables, withOclifVariables} from './config.js'
 
 /** What a command receives from `main`, or from the command that runs it. */
 export interface Scope {
@@ -29,7 +29,7 @@ function createArgv(scope: Scope): string[] {
 /** Has oclif run a command, with the `prerun` and `postrun` hooks. */
 export async function runCommand(scope: Scope): Promise<void> {
   const {manifest, command} = scope.invocation
-  await withDefaultShell(() => manifest.config.runCommand(command.id, createArgv(scope), command.loadable))
+  await withOclifVariables(() => manifest.config.runCommand(command.id, createArgv(scope), command.loadable))
 }
 
 /** Creates one of many commands. `runCommand` would load the `Config` again for each. */
@@ -40,7 +40,7 @@ export function createCommand(scope: Scope): Runnable {
 
 /** Returns the scope of a command. One that a plugin, a hook or `@oclif/test` runs gets that of the process. */
 export async function enterScope({id = '', argv, config}: Command): Promise<Scope> {
-  removeDefaultShell()
+  removeOclifVariables()
   const scope = scopes.get(argv)
   if (scope) return scope
   const context = createContext()

@@ -165,6 +165,11 @@ describe('loading oclif', () => {
     expect(spawnRmqctl(['list_hashes'], {NODE_ENV})).toMatchObject({exitCode: 0, stderr: ''})
   })
 
+  it('ignores theme.json', () => {
+    const RMQCTL_CONFIG_DIR = dirname(write('themed/theme.json', {bin: null}))
+    expect(spawnRmqctl(['list_hashes'], {RMQCTL_CONFIG_DIR})).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
   it('ignores plugins in the data directory', () => {
     write('data/package.json', {oclif: {schema: 1, plugins: [{name: 'acme', type: 'user'}]}})
     writePlugin('data/node_modules/acme')
