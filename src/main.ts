@@ -1,5 +1,3 @@
-// For its listener on stdout, which `run` removes.
-import '@oclif/core/command'
 import {dirname} from 'node:path'
 import type {Options} from '@oclif/core/interfaces'
 import {loadConfig} from './cli/oclif/config.js'
@@ -41,8 +39,6 @@ interface MainOptions {
 export async function run(loadOptions?: Options): Promise<void> {
   // Node.js warnings are meant for developers, and a script may treat any output on stderr as a failure.
   process.removeAllListeners('warning')
-  // oclif's listener would throw, and so end the process before the shutdown hooks have finished.
-  process.stdout.removeAllListeners('error')
   const shutdown = new Shutdown()
   shutdown.watchOutput()
   const [, program = '', ...argv] = process.argv

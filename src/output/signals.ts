@@ -1,3 +1,4 @@
+import {type EventEmitter, errorMonitor} from 'node:events'
 import {fstatSync, writeFileSync} from 'node:fs'
 import {constants} from 'node:os'
 import {exitCodes} from '../lib/errors.js'
@@ -73,8 +74,12 @@ export class Shutdown {
 
   /** Exits the process if stdout is closed by its reader or the disk is full. Call it once. */
   watchOutput(): void {
+    const onError = (error: Error) => this.failOutput(error)
     if (!process.stdout.isTTY && !isStdoutPiped()) process.stdout._write = this.#writeFully
-    process.stdout.on('error', (error) => this.failOutput(error))
+    // Each copy of oclif adds a listener that throws, which would end the process before the hooks have finished.
+    const stdout: EventEmitter = process.stdout
+    stdout.on(errorMonitor, () => stdout.removeAllListeners('error').on('error', onError))
+    stdout.on('error', onError)
     // An error on stderr cannot be reported anywhere.
     process.stderr.on('error', () => {})
   }

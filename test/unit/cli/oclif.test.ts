@@ -39,6 +39,7 @@ function writePlugin(path: string): void {
       `${path}/dist/${event}.js`,
       `export default async function ({id, Command, argv}) {
         if (process.env.LOG_HOOKS) console.error('${event}', id ?? Command.id, ...argv)
+        if (process.env.EIO) process.stdout.destroy(Object.assign(new Error('write EIO'), {code: 'EIO'}))
         if (process.env.DENY === '${event} ' + Command?.id) this.error('denied by policy', {exit: 77})
       }`,
     )
@@ -163,6 +164,11 @@ describe('loading oclif', () => {
     write('cli/tsconfig.json', {compilerOptions: {rootDir: 'src', outDir: 'dist'}})
     write('cli/node_modules/typescript/index.js', "console.error('TypeScript was loaded')")
     expect(spawnRmqctl(['list_hashes'], {NODE_ENV})).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
+  it('leaves an error of stdout to rmqctl', () => {
+    const stderr = 'Error: the output cannot be written: the terminal or device is gone.\n'
+    expect(spawnRmqctl(['list_hashes'], {EIO: '1'})).toMatchObject({exitCode: 74, stderr})
   })
 
   it('ignores theme.json', () => {
