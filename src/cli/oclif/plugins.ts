@@ -1,5 +1,7 @@
 import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
+import * as Flags from '@oclif/core/flags'
+import {parse} from '@oclif/core/parser'
 import {UsageError} from '../../lib/errors.js'
 import {isDryRunSet} from '../parser/variables.js'
 import {withOclifVariables} from './config.js'
@@ -37,5 +39,10 @@ export async function runPluginCommand(
   if (argv.find((arg) => arg === '--help' || arg === '--') === '--help') return printPluginHelp(config, command)
   if (isDryRunSet(env) && command.effect !== 'read')
     throw new UsageError(`RMQCTL_DRY_RUN is set, but the plugin ${command.pluginName} may make changes.`)
+  // With --json, oclif itself prints an error of its parser, with all arguments in it.
+  if (command.enableJsonFlag) {
+    const {args, baseFlags, flags, strict, constraints = []} = await command.load()
+    await parse(argv, {args, flags: {json: Flags.boolean(), ...baseFlags, ...flags}, strict, constraints})
+  }
   await withOclifVariables(() => config.runCommand(command.id, argv, command))
 }

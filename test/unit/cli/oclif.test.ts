@@ -51,6 +51,7 @@ function writePlugin(path: string): void {
     `${path}/dist/commands/acme/greet.js`,
     `const {Command, Flags} = await import('@oclif/core')
     export default class extends Command {
+      static enableJsonFlag = true
       static summary = 'Greet a user'
       static flags = {name: Flags.string({required: true}), password: Flags.string(), count: Flags.integer()}
       async run() {
@@ -113,7 +114,7 @@ describe('the command of an ESM plugin', () => {
   })
 
   it.each([
-    [[], '--name is required'],
+    [['--json', '--password=s3cret'], '--name is required'],
     [['--name'], '--name expects a value'],
     [['--name=a', 's3cret'], 'too many arguments.'],
     [['--name=a', '--pasword=s3cret'], 'unknown option --pasword'],
