@@ -1,7 +1,7 @@
 import {dirname} from 'node:path'
 import type {Options} from '@oclif/core/interfaces'
 import {loadConfig} from './cli/oclif/config.js'
-import {findPluginCommand, runPluginCommand} from './cli/oclif/plugins.js'
+import {findPluginCommand, isPluginTopic, printPluginHelp, runPluginCommand} from './cli/oclif/plugins.js'
 import {runCommand} from './cli/oclif/scope.js'
 import {checkCmdQuotes} from './cli/parser/cmd_quotes.js'
 import {parseCommandFlags} from './cli/parser/command_flags.js'
@@ -140,6 +140,10 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
   const {manifest, tool, topic, name, rawArgv} = invocation
   const redactedName = redactCommandName(name, rawArgv)
   if (name !== '' && !tool.isCompatibilityMode) {
+    if (isPluginTopic(manifest.config, name)) {
+      if (invocation.options.has('help')) return printPluginHelp(manifest.config, name)
+      throw new ToolError(`start the command line with one of the commands in 'rmqctl help ${name}'.`, 'usage')
+    }
     const {describeUnknownCommand} = await import('./cli/parser/usage_errors.js')
     throw ToolError.bare(await describeUnknownCommand(invocation, name, redactedName), 'usage')
   }

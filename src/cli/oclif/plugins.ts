@@ -18,10 +18,13 @@ export const findPluginCommand = (config: Config, argv: readonly string[]): Comm
     .filter(({id}) => id.split(':').every((part, index) => argv[index] === part))
     .sort((a, b) => b.id.length - a.id.length)[0]
 
-/** Prints the help of a plugin's command with the configured help class. */
-export async function printPluginHelp(config: Config, command: Command.Loadable): Promise<void> {
+export const isPluginTopic = (config: Config, name: string): boolean =>
+  listPluginCommands(config).some(({id}) => id.startsWith(`${name}:`))
+
+/** Prints the help of a plugin's command or topic with the configured help class. */
+export async function printPluginHelp(config: Config, id: string): Promise<void> {
   const Help = await (await import('@oclif/core/help')).loadHelpClass(config)
-  await new Help(config).showCommandHelp(command, config.topics)
+  await new Help(config).showHelp([id])
 }
 
 /**
@@ -36,7 +39,7 @@ export async function runPluginCommand(
   argv: string[],
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
-  if (argv.find((arg) => arg === '--help' || arg === '--') === '--help') return printPluginHelp(config, command)
+  if (argv.find((arg) => arg === '--help' || arg === '--') === '--help') return printPluginHelp(config, command.id)
   if (isDryRunSet(env) && command.effect !== 'read')
     throw new UsageError(`RMQCTL_DRY_RUN is set, but the plugin ${command.pluginName} may make changes.`)
   // With --json, oclif itself prints an error of its parser, with all arguments in it.

@@ -111,6 +111,7 @@ describe('the command of an ESM plugin', () => {
     const page = spawnRmqctl(['acme', 'greet', '--help'])
     expect(page).toMatchObject({exitCode: 0, stdout: expect.stringContaining('$ rmqctl acme greet --name <value>')})
     expect(spawnRmqctl(['help', 'acme', 'greet'])).toEqual(page)
+    expect(spawnRmqctl(['acme', '--help']).stdout).toMatch(/COMMANDS\n +acme greet +Greet a user/)
   })
 
   it.each([
