@@ -101,13 +101,13 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Has oclif parse the command line into `args` and `flags`. @throws UsageError */
   override async init(): Promise<void> {
     this.scope = await enterScope(this)
-    const {invocation, context, parent} = this.scope
+    const {invocation, context} = this.scope
     this.invocation = invocation
     this.context = context
-    // It warns if the command line of the process is deprecated, which is too slow to repeat for each line of a batch.
-    if (!parent) await super.init()
-
     const {ctor} = this
+    // oclif's method only warns of a deprecation, and first indexes the names of all commands.
+    if (ctor.state === 'deprecated' || ctor.deprecateAliases) await super.init()
+
     const definitions = {args: getArgDefinitions(ctor, invocation.options), flags: getFlagDefinitions(ctor)}
     const {argv, ...input} = toParserInput(invocation, definitions)
     const {args, flags} = await this.parse({...input, constraints: ctor.constraints ?? []}, argv).catch((error) => {

@@ -14,12 +14,17 @@ interface Definitions {
 /** Precedes the values of a flag if oclif would take one of them, such as `-secret`, for another flag. */
 const escapePrefix = '\0'
 
+/** They have no defaults or rules, and parsing takes time for each definition, twice for each line of a batch. */
+const omissibleFlags: ReadonlySet<object> = new Set(Object.values(globalFlags))
+
 /** Rewrites a command line for oclif's parser, as `--name value … -- args`, and adapts the definitions to it. */
 export function toParserInput(
   {args, options}: Pick<Invocation, 'args' | 'options'>,
   definitions: Definitions,
 ): Definitions & {argv: string[]} {
-  const flags = {...definitions.flags}
+  const flags = Object.fromEntries(
+    Object.entries(definitions.flags).filter(([name, flag]) => options.has(name) || !omissibleFlags.has(flag)),
+  )
   const argv: string[] = []
   for (const [name, values] of options) {
     const flag = flags[name]

@@ -43,6 +43,10 @@ describe("oclif's parser", () => {
     )
   })
 
+  it('needs no global option that is absent', async () => {
+    expect((await parse([], {flags: globalFlags})).flags).toEqual({})
+  })
+
   it.each<[sentence: string, settings: Record<string, unknown>, typed: string[]]>([
     ['--a is required', {required: true}, []],
     ['--a must be one of x, y', {options: ['x', 'y']}, ['--a=-s3cret to be one of: s3cret\n']],
