@@ -145,10 +145,10 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
       throw new ToolError(`start the command line with one of the commands in 'rmqctl help ${name}'.`, 'usage')
     }
     const {describeUnknownCommand} = await import('./cli/parser/usage_errors.js')
-    throw ToolError.bare(await describeUnknownCommand(invocation, name, redactedName), 'usage')
+    throw ToolError.bare(describeUnknownCommand(invocation, name, redactedName), 'usage')
   }
   if (isNagiosMode(invocation.tokens)) throw new ToolError('the command line does not specify a health check', 'usage')
-  const pages = await (await import('./cli/help/index.js')).loadHelpPages(tool)
+  const pages = (await import('./cli/help/index.js')).getHelpPages(tool)
   if (name !== '') {
     const {findClosestMatch} = await import('./lib/suggestion.js')
     const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())

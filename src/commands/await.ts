@@ -40,7 +40,7 @@ export default class Await extends BaseCommand<typeof Await> {
     if (!hasCommand(wrapped)) throw new UsageError(`unknown command '${redactCommandName(name, wrapped.rawArgv)}'`)
     try {
       const invocation = await parseCommandFlags(wrapped, context.env)
-      if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
+      if (invocation.options.get('help') === true) return printHelp(this.io, invocation)
       if (!isRepeatable(invocation.command)) throw new UsageError(`await supports only checks and lists, not ${name}`)
       if (invocation.options.has('watch')) throw new UsageError('--watch cannot be used with await')
       const flags = await parseGlobalFlags(invocation.options)

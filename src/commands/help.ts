@@ -1,7 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
-import {loadHelpPages, printHelp} from '../cli/help/index.js'
+import {getHelpPages, printHelp} from '../cli/help/index.js'
+import {formatGlobalFlagsPage} from '../cli/help/rmqctl_pages.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp} from '../cli/oclif/plugins.js'
 import {listCommands, lookUpCommand} from '../cli/parser/manifest.js'
 import {describeUnknownCommand} from '../cli/parser/usage_errors.js'
@@ -42,18 +43,17 @@ export default class Help extends BaseCommand<typeof Help> {
   protected override async work() {
     const {manifest, tool} = this.invocation
     const {topic, name, command, rest} = this.#lookup
-    if (this.#isOptionsPage)
-      return this.io.print(`${(await import('../cli/help/rmqctl_pages.js')).formatGlobalFlagsPage(this.io.stdout)}\n`)
+    if (this.#isOptionsPage) return this.io.print(`${formatGlobalFlagsPage(this.io.stdout)}\n`)
     if (command) return printHelp(this.io, {tool, command})
     if (this.#pluginCommand) return printPluginHelp(this.config, this.#pluginCommand.id)
-    const pages = await loadHelpPages(tool)
+    const pages = getHelpPages(tool)
     if (name === '' && this.args.command?.[0] !== '') {
       const page = this.flags['list-commands'] ? pages.formatCommandList : pages.formatIndex
       return this.io.print(`${page({...this.invocation, topic}, this.io.stdout)}\n`)
     }
     if (!tool.isCompatibilityMode) {
       if (isPluginTopic(this.config, name)) return printPluginHelp(this.config, name)
-      const text = await describeUnknownCommand({manifest, tool, topic, args: rest, rawArgv: []}, name, name)
+      const text = describeUnknownCommand({manifest, tool, topic, args: rest, rawArgv: []}, name, name)
       throw ToolError.bare(text, 'usage')
     }
     const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())

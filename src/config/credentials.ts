@@ -2,6 +2,7 @@ import {Login} from '../client/http/login.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
+import {promptForSecret} from '../output/prompt.js'
 import {findSetting, type SettingKey, type SettingsLayer} from './layers.js'
 import type {ParsedUrl} from './urls.js'
 
@@ -98,7 +99,6 @@ export class CredentialResolver {
     const {origin} = address.url
     if (this.#isUnattended || !this.#context.io.canPrompt) throw missingPasswordError(username, origin)
     return new Login(async () => {
-      const {promptForSecret} = await import('../output/prompt.js')
       const password = await promptForSecret(this.#context, `Password for ${username} at ${origin}: `)
       if (password === undefined) throw missingPasswordError(username, origin)
       return {username, password}

@@ -2,6 +2,7 @@ import type {ClientOptions} from '../client/http/failover.js'
 import type {HttpProxy, Target, TlsFiles, TlsOptions} from '../client/http/options.js'
 import type {Context} from '../output/context.js'
 import {CredentialResolver, type UrlSource} from './credentials.js'
+import {orderEndpoints} from './endpoint_order.js'
 import type {ConnectionFlags} from './layers.js'
 import {findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
 import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
@@ -59,9 +60,8 @@ export async function resolveSettings(
   const timeout = findSetting(layers, 'timeout')?.value
   const resolver = new CredentialResolver(context, timeout, isUnattended)
   const targets = await resolveTargets(layers, urlSources, resolver, context)
-  const order = findSetting(layers, 'endpoint_order')
   return {
-    targets: order ? await (await import('./endpoint_order.js')).orderEndpoints(targets, order, env) : targets,
+    targets: await orderEndpoints(targets, findSetting(layers, 'endpoint_order'), env),
     ...(timeout !== undefined && {timeout}),
     retries: findSetting(layers, 'retries')?.value ?? 2,
     ...(findSetting(layers, 'wait_for_statistics')?.value && {waitsForStatistics: true}),

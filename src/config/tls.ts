@@ -3,6 +3,7 @@ import type {TlsFile, TlsFiles, TlsOptions} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFile} from '../output/input.js'
+import {promptForSecret} from '../output/prompt.js'
 import {readSystemCa, splitCertificates} from './system_ca.js'
 
 /**
@@ -57,7 +58,6 @@ async function promptForPassphrase(
   {value}: TlsFile,
   validate: (secret: string) => void,
 ): Promise<string> {
-  const {promptForSecret} = await import('../output/prompt.js')
   const secret = (await promptForSecret(context, `Passphrase for ${value}: `)) ?? ''
   validate(secret)
   return secret

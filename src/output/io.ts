@@ -1,7 +1,7 @@
 import type {Readable} from 'node:stream'
 
 import {toClause} from '../lib/text.js'
-import type {Activity, ProgressLine} from './progress.js'
+import {type Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
 import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, foldText} from './terminal.js'
 
@@ -184,7 +184,6 @@ export class Io {
   async withProgress<T>({kind, describe}: Activity, task: () => Promise<T>): Promise<T> {
     if (this.options.logsWaits && kind !== 'work') return this.#logWait(describe, task)
     if (!this.options.showsProgress) return task()
-    const {ProgressLine} = await import('./progress.js')
     this.root.#progress ??= new ProgressLine(this.root.stderr)
     return this.root.#progress.track({kind, describe: () => this.redactor.text(describe())}, task)
   }

@@ -11,6 +11,7 @@ import type {ErrorTexts} from '../errors/error_texts.js'
 import {connectionFlags, isExtensionFlag} from '../parser/flags.js'
 import type {CommandInvocation} from '../parser/invocation.js'
 import {isNagiosMode} from '../parser/nagios_mode.js'
+import {confirmAbsence} from '../removal/if_exists.js'
 import {BaseCommand, type CommandFlags} from './base.js'
 
 export type ApiFlags<T extends typeof Command> = CommandFlags<T> & {vhost: string}
@@ -78,7 +79,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     } catch (error) {
       const isSkippable = this.invocation.options.has('if-exists') && this.connection.isOpen
       if (!isSkippable) return await this.via.takeOverAfter(error)
-      const {confirmAbsence} = await import('../removal/if_exists.js')
       const vhost = this.statics.flags?.vhost ? this.flags.vhost : undefined
       await this.printer.printSkipped(await confirmAbsence(this.client, error, vhost))
     } finally {

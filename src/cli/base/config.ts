@@ -1,4 +1,5 @@
 import type {Command} from '@oclif/core/command'
+import {rewriteFile} from '../../config/file/writing.js'
 import {Profiles, readProfiles} from '../../config/profiles.js'
 import {findExplicitConfig} from '../../config/sources.js'
 import {parseToml} from '../../config/toml.js'
@@ -49,7 +50,6 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
   /** Rewrites the file. @param edit returns its new text; `location` names the profile in errors */
   protected async saveEdit(profile: string, edit: (text: string, location: string) => string): Promise<void> {
     const {context, file} = this
-    const {rewriteFile} = await import('../../config/file/writing.js')
     await rewriteFile(context.shutdown, file, async (text) => {
       await this.#assertEditable(new Profiles(file, await parseToml(text, file), context))
       return edit(text, `The profile ${JSON.stringify(profile)} in ${file}`)

@@ -1,5 +1,6 @@
 import type {HttpClient} from '../../client/http/client.js'
 import type {ConnectionLimits} from '../../client/http/options.js'
+import {formatRetryAdvice, summarizeChanges} from '../../client/http/unknown_outcomes.js'
 import {connect, createHooks} from '../../config/connect.js'
 import {resolveNode, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'
@@ -82,8 +83,7 @@ export class Connection {
   /** Makes an interrupted command report which changes it has made. @param verifyWith the command that shows them */
   reportChangesOnShutdown({io, shutdown}: Context, verifyWith: string | undefined): void {
     const {changes} = this.client
-    changes.beforeFirstChange = async () => {
-      const {formatRetryAdvice, summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
+    changes.beforeFirstChange = () => {
       this.#removeHook = shutdown.addHook(() => {
         const advice = changes.inFlight.size > 0 ? ` ${formatRetryAdvice(verifyWith)}` : ''
         io.error(summarizeChanges(changes) + advice)

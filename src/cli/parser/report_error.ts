@@ -3,6 +3,7 @@ import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
+import {printPluginResult} from '../../output/nagios.js'
 import type {Invocation} from './invocation.js'
 import {isNagiosMode} from './nagios_mode.js'
 import {fromOclifError} from './oclif_errors.js'
@@ -25,12 +26,11 @@ export async function reportError(
   const {tool, rawArgv} = invocation
   const error = fromOclifError(thrown)
   if (isNagiosMode(invocation.tokens) && !(error instanceof AlreadyReported)) {
-    const {printPluginResult} = await import('../../output/nagios.js')
     return printPluginResult(io, {status: 'UNKNOWN', summary: error instanceof Error ? error.message : `${error}`})
   }
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
     if (!tool.isCompatibilityMode) {
-      io.error(await (await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))
+      io.error((await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))
       return error.exitCode
     }
     const {command, nameLength, aliasArgCount} = invocation

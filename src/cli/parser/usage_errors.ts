@@ -1,10 +1,13 @@
 import {ConnectionRefused, type ToolError, UnknownColumns, type UsageError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
+import {findClosestMatch} from '../../lib/suggestion.js'
 import {formatParagraph, getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
+import {suggestCommand} from './command_suggestions.js'
 import {toConnectionArgs} from './connection_args.js'
 import {globalFlags} from './flags.js'
+import {suggestFlag} from './invalid_flags.js'
 import type {Invocation} from './invocation.js'
 import {listCommands} from './manifest.js'
 import {type Options, resolveFlagName} from './tokenize.js'
@@ -13,13 +16,11 @@ import {formatUsageLine} from './usage.js'
 /** Usage errors outside compatibility mode. rabbitmqctl prints all its commands instead, or gives no advice. */
 
 /** For an unknown command, or one of another topic. */
-export async function describeUnknownCommand(
+export function describeUnknownCommand(
   {manifest, tool, topic, args, rawArgv}: Pick<Invocation, 'manifest' | 'tool' | 'topic' | 'args' | 'rawArgv'>,
   name: string,
   redactedName: string,
-): Promise<string> {
-  const {suggestFlag} = await import('./invalid_flags.js')
-  const {suggestCommand} = await import('./command_suggestions.js')
+): string {
   const previous = rawArgv[rawArgv.indexOf(name) - 1] ?? ''
   if (/^--[\w-]+$/.test(previous) && resolveFlagName(previous, globalFlags) === undefined) {
     const intendedFlag = suggestFlag(previous, globalFlags)
@@ -39,9 +40,9 @@ export async function describeUnknownCommand(
 }
 
 /** Formats a usage error: the message, advice if there is any, and the usage in one line. */
-export async function describeUsageError(stream: Output, error: UsageError, invocation: Invocation): Promise<string> {
+export function describeUsageError(stream: Output, error: UsageError, invocation: Invocation): string {
   const {tool, command} = invocation
-  const advice = await findAdvice(error, invocation)
+  const advice = findAdvice(error, invocation)
   return [
     `Error: ${redactSecrets(error.message)}`,
     ...(advice ? [advice] : []),
@@ -50,10 +51,9 @@ export async function describeUsageError(stream: Output, error: UsageError, invo
 }
 
 /** Suggests a correction for an unknown column. */
-async function findAdvice(error: UsageError, {command, args}: Invocation): Promise<string | undefined> {
+function findAdvice(error: UsageError, {command, args}: Invocation): string | undefined {
   if (!command || !(error instanceof UnknownColumns)) return undefined
   const unknown = error.names.join(',')
-  const {findClosestMatch} = await import('../../lib/suggestion.js')
   const suggestion = findClosestMatch(unknown, command.entry.columns ?? [])
   if (suggestion) return `Did you mean ${suggestion}?`
   const takesVhost = 'vhost' in command.entry.flags && args.length === 1

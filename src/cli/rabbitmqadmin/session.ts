@@ -1,4 +1,5 @@
 import type {HttpClient} from '../../client/http/client.js'
+import {summarizeChanges} from '../../client/http/unknown_outcomes.js'
 import type {Context} from '../../output/context.js'
 import {type AdminConfiguration, isEnabled} from './configuration.js'
 import {openConnection} from './connection.js'
@@ -85,8 +86,7 @@ export class AdminSession {
   #reportChangesOnShutdown(): () => void {
     const {changes} = this.client
     let removeHook = () => {}
-    changes.beforeFirstChange = async () => {
-      const {summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
+    changes.beforeFirstChange = () => {
       removeHook = this.context.shutdown.addHook(() => this.context.io.error(summarizeChanges(changes)))
     }
     return () => removeHook()

@@ -9,9 +9,9 @@ export class ChangeTracker {
   /** The writes that have succeeded or whose outcome is unknown, less those that an operation has rolled back. */
   effectiveCount = 0
   readonly inFlight = new Set<HttpRequest>()
-  /** Awaited once, before the first change is sent. */
-  beforeFirstChange = async () => {}
-  #firstChangeHook: Promise<void> | undefined
+  /** Called once, before the first change is sent. */
+  beforeFirstChange = () => {}
+  #isFirstChange = true
 
   /** Whether the broker's state may already have changed. */
   get hasStarted(): boolean {
@@ -30,8 +30,8 @@ export class ChangeTracker {
    */
   async track<T>(request: HttpRequest, send: () => Promise<T>): Promise<T> {
     if (request.method === 'GET') return send()
-    this.#firstChangeHook ??= this.beforeFirstChange()
-    await this.#firstChangeHook
+    if (this.#isFirstChange) this.beforeFirstChange()
+    this.#isFirstChange = false
     this.inFlight.add(request)
     try {
       const result = await send()

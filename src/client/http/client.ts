@@ -28,7 +28,8 @@ import {
   proxyBlockedError,
   toResponseError,
 } from './response.js'
-import type {ChangeOutcome} from './unknown_outcomes.js'
+import {isTooExpensiveToParse} from './response_size.js'
+import {type ChangeOutcome, recoverChange, toUnknownOutcome} from './unknown_outcomes.js'
 import {type ResponseShape, validateList, validateObject} from './validate.js'
 
 /**
@@ -266,7 +267,7 @@ export class HttpClient {
     if (wait?.promise && path !== '/overview' && (await this.awaitStatistics())) return this.#getJson(path, query)
     const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength
-    if (isLarge && (await import('./response_size.js')).isTooExpensiveToParse(response.text)) {
+    if (isLarge && isTooExpensiveToParse(response.text)) {
       throw new UnexpectedResponse({
         summary: `${source} with more data than rmqctl can read`,
         detail: 'request fewer columns or one vhost.',
@@ -440,7 +441,6 @@ export class HttpClient {
         return await send()
       } catch (error) {
         if (!(error instanceof UnknownOutcome) || this.#failover.retries === 0) throw error
-        const {recoverChange} = await import('./unknown_outcomes.js')
         const backOff = (ms: number) => this.#failover.backOff(ms)
         return recoverChange(error, {method, outcomeIfLost, resend: send, backOff})
       }
@@ -473,9 +473,7 @@ export class HttpClient {
         throw proxyBlockedError(request, response)
     }
     const isOutcomeUnknown = request.method !== 'GET' && isGatewayError(response)
-    throw isOutcomeUnknown
-      ? (await import('./unknown_outcomes.js')).toUnknownOutcome(error, request, response.status !== 504)
-      : error
+    throw isOutcomeUnknown ? toUnknownOutcome(error, request, response.status !== 504) : error
   }
 
   /** @throws UnsupportedFeature or MissingFromApi (69) if the version of the serving node lacks the endpoint */

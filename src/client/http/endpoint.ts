@@ -1,4 +1,5 @@
 import {hostname} from 'node:os'
+import {promisify} from 'node:util'
 
 import type {Dispatcher} from 'undici'
 import {clock} from '../../lib/clock.js'
@@ -6,6 +7,13 @@ import {TimedOut} from '../../lib/errors.js'
 import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
 import {findErrorCode, proxyAuthError, tooLargeCodes, translateConnectionError} from './connection_errors.js'
 import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
+import {
+  alteredPathError,
+  blockedPathError,
+  classifyProbeResponse,
+  diagnoseProbeFailure,
+  findProbes,
+} from './encoded_slashes.js'
 import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
 import {type HttpResponse, isFromStoppingNode, type RequestAttempt, toResponseError} from './response.js'
 import {type RequestCallbacks, roundTrip} from './round_trip.js'
@@ -111,9 +119,6 @@ export class Endpoint {
     budget: TimeBudget | undefined,
     credentials: Credentials,
   ): Promise<RequestAttempt | undefined> {
-    const {alteredPathError, blockedPathError, diagnoseProbeFailure, findProbes, classifyProbeResponse} = await import(
-      './encoded_slashes.js'
-    )
     const startMs = clock.now()
     const sendProbe = (probe: HttpRequest) => this.#sendOnce(probe, subtractElapsed(startMs, budget), credentials)
     for (const probe of findProbes(request)) {
@@ -236,10 +241,11 @@ export class Endpoint {
     }
   }
 
+  /** Rejects with `ERR_BUFFER_TOO_LARGE` if the result would exceed the size limit. */
   async #decompress(bytes: Buffer, encoding: string): Promise<Buffer> {
     if (!/^(x-)?gzip$/i.test(encoding)) return bytes
-    const {gunzip} = await import('./gunzip.js')
-    return gunzip(bytes, this.#limits.maxResponseBytes)
+    const {gunzip} = process.getBuiltinModule('node:zlib')
+    return promisify(gunzip)(bytes, {maxOutputLength: this.#limits.maxResponseBytes})
   }
 
   async #connect(): Promise<Dispatcher> {

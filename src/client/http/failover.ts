@@ -13,6 +13,7 @@ import {
   type RequestAttempt,
   toResponseError,
 } from './response.js'
+import {toUnknownOutcome} from './unknown_outcomes.js'
 
 /** The options of an HttpClient. */
 export interface ClientOptions {
@@ -158,7 +159,7 @@ export class Failover {
     if (haveAllFailed && canFailOver(request, attempt)) throw allFailedError(request, failures)
     if (attempt.response) return attempt.response
     if (request.method === 'GET' || !attempt.wasSent) throw attempt.error
-    throw (await import('./unknown_outcomes.js')).toUnknownOutcome(attempt.error, request, isDropped(attempt))
+    throw toUnknownOutcome(attempt.error, request, isDropped(attempt))
   }
 
   /**

@@ -93,7 +93,9 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
   const isNamed = !selectsObjects(Class, invocation.options)
   const access = isNamed ? getResourceAccess(id, vhost, invocation.args) : unrestrictedAccess
   if (invocation.options.get('help') === true)
-    return new BatchJob(number, access, false, {invocation, context}, ({context}) => printHelp(context.io, invocation))
+    return new BatchJob(number, access, false, {invocation, context}, async ({context}) =>
+      printHelp(context.io, invocation),
+    )
   const usesBroker = Class.prototype instanceof ApiCommand || Class.wrapsCommand
   if (Class.viaReason !== undefined || (batch.connection.settings.isViaAlways && usesBroker))
     throw new ToolError("a batch cannot run commands that need the node's CLI tool", 'usage')
