@@ -11,9 +11,9 @@ import {
   commandKeys,
   createProfileLayer,
   findSetting,
-  listSecretKeys,
   type SettingKey,
   type SettingsLayer,
+  secretKeys,
 } from './layers.js'
 import {qualifyNodeName} from './node_name.js'
 import {currentProfileKey, type Profiles} from './profiles.js'
@@ -192,7 +192,7 @@ export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'ta
     return [{status: hasCommands ? 'failed' : 'warning', summary, detail: `${trustProblem.remedy}.`}]
   }
   const {mode} = (process.platform !== 'win32' && (await stat(file).catch(() => undefined))) || {mode: 0}
-  if ((mode & 0o044) === 0 || !usedKeys.some((key) => listSecretKeys().includes(key))) return []
+  if ((mode & 0o044) === 0 || !usedKeys.some((key) => secretKeys.includes(key))) return []
   return [
     {status: 'warning', summary: `Other users can read ${file}, which contains secrets`, detail: 'run chmod 600.'},
   ]

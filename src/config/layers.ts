@@ -68,8 +68,8 @@ export interface SourcedValue<T> {
 
 export const settingKeys = Object.keys(settingKinds) as SettingKey[]
 export const isSettingKey = (text: string): text is SettingKey => Object.hasOwn(settingKinds, text)
-/** Lists the keys whose values are secrets. Computed on demand, because few commands need it. */
-export const listSecretKeys = (): readonly string[] => settingKeys.filter(isSecretName)
+/** The keys whose values are secrets. */
+export const secretKeys: readonly string[] = settingKeys.filter(isSecretName)
 /** The keys whose values are commands to run. */
 export const commandKeys: ReadonlySet<string> = new Set<SettingKey>(['password_command', 'token_command', 'via'])
 /** The keys whose values are paths. In a profile, they are relative to the config file. */

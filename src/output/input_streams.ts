@@ -1,6 +1,4 @@
-/**
- * Readers for standard input, payloads and lines. They are separate from `input.ts`, which is loaded at every startup.
- */
+/** Readers for standard input, payloads and lines. */
 
 import {open, readFile} from 'node:fs/promises'
 import type {Readable} from 'node:stream'

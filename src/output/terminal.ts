@@ -1,10 +1,7 @@
 import {wrapText} from './width.js'
 
-/**
- * Matches control characters and bidirectional control characters. It is a function because V8 is slow to compile this
- * pattern.
- */
-const unsafeCharacters = () => /[\p{Cc}\p{Bidi_Control}]/gu
+/** Matches control characters and bidirectional control characters. */
+const unsafeCharacters = /[\p{Cc}\p{Bidi_Control}]/gu
 
 /**
  * Matches Unicode's line separators, and the last `#` of `##[…]` or `##vso[…]`, which GitHub Actions and Azure Pipelines
@@ -18,7 +15,7 @@ const logMarkupPattern = /[\u2028\u2029]|(?<=#)#(?=(?:vso)?\[)/gi
  */
 export const escapeLineForTerminal = (text: string) =>
   text
-    .replace(unsafeCharacters(), escapeCharacter)
+    .replace(unsafeCharacters, escapeCharacter)
     .replace(logMarkupPattern, escapeCharacter)
     .replace(/^(\s*):(?=:.*::)/, (_, indent) => indent + escapeCharacter(':'))
 
@@ -30,7 +27,7 @@ const styleSequencePattern = /^\[(?:0|1|2|22|31|32|33|39)m/
 
 /** Like `escapeForTerminal`, but also preserves the styles that rmqctl uses. */
 export const escapeStyledForTerminal = (text: string) =>
-  text.replace(unsafeCharacters(), (character, index: number) => {
+  text.replace(unsafeCharacters, (character, index: number) => {
     const isStyleSequence = character === '\u001b' && styleSequencePattern.test(text.slice(index + 1, index + 5))
     return isStyleSequence || '\n\t'.includes(character) ? character : escapeCharacter(character)
   })
@@ -46,7 +43,7 @@ const escapeCharacter = (character: string) => `\\u{${toHex(character)}}`
 const toHex = (character: string) => character.charCodeAt(0).toString(16)
 
 const replaceExcept = (preserved: string, text: string, replacer: (character: string) => string) =>
-  text.replace(unsafeCharacters(), (character) => (preserved.includes(character) ? character : replacer(character)))
+  text.replace(unsafeCharacters, (character) => (preserved.includes(character) ? character : replacer(character)))
 
 /** Lines that contain a command are not wrapped, so that users can copy them. */
 const commandPattern = /(^|\W)(rmqctl|run|--\w+) /i

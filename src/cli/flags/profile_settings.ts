@@ -6,7 +6,7 @@ import {parseProfileChanges, parseSettingKey} from '../../config/assignments.js'
 import {checkProfile} from '../../config/check.js'
 import type {ProfileChanges} from '../../config/file/edits.js'
 import type {ConnectionFlags} from '../../config/layers.js'
-import {listSecretKeys} from '../../config/layers.js'
+import {secretKeys} from '../../config/layers.js'
 import {UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import {readPassword} from '../../output/prompt.js'
@@ -44,8 +44,8 @@ export function parseSettings(
 ): ProfileChanges {
   const {prompt} = flags
   const changes = parseProfileChanges(assignments, flags, unsetKeys)
-  if (prompt !== undefined && !listSecretKeys().includes(parseSettingKey(prompt)))
-    throw new UsageError(`--prompt must be one of ${listSecretKeys().join(', ')}.`)
+  if (prompt !== undefined && !secretKeys.includes(parseSettingKey(prompt)))
+    throw new UsageError(`--prompt must be one of ${secretKeys.join(', ')}.`)
   if (prompt !== undefined && changes.has(prompt)) throw new UsageError(`${prompt} is specified twice.`)
   if (changes.size === 0 && prompt === undefined) throw UsageError.notEnoughArguments()
   return changes

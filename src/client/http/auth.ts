@@ -6,20 +6,12 @@ import {ConfigError} from '../../lib/errors.js'
  */
 export type Credentials = {username: string; password: string; source?: string} | {token: string; source: string}
 
-const headerCache = new WeakMap<Credentials, string>()
-
 /**
  * Returns the value of the `Authorization` header: `Bearer` for a token, otherwise `Basic`.
  *
  * @throws ConfigError (78) if the username contains a colon, which basic authentication cannot represent
  */
 export function authorizationHeader(credentials: Credentials): string {
-  const header = headerCache.get(credentials) ?? buildHeader(credentials)
-  headerCache.set(credentials, header)
-  return header
-}
-
-function buildHeader(credentials: Credentials): string {
   if ('token' in credentials) return `Bearer ${credentials.token}`
   const {username, password} = credentials
   if (username.includes(':'))

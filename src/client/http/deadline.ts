@@ -11,7 +11,7 @@ export interface TimeBudget {
 }
 
 /**
- * Reduces a budget by the time elapsed since `startMs`, a value of `nowMs()`. Returns `undefined` if there is no
+ * Reduces a budget by the time elapsed since `startMs`, a value of `clock.now()`. Returns `undefined` if there is no
  * budget.
  */
 export function subtractElapsed(startMs: number, budget: TimeBudget | undefined): TimeBudget | undefined {
@@ -26,12 +26,11 @@ export class Deadline {
   limitMs: number
   onExpire = () => {}
   readonly #budget: TimeBudget | undefined
-  readonly #startMs: number
+  readonly #startMs = clock.now()
   #cancel: (() => void) | undefined
 
   constructor(budget: TimeBudget | undefined) {
     this.#budget = budget
-    this.#startMs = budget ? clock.now() : 0
     this.limitMs = budget && budget.endpointMs < budget.remainingMs ? budget.endpointMs : (budget?.totalMs ?? 0)
     if (budget) this.#schedule(budget.endpointMs)
   }

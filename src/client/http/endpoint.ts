@@ -230,9 +230,7 @@ export class Endpoint {
     return {
       url: this.url,
       label: this.#label,
-      get identity() {
-        return describeCredentials(credentials)
-      },
+      identity: describeCredentials(credentials),
       status,
       contentType,
       text,

@@ -49,8 +49,7 @@ export async function roundTrip(
         onHeaders()
       },
       onResponseData: (_, chunk) => void chunks.push(chunk),
-      onResponseEnd: () =>
-        resolve({...head, bytes: chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)}),
+      onResponseEnd: () => resolve({...head, bytes: Buffer.concat(chunks)}),
       onResponseError: (_, error) => reject(error),
     })
   })
