@@ -52,7 +52,7 @@ export const formatExplanation = ({summary, detail}: Explanation): string =>
 
 /** An error that the user can act on. It is printed without a stack trace. Any other error is a bug. */
 export class ToolError extends Error implements Explanation {
-  override name = 'ToolError'
+  override name = this.constructor.name
   readonly exit: ExitName
   readonly exitCode: number
   readonly layout: ErrorLayout
@@ -117,8 +117,6 @@ export const isPartialFailure = (error: unknown): boolean => isOfKind(error, 'pa
  * instead, so no other code may claim that nothing was changed.
  */
 export class NothingChanged extends ToolError {
-  override name = 'NothingChanged'
-
   /** @param reason one or more sentences, starting in lower case */
   constructor(
     readonly reason: string,
@@ -130,8 +128,6 @@ export class NothingChanged extends ToolError {
 
 /** An invalid command line. It is printed with the arguments and the usage line. */
 export class UsageError extends ToolError {
-  override name = 'UsageError'
-
   static notEnoughArguments = () => new UsageError('not enough arguments.')
   static tooManyArguments = () => new UsageError('too many arguments.')
   static badArgument = (detail: string) => new UsageError(`Bad argument: ${detail}`, 'dataError')
@@ -171,8 +167,6 @@ export class ConnectionRefused extends ToolError {
  * so that code that tolerates a missing permission does not ignore it.
  */
 export class LoginRefused extends ToolError {
-  override name = 'LoginRefused'
-
   constructor(message: string | Explanation) {
     super(message, 'noPermission')
   }
@@ -180,8 +174,6 @@ export class LoginRefused extends ToolError {
 
 /** Ends a command whose error has already been printed, for example by one of RabbitMQ's CLI tools. */
 export class AlreadyReported extends ToolError {
-  override name = 'AlreadyReported'
-
   constructor(exitCode: number) {
     super(`exit code ${exitCode}`, 'unavailable', {exitCode})
   }
@@ -193,8 +185,6 @@ export class AlreadyReported extends ToolError {
 
 /** An operation that the management API does not support, but RabbitMQ's CLI tools do through --via (69). */
 export class MissingFromApi extends ToolError {
-  override name = 'MissingFromApi'
-
   /**
    * @param limitation a clause that says what the API cannot do
    * @param advice what the user can do without --via
@@ -209,8 +199,6 @@ export class MissingFromApi extends ToolError {
 
 /** The broker's version lacks a feature (69). */
 export class UnsupportedFeature extends ToolError {
-  override name = 'UnsupportedFeature'
-
   /** @param reason a clause that names the version that has the feature */
   constructor(reason: string) {
     super(`${reason}.`, 'unavailable')
@@ -223,8 +211,6 @@ export const statisticsDisabledReason =
 
 /** Something is known only from the management statistics, which the broker's configuration disables (69). */
 export class StatisticsDisabled extends MissingFromApi {
-  override name = 'StatisticsDisabled'
-
   /** @param subject a noun phrase, such as `consumers` */
   constructor(subject: string) {
     super(`the management API does not report ${subject}, because ${statisticsDisabledReason}`)
@@ -233,8 +219,6 @@ export class StatisticsDisabled extends MissingFromApi {
 
 /** An invalid or unusable setting, profile or file (78). */
 export class ConfigError extends ToolError {
-  override name = 'ConfigError'
-
   constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'config', options)
   }
@@ -242,22 +226,16 @@ export class ConfigError extends ToolError {
 
 /** The profile to change or check does not exist (65). */
 export class NoProfile extends ToolError {
-  override name = 'NoProfile'
-
   constructor(profile: string, file: string) {
     super(`There is no profile ${JSON.stringify(profile)} in ${file}.`, 'dataError')
   }
 }
 
 /** An object does not exist, in the words and with the exit code of one command. --if-exists turns it into success. */
-export class NoSuchObject extends ToolError {
-  override name = 'NoSuchObject'
-}
+export class NoSuchObject extends ToolError {}
 
 /** A name that cannot be used as a segment of an API path (65). Thrown before any request is sent. */
 export class InvalidName extends ToolError {
-  override name = 'InvalidName'
-
   constructor(name: string, reason = 'the server would interpret it as part of the path') {
     super(
       {summary: `${JSON.stringify(name)} cannot be addressed over the management API`, detail: `${reason}.`},
@@ -268,8 +246,6 @@ export class InvalidName extends ToolError {
 
 /** A response with valid JSON in a shape that RabbitMQ does not send (69). */
 export class UnexpectedResponse extends ToolError {
-  override name = 'UnexpectedResponse'
-
   constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'unavailable', options)
   }
@@ -277,8 +253,6 @@ export class UnexpectedResponse extends ToolError {
 
 /** A response that exceeds the size limit (69). Requesting less data may succeed. */
 export class TooLarge extends ToolError {
-  override name = 'TooLarge'
-
   constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'unavailable', options)
   }
@@ -291,8 +265,6 @@ export type TimeoutKind = 'deadline' | 'connect' | 'idle'
 
 /** The broker did not respond in time (75). */
 export class TimedOut extends ToolError {
-  override name = 'TimedOut'
-
   constructor(
     readonly limit: TimeoutKind,
     message: string | Explanation,
@@ -304,7 +276,6 @@ export class TimedOut extends ToolError {
 
 /** A change was sent but no response arrived, so it may have taken effect. `cause` is the underlying failure. */
 export class UnknownOutcome extends ToolError {
-  override name = 'UnknownOutcome'
   override readonly summary: string
 
   /**
@@ -332,8 +303,6 @@ export type BrokerCause = 'inequivalentArgument' | 'userExists' | 'processNotFou
 
 /** A response with an error status. The exit code depends on the status. */
 export class HttpError extends ToolError {
-  override name = 'HttpError'
-
   /**
    * @param reason the decoded `reason` field of the response, or else its `error` field
    * @param message names the URL, what happened and what to do

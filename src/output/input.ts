@@ -12,7 +12,6 @@ const notTextReason = 'not text in UTF-8, or in UTF-16 with a byte order mark'
 
 /** Input that is not text (exit code 65). The message does not quote the input, which may contain secrets. */
 export class NotText extends ToolError {
-  override name = 'NotText'
   /** Takes the place of a file system error code such as ENOENT, so that callers can report both in the same way. */
   readonly code = notTextReason
 
