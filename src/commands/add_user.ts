@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
-import {missingPasswordError, newUserErrorTexts} from '../cli/errors/error_texts.js'
+import {type ErrorTexts, missingPasswordError} from '../cli/errors/error_texts.js'
 import {extensionFlags} from '../cli/parser/flags.js'
 import {secret} from '../cli/parser/redact_argv.js'
 import {UserExists} from '../client/api/broker_errors.js'
@@ -36,7 +36,13 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
       'if-not-exists': Flags.boolean({summary: 'Succeed if the user exists, and keep its password and tags'}),
     }),
   }
-  static override errorTexts = newUserErrorTexts
+  static override errorTexts: ErrorTexts = {
+    UserExists: (username) => ({
+      text: `User "${username}" already exists`,
+      exit: 'software',
+      json: `User ${username} already exists`,
+    }),
+  }
 
   protected override validate() {
     const {username, password} = this.args

@@ -5,14 +5,13 @@ import {withClientNames} from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {
   type Columns,
-  column,
   displayAs,
   extension,
   fields,
   fromAtoms,
   paths,
   pidColumn,
-  substituteFor,
+  pidSubstitute,
 } from '../output/columns.js'
 
 type Channel = channels.Channel
@@ -40,11 +39,9 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     ...extension(
       displayAs('rate', paths('message_stats.publish_details.rate', 'message_stats.deliver_get_details.rate')),
     ),
-    connection: substituteFor(
-      'process IDs',
-      column<Channel>(['connection_details.name', 'node'], ({connection_details: {name} = {name: ''}, isShared}) =>
-        isShared ? null : encodeConnectionName(name),
-      ),
+    connection: pidSubstitute<Channel>(
+      ['connection_details.name', 'node'],
+      ({connection_details: {name} = {name: ''}, isShared}) => (isShared ? null : encodeConnectionName(name)),
     ),
     pid: pidColumn<Channel>(['node'], ({node}) => node),
   } satisfies Columns<Channel>

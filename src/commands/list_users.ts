@@ -14,7 +14,6 @@ export default class ListUsers extends ListCommand<typeof ListUsers, users.User>
   static override flags = timeout
   static override columns = userColumns
   static override nameColumn = 'user'
-  static override defaultColumns = ['user', 'tags']
 
   protected override listing() {
     return {subject: 'users'}

@@ -46,11 +46,9 @@ export default class Report extends ApiCommand<typeof Report> {
     await this.client.awaitStatistics()
     this.connection.settings = {...this.connection.settings, waitsForStatistics: false}
     const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(compareBytes)
-    const {manifest} = this.invocation
-    const nodeParts = filterAvailableParts(this.io, listNodeParts(version), manifest)
-    const vhostParts = filterAvailableParts(this.io, listVhostParts(version), manifest)
+    const nodeParts = filterAvailableParts(this.io, listNodeParts(version))
     for (const part of nodeParts) await this.#runPart(part)
-    for (const vhost of names) for (const part of vhostParts) await this.#runPart(part, vhost)
+    for (const vhost of names) for (const part of listVhostParts(version)) await this.#runPart(part, vhost)
     if (this.#failedCount > 0)
       throw new ToolError(`The report is incomplete. Failed sections: ${this.#failedCount}.`, 'partial')
   }

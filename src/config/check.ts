@@ -75,14 +75,15 @@ export async function checkProfile(
   const findings: ConfigFinding[] = []
   for (const [key, value] of Object.entries(table)) {
     const location = {profile, setting: key}
-    const layer = await catchErrorMessage(() => createProfileLayer({[key]: value}, profile, file))
-    const problem =
-      typeof layer === 'string' ? layer : await findProblem(() => errorChecks[key as SettingKey]?.(layer, context))
-    const isMalformed = typeof layer === 'string' || (problem !== '' && machineIndependentKeys.has(key))
-    const warning = typeof layer === 'string' || problem !== '' ? undefined : warningChecks[key as SettingKey]?.(layer)
+    let layer: SettingsLayer | undefined
+    const problem = await findProblem(() => {
+      layer = createProfileLayer({[key]: value}, profile, file)
+      return errorChecks[key as SettingKey]?.(layer, context)
+    })
+    const isMalformed = !layer || machineIndependentKeys.has(key)
+    const warning = layer && problem === '' ? warningChecks[key as SettingKey]?.(layer) : undefined
     if (problem !== '') findings.push({...location, status: 'failed', message: problem, isMalformed})
-    else if (warning) findings.push({...location, status: 'warning', message: warning})
-    else findings.push({...location, status: 'ok', message: ''})
+    else findings.push({...location, status: warning ? 'warning' : 'ok', message: warning ?? ''})
   }
   if (findings.some(({status}) => status === 'failed')) return findings
   const layer = createProfileLayer(table, profile, file)
@@ -198,19 +199,13 @@ export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'ta
   ]
 }
 
-/** Returns the result of `action`, or the error message if it throws a ToolError. */
-async function catchErrorMessage<T>(action: () => T | Promise<T>): Promise<T | string> {
+/** Returns the message of the ToolError that `check` throws, or '' if it passes. */
+async function findProblem(check: () => unknown): Promise<string> {
   try {
-    return await action()
+    await check()
+    return ''
   } catch (error) {
     if (error instanceof ToolError) return error.message
     throw error
   }
 }
-
-/** Returns the message of the ToolError that `check` throws, or '' if it passes. */
-const findProblem = (check: () => unknown): Promise<string> =>
-  catchErrorMessage(async () => {
-    await check()
-    return ''
-  })

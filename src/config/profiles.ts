@@ -20,29 +20,22 @@ export class Profiles {
   readonly tables: ReadonlyMap<string, unknown>
   /** The name of the profile selected with `config use`. */
   readonly current?: string
-  readonly #context: Context
+  /** The profile that applies without --profile: RMQCTL_PROFILE, then the current one, then `default`. */
+  readonly defaultProfile?: ExplicitValue
 
   /** @param content the parsed TOML document */
   constructor(
     readonly file: string,
     content: TomlTable,
-    context: Context,
+    {env}: Context,
   ) {
-    this.#context = context
     const {[currentProfileKey]: current, ...tables} = content
     const hasCurrent = typeof current === 'string'
     this.tables = new Map(Object.entries(hasCurrent ? tables : content))
     if (hasCurrent) this.current = current
-  }
-
-  /**
-   * The profile that applies without --profile: RMQCTL_PROFILE, then the one selected with `config use`, then
-   * `default`.
-   */
-  get defaultProfile(): ExplicitValue | undefined {
-    if (this.#context.env.RMQCTL_PROFILE) return {value: this.#context.env.RMQCTL_PROFILE, source: 'RMQCTL_PROFILE'}
-    if (this.current !== undefined) return {value: this.current, source: currentProfileKey}
-    return this.tables.has('default') ? {value: 'default', source: 'built in'} : undefined
+    if (env.RMQCTL_PROFILE) this.defaultProfile = {value: env.RMQCTL_PROFILE, source: 'RMQCTL_PROFILE'}
+    else if (hasCurrent) this.defaultProfile = {value: current, source: currentProfileKey}
+    else if (this.tables.has('default')) this.defaultProfile = {value: 'default', source: 'built in'}
   }
 
   /**

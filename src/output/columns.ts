@@ -9,11 +9,8 @@ export interface Column<R> {
   readonly read: (item: R) => Term
   /** The most similar column. Set only if the API cannot provide this one. */
   readonly nearest?: string
-  /**
-   * Describes what rabbitmqctl prints in this column, if the API lacks it and rmqctl prints an equally useful
-   * substitute.
-   */
-  readonly substituteFor?: string
+  /** Whether rabbitmqctl prints process IDs here, which the API lacks, and rmqctl an equally useful substitute. */
+  readonly isPidSubstitute?: true
   /** Whether the column is an rmqctl extension, which rabbitmqctl does not have. */
   readonly isExtension?: true
   readonly displayFormat?: DisplayFormat
@@ -62,11 +59,8 @@ const getField = (value: unknown, name: string): unknown =>
 export const unavailable = <K extends string>(nearest: Record<K, string>): Record<K, Column<unknown>> =>
   buildRecord(Object.keys(nearest) as K[], (name) => ({requiredFields: [], read: () => null, nearest: nearest[name]}))
 
-/** Marks a column whose value differs from that of rabbitmqctl. `description` says what rabbitmqctl prints. */
-export const substituteFor = <R>(description: string, column: Column<R>): Column<R> => ({
-  ...column,
-  substituteFor: description,
-})
+/** Defines a column in which rabbitmqctl prints process IDs, and rmqctl a substitute. */
+export const pidSubstitute: typeof column = (requiredFields, read) => ({requiredFields, read, isPidSubstitute: true})
 
 /** Marks columns as rmqctl extensions, which rabbitmqctl does not have. */
 export const extension = <K extends string, R>(columns: Record<K, Column<R>>): Record<K, Column<R>> =>
@@ -127,11 +121,8 @@ export const pidColumn = <R>(
   requiredFields: string[],
   findNodes: (item: R) => string | string[] | undefined,
 ): Column<R> =>
-  substituteFor(
-    'process IDs',
-    column(requiredFields, (item) => {
-      const nodes = findNodes(item)
-      if (nodes === undefined) return null
-      return Array.isArray(nodes) ? nodes.map((node) => `<${node}>`) : `<${nodes}>`
-    }),
-  )
+  pidSubstitute(requiredFields, (item) => {
+    const nodes = findNodes(item)
+    if (nodes === undefined) return null
+    return Array.isArray(nodes) ? nodes.map((node) => `<${node}>`) : `<${nodes}>`
+  })

@@ -8,7 +8,7 @@ export function formatJson(term: Term, options: FormatOptions): string {
   if (typeof term === 'string') return formatString(term, options)
   if (isNumber(term)) return formatNumberTerm(term)
   const entries = toObjectEntries(term)
-  if (entries) return formatObject(entries, options)
+  if (entries) return formatJsonRow(entries, options)
   if (term instanceof Tuple) return formatArray(term.elements, options)
   if (isList(term)) return formatArray(term, options)
   if (term instanceof Bytes) return formatArray([...term.bytes], options)
@@ -16,8 +16,6 @@ export function formatJson(term: Term, options: FormatOptions): string {
   if (name === 'true' || name === 'false') return name
   return name === 'nil' ? 'null' : formatString(name, options)
 }
-
-export const formatJsonRow = (row: Row, options: FormatOptions) => formatObject(row, options)
 
 /**
  * Returns the entries of a term that becomes a JSON object: a map, or a list of pairs whose keys are atoms or binaries.
@@ -36,7 +34,7 @@ export function toObjectEntries(term: Term): [string, Term][] | undefined {
 const formatArray = (terms: readonly Term[], options: FormatOptions) =>
   `[${terms.map((item) => formatJson(item, options)).join()}]`
 
-const formatObject = (entries: ReadonlyArray<readonly [string, Term]>, options: FormatOptions) =>
+export const formatJsonRow = (entries: Row, options: FormatOptions) =>
   `{${entries.map(([key, value]) => `${formatString(key, options)}:${formatJson(value, options)}`).join()}}`
 
 /**

@@ -19,15 +19,6 @@ export const userErrorTexts: ErrorTexts = {
   }),
 }
 
-/** For add_user. */
-export const newUserErrorTexts: ErrorTexts = {
-  UserExists: (username) => ({
-    text: `User "${username}" already exists`,
-    exit: 'software',
-    json: `User ${username} already exists`,
-  }),
-}
-
 /** For the commands on permissions. */
 export const permissionErrorTexts: ErrorTexts = {
   UserNotFound: (username) => withJsonText(`User ${username} does not exist`, 'noUser'),
@@ -36,11 +27,6 @@ export const permissionErrorTexts: ErrorTexts = {
 }
 
 const withJsonText = (text: string, exit: ExitName): ErrorText => ({text, exit, json: text})
-
-/** For add_super_stream. rabbitmqctl crashes if the virtual host does not exist. */
-export const superStreamErrorTexts: ErrorTexts = {
-  VhostNotFound: (vhost) => ({text: `Virtual host '${vhost}' does not exist`, exit: 'software'}),
-}
 
 /** The exit code differs from command to command. */
 export const missingPasswordError = (exit: ExitName) =>

@@ -81,8 +81,8 @@ export class ListQuery {
   /** Says in which way the node's CLI tool would print these columns better, as the end of a sentence. */
   findLimitation(names: readonly string[]): string | undefined {
     if (names.some((name) => this.columns[name]?.isExtension)) return undefined
-    const [substituted] = names.flatMap((name) => this.columns[name]?.substituteFor ?? [])
-    return this.describeUnavailable(names) ?? (substituted && `has no ${substituted}`)
+    const hasPids = names.some((name) => this.columns[name]?.isPidSubstitute)
+    return this.describeUnavailable(names) ?? (hasPids ? 'has no process IDs' : undefined)
   }
 
   /** Applies --vhost, --match and --where. */

@@ -1,7 +1,6 @@
 import {supports} from '../../client/capabilities.js'
 import {splitNames} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
-import type {Manifest} from '../parser/manifest.js'
 
 /** A part of rabbitmqctl's report: a command, and the columns to list. */
 export interface ReportPart {
@@ -19,13 +18,10 @@ export const formatOmissionWarning = ({id}: ReportPart, reason: string, vhost?: 
   `Warning: the report omits ${toCommandName(id)}${vhost === undefined ? '' : ` of vhost ${vhost}`}: ${reason}`
 
 /** Returns the parts that can run, and warns about each of the others. */
-export function filterAvailableParts(io: Io, parts: ReportPart[], {commands}: Manifest): ReportPart[] {
-  return parts.filter((part) => {
-    const {id, requiresNodeTool} = part
-    if (requiresNodeTool) io.warn(formatOmissionWarning(part, "it requires the node's CLI tools."))
-    else if (!commands.has(id)) io.warn(formatOmissionWarning(part, 'there is no such command.'))
-    return !requiresNodeTool && commands.has(id)
-  })
+export function filterAvailableParts(io: Io, parts: ReportPart[]): ReportPart[] {
+  for (const part of parts)
+    if (part.requiresNodeTool) io.warn(formatOmissionWarning(part, "it requires the node's CLI tools."))
+  return parts.filter((part) => !part.requiresNodeTool)
 }
 
 export const listNodeParts = (version: string): ReportPart[] => [

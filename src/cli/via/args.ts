@@ -12,7 +12,7 @@ export interface ToolCommandLine {
   /** The same, with secrets redacted. */
   redactedArgv: string[]
   /** A secret argument, as a line for the tool's stdin. */
-  stdin?: string
+  stdin?: string | undefined
 }
 
 /** Flags that are not forwarded: those that only rmqctl has, and those that the settings may have changed. */
@@ -78,8 +78,7 @@ export function buildToolCommandLine(
   const needsPrefix = tool === 'rabbitmqctl' && flagTokens.length > 0 && (readsStdin || stdin !== undefined)
   const command = needsPrefix ? [...stdinPrefix, tool, name] : [tool, name]
   const tokens = [...command.map(toPlainToken), ...flagTokens, ...args]
-  const commandLine = {argv: tokens.map(({text}) => text), redactedArgv: tokens.map(({redacted}) => redacted)}
-  return stdin === undefined ? commandLine : {...commandLine, stdin}
+  return {argv: tokens.map(({text}) => text), redactedArgv: tokens.map(({redacted}) => redacted), stdin}
 }
 
 function toFlagTokens(flagName: string, flagValue: boolean | readonly string[]): Token[] {

@@ -50,14 +50,14 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
     throw new ToolError(`${tool} has no formatter '${formatter}'.`, 'usage')
   const secretIndex = findSecretArg(invocation.command.Class.args).index
   const {argv, redactedArgv, stdin} = buildToolCommandLine(inlineJsonFiles(options), {secretIndex, readsStdin}, via)
-  const call = {
+  return {
     argv: fillTemplate(via.template, via.placeholders, argv),
     redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),
     source: via.source,
     isPreview: invocation.options.get('dry-run') === true && !invocation.tool.isCompatibilityMode,
     readsStdin,
+    stdin,
   }
-  return stdin === undefined ? call : {...call, stdin}
 }
 
 /** The node's tool does not know `@FILE`, so it gets the JSON. It also gets --quiet, since its banner would print that. */

@@ -10,15 +10,14 @@ import {
   fields,
   fromAtoms,
   paths,
-  substituteFor,
+  pidSubstitute,
   unavailable,
 } from '../../output/columns.js'
 import {encodeConnectionName} from './connection_names.js'
 
 /** A token that `close_connection` accepts instead of an Erlang pid. Empty when several connections share a name. */
-const connectionPidColumn: Column<Connection> = substituteFor(
-  'process IDs',
-  column(['name', 'node'], ({name, isShared}) => (isShared ? null : encodeConnectionName(name))),
+const connectionPidColumn: Column<Connection> = pidSubstitute(['name', 'node'], ({name, isShared}) =>
+  isShared ? null : encodeConnectionName(name),
 )
 
 /** The columns that all protocols except AMQP 0-9-1 share. */

@@ -1,26 +1,14 @@
 import {accessSync, constants, type Stats, statSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {join} from 'node:path'
-
+import {mapValues} from '../../lib/collections.js'
 import {atom, type Term} from '../../lib/erlang/term.js'
 
 /** Where RabbitMQ's CLI tools would find the Erlang cookie on this machine. The cookie itself is not read. */
-export interface CookieSources {
-  effective_user: string | undefined
-  home_dir: string
-  cookie_file_path: string
-  cookie_file_exists: boolean
-  cookie_file_type: string | undefined
-  cookie_file_access: string | undefined
-  cookie_file_size: number | undefined
-  switch_cookie_set: boolean
-  switch_cookie_value_length: number
-  os_env_cookie_set: boolean
-  os_env_cookie_value_length: number
-}
+type CookieSources = ReturnType<typeof findCookieSources>
 
 /** @param cookie the value of --erlang-cookie */
-export function findCookieSources(cookie: string | undefined, env: NodeJS.ProcessEnv): CookieSources {
+export function findCookieSources(cookie: string | undefined, env: NodeJS.ProcessEnv) {
   const home = env.HOME ?? homedir()
   const path = join(home, '.erlang.cookie')
   const file = statSync(path, {throwIfNoEntry: false})
@@ -58,7 +46,7 @@ export const formatCookieSources = (sources: CookieSources, bold: (heading: stri
 ]
 
 export const toCookieSourceTerms = (sources: CookieSources): Record<string, Term> =>
-  Object.fromEntries(Object.entries(sources).map(([name, value]) => [name, value ?? atom('nil')]))
+  mapValues(sources, (value) => value ?? atom('nil'))
 
 function getFileType(file: Stats): string {
   if (file.isFile()) return 'regular'

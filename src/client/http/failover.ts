@@ -57,7 +57,7 @@ export class Failover {
   #deadlineMs: number | undefined
   readonly retries: number
   readonly hooks: ClientHooks
-  #changes = new ChangeTracker()
+  changes = new ChangeTracker()
   /** The last three successful requests, such as `GET /api/overview`. */
   recentRequests: string[] = []
 
@@ -111,14 +111,10 @@ export class Failover {
       const options = {retries, hooks, ...(this.#timeout !== undefined && {timeout: this.#timeout})}
       const pinned = new Failover(cluster, options, this.#maxRetryWaitMs, this.#isOwner)
       pinned.#deadlineMs = this.#deadlineMs
-      pinned.#changes = this.#changes
+      pinned.changes = this.changes
       return pinned
     }
     return undefined
-  }
-
-  get changes(): ChangeTracker {
-    return this.#changes
   }
 
   /** The number of configured endpoints, also for an instance from `pin`. */

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../../cli/base/action.js'
-import {superStreamErrorTexts} from '../../cli/errors/error_texts.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {
   assertValidPartitionOptions,
@@ -39,7 +38,10 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
     'leader-locator': stringFlag('<leader-locator>', 'Where to place the leaders: client-local or balanced'),
     'initial-cluster-size': integerFlag('<initial-cluster-size>', 'Number of replicas of each partition'),
   }
-  static override errorTexts = superStreamErrorTexts
+  static override errorTexts = {
+    // rabbitmqctl crashes in this case.
+    VhostNotFound: (vhost: string) => ({text: `Virtual host '${vhost}' does not exist`, exit: 'software' as const}),
+  }
 
   #isExperimental = false
 
