@@ -6,7 +6,7 @@ import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as overview from '../client/api/overview.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {formatList} from '../lib/text.js'
+import {formatList, pluralize} from '../lib/text.js'
 import type {AccessOptions} from '../operations/definitions/load/access.js'
 import {readSnapshot} from '../operations/definitions/load/snapshot.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
@@ -97,7 +97,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
       object: fromJson({cluster, from, to, path: upgrade.path ?? null, findings: findings.map(findingToJson)}),
       rows: findings.map((finding) => Object.entries(toFindingRow(finding))),
     })
-    const subject = blockerCount === 1 ? '1 problem' : `${blockerCount} problems`
+    const subject = pluralize(blockerCount, 'problem')
     if (blockerCount > 0) throw ToolError.bare(`${subject} must be fixed before the upgrade.`, 'unavailable')
   }
 

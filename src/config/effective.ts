@@ -36,23 +36,25 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
     profile && {setting: 'profile', value: profile.value, origin: profile.source},
   ]
   for (const urlSource of urlSources) rows.push(...(await describeUrl(urlSource, layers, context)))
+  const describeKey = (key: SettingKey, fallback?: ResolvedValue) =>
+    describeSetting(key, findSetting(layers, key) ?? fallback)
   rows.push(
-    describeSetting('endpoint_order', findSetting(layers, 'endpoint_order') ?? {value: 'given'}),
+    describeKey('endpoint_order', {value: 'given'}),
     describeSetting('cacert', tls.cacert),
     describeSetting('cert', tls.cert),
     describeSetting('key', tls.key),
     describeSetting('key_passphrase', tls.passphrase),
-    describeSetting('insecure', findSetting(layers, 'insecure') ?? {value: false}),
-    describeSetting('timeout', findSetting(layers, 'timeout')),
-    describeSetting('retries', findSetting(layers, 'retries') ?? {value: 2}),
-    describeSetting('wait_for_statistics', findSetting(layers, 'wait_for_statistics')),
-    describeSetting('vhost', findSetting(layers, 'vhost') ?? {value: '/'}),
-    describeSetting('node', findSetting(layers, 'node')),
-    describeSetting('allow_lockout', findSetting(layers, 'allow_lockout')),
-    describeSetting('keep_creator_permissions', findSetting(layers, 'keep_creator_permissions')),
-    describeSetting('via', findSetting(layers, 'via')),
-    describeSetting('via_always', findSetting(layers, 'via_always')),
-    describeSetting('via_secrets_in_argv', findSetting(layers, 'via_secrets_in_argv')),
+    describeKey('insecure', {value: false}),
+    describeKey('timeout'),
+    describeKey('retries', {value: 2}),
+    describeKey('wait_for_statistics'),
+    describeKey('vhost', {value: '/'}),
+    describeKey('node'),
+    describeKey('allow_lockout'),
+    describeKey('keep_creator_permissions'),
+    describeKey('via'),
+    describeKey('via_always'),
+    describeKey('via_secrets_in_argv'),
     describeTraceHttp(flags, env),
   )
   return (
@@ -65,7 +67,7 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
 
 const builtIn = 'built in'
 
-type ResolvedValue = Pick<SourcedValue<unknown>, 'value'> & {source?: string}
+type ResolvedValue = Pick<SourcedValue<unknown>, 'value'> & {source?: string | undefined}
 
 function describeSetting(setting: SettingKey, resolved: ResolvedValue | undefined): EffectiveSetting | undefined {
   if (!resolved) return undefined
@@ -80,7 +82,7 @@ async function describeUrl(urlSource: UrlSource, layers: readonly SettingsLayer[
   const {username, secret} = await new CredentialResolver(context).select(layers, urlSource)
   const proxy = findProxy(url, findSetting(layers, 'proxy'), context.env)
   return [
-    describeSetting('url', {value, ...(origin !== undefined && {source: origin})}),
+    describeSetting('url', {value, source: origin}),
     secret?.isToken ? describeSetting('token', omitSecretValue(secret)) : describeSetting('username', username),
     secret?.isToken ? undefined : describeSetting('password', describePassword(username.value, secret)),
     proxy && {setting: 'proxy', value: proxy.url.origin, origin: proxy.source},

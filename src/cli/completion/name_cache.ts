@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises'
-import {homedir} from 'node:os'
-import {dirname, isAbsolute, join} from 'node:path'
+import {dirname, join} from 'node:path'
+import {locateXdgDirectory} from '../../config/profiles.js'
 import {findTrustProblem} from '../../lib/file_owners.js'
 import {readTextFile} from '../../output/input.js'
 
@@ -37,8 +37,7 @@ export class NameCache {
 
   /** @param cacheKey everything that the responses depend on, except the prefix; only its hash is stored */
   static async open(env: NodeJS.ProcessEnv, cacheKey: string): Promise<NameCache> {
-    const xdgCacheHome = env.XDG_CACHE_HOME
-    const cacheHome = xdgCacheHome && isAbsolute(xdgCacheHome) ? xdgCacheHome : join(env.HOME || homedir(), '.cache')
+    const cacheHome = locateXdgDirectory(env, 'XDG_CACHE_HOME', '.cache')
     const file = join(cacheHome, 'rmqctl', 'names', createHash('sha256').update(cacheKey).digest('hex'))
     const emptyEntry = {responses: {}, failedAt: 0}
     // Root may run with the home directory of another user, who must not be able to redirect it to other files.

@@ -138,8 +138,7 @@ export function formatGlobalFlagsPage(stream: Output): string {
       .filter(([, {hidden}]) => !hidden)
       .map(([name, flag]) => {
         const {char = name === 'help' ? '?' : undefined, helpValue} = flag as {char?: string; helpValue?: string}
-        const usage = formatFlagUsage({name, ...(char && {char}), ...(helpValue && {helpValue})})
-        return [usage, flag.summary ?? ''] as const
+        return [formatFlagUsage({name, char, helpValue}), flag.summary ?? ''] as const
       })
   return [
     `${bold(stream)('Global options')}\n${formatDescriptionList(toItems({...generalFlags, ...yesFlag}), width)}`,
@@ -156,10 +155,9 @@ async function describeConnection(context: Context, {options}: Invocation): Prom
   try {
     const flags = await parseGlobalFlags(options)
     const settings = await listEffectiveSettings(flags, context)
-    const getSetting = (setting: string) => settings.find((candidate) => candidate.setting === setting)?.value
     const [url, ...otherUrls] = settings.filter(({setting}) => setting === 'url').map(({value}) => value)
     const urlSuffix = otherUrls.length > 0 ? ` (and ${otherUrls.length} more)` : ''
-    const user = getSetting('username')
+    const user = settings.find(({setting}) => setting === 'username')?.value
     const [source] = findUrls(await readLayers(flags, context))
     const profile = source?.layer?.profile
     const profileSuffix = profile === undefined ? '' : `, with the profile ${profile}`

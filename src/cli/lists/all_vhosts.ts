@@ -2,7 +2,7 @@ import {hasAccess} from '../../client/api/access.js'
 import * as session from '../../client/api/session.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
+import {isAccessDenied} from '../../lib/errors.js'
 import {formatList} from '../../lib/text.js'
 import type {Io} from '../../output/io.js'
 
@@ -24,8 +24,7 @@ export async function listInAllVhosts<R>(
     try {
       for (const item of await list(vhost)) all.push({...item, vhost})
     } catch (error) {
-      const isDenied = error instanceof ToolError && error.exit === 'noPermission'
-      if (!isDenied || (await hasAccess(client, vhost))) throw error
+      if (!isAccessDenied(error) || (await hasAccess(client, vhost))) throw error
       hidden.push(`'${vhost}'`)
       if (hidden.length === listed.length) throw error
     }

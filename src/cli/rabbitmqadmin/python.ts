@@ -1,4 +1,4 @@
-import {compareBytes} from '../../lib/byte_order.js'
+import {sortEntries} from '../../lib/byte_order.js'
 import {Float} from '../../lib/float.js'
 import {isObject, type Json} from '../../lib/json.js'
 
@@ -49,8 +49,7 @@ function serialize(value: Json, quote: (text: string) => string, newline = ''): 
       : open + innerNewline + items.join(innerNewline ? `,${innerNewline}` : ', ') + newline + close
   if (Array.isArray(value)) return enclose('[', value.map(serializeItem), ']')
   if (!isObject(value)) return String(value)
-  const fields = Object.entries(value)
-  if (innerNewline) fields.sort(([a], [b]) => compareBytes(a, b))
+  const fields = innerNewline ? sortEntries(value) : Object.entries(value)
   const members = fields.map(([name, item]) => `${quote(name)}: ${serializeItem(item)}`)
   return enclose('{', members, '}')
 }

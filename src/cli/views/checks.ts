@@ -1,5 +1,6 @@
 import type {Listener} from '../../client/api/cluster.js'
 import type {Alarm, CriticalQueue} from '../../client/api/health.js'
+import {mapValues} from '../../lib/collections.js'
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import type {CheckResult} from '../../output/check_result.js'
 import {fromJson} from '../../output/columns.js'
@@ -14,7 +15,7 @@ export function createSingleNodeResult(node: string): CheckResult {
 export const toCriticalQueuesObject = (queues: readonly CriticalQueue[], message: string): Record<string, Term> => ({
   result: 'error',
   message,
-  queues: queues.map((queue) => termMap(Object.fromEntries(Object.entries(queue).map(([k, v]) => [k, fromJson(v)])))),
+  queues: queues.map((queue) => termMap(mapValues({...queue}, fromJson))),
 })
 
 const alarmLabels = {

@@ -2,7 +2,8 @@ import type {ClusterStatus} from '../../client/api/cluster.js'
 import {type ClusterNode, toAlarms} from '../../client/api/nodes.js'
 import {supports} from '../../client/capabilities.js'
 import {compareBytes} from '../../lib/byte_order.js'
-import {atom, atomPairs, atoms, type Term, TermMap, Tuple} from '../../lib/erlang/term.js'
+import {mapValues} from '../../lib/collections.js'
+import {atom, atomPairs, atoms, type Term, TermMap, Tuple, termMap} from '../../lib/erlang/term.js'
 import {statisticsDisabledReason} from '../../lib/errors.js'
 import {selectPlural} from '../../lib/text.js'
 import {fromJson} from '../../output/columns.js'
@@ -190,11 +191,4 @@ function toFeatureFlagTerm(key: string, value: unknown): Term {
   return Array.isArray(value) ? value.map((item) => toFeatureFlagTerm(key, item)) : fromJson(value)
 }
 
-const toSortedMap = (object: Readonly<Record<string, unknown>>) =>
-  new TermMap(
-    Object.entries(object)
-      .sort(([a], [b]) => compareBytes(a, b))
-      .map(([key, value]) => [key, isTerm(value) ? value : fromJson(value)]),
-  )
-
-const isTerm = (value: unknown): value is Term => value instanceof TermMap || Array.isArray(value)
+const toSortedMap = (object: Readonly<Record<string, unknown>>) => termMap(mapValues(object, fromJson))

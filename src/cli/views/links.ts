@@ -1,6 +1,6 @@
 import type * as federation from '../../client/api/federation.js'
 import type * as shovels from '../../client/api/shovels.js'
-import {compareBytes} from '../../lib/byte_order.js'
+import {compareBytes, sortEntries} from '../../lib/byte_order.js'
 import {atom, MapRow, type Row, type Term} from '../../lib/erlang/term.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 
@@ -14,7 +14,7 @@ type LinkRecord = Record<string, Term>
  * rows.
  */
 export function toLinkRows(links: readonly LinkRecord[], format: FormatterName): Row[] {
-  const rows = links.map((link) => MapRow.from(Object.entries(link).sort(([a], [b]) => compareBytes(a, b))))
+  const rows = links.map((link) => MapRow.from(sortEntries(link)))
   if (format !== 'aligned' && format !== 'pretty_table') return rows
   const names = [...new Set(links.flatMap((link) => Object.keys(link)))].sort(compareBytes)
   return links.map((link) => names.map((name) => [name, link[name] ?? null]))

@@ -1,5 +1,5 @@
 import type {MemoryBreakdown} from '../../client/api/nodes.js'
-import {compareBytes} from '../../lib/byte_order.js'
+import {compareBytes, sortEntries} from '../../lib/byte_order.js'
 import {formatNumberTerm} from '../../lib/erlang/print.js'
 import {atom, atomMap, atomPairs, Float, type Row, type Term, TermMap, Tuple, termMap} from '../../lib/erlang/term.js'
 import {convertBytes, formatBytes} from './units.js'
@@ -49,9 +49,7 @@ export class MemoryReport {
 
 /** Sorted by name. */
 const listCategories = (memory: MemoryBreakdown): [string, number][] =>
-  Object.entries(memory)
-    .flatMap(([name, value]): [string, number][] => (typeof value === 'number' ? [[name, value]] : []))
-    .sort(([a], [b]) => compareBytes(a, b))
+  sortEntries(memory).flatMap(([name, value]): [string, number][] => (typeof value === 'number' ? [[name, value]] : []))
 
 /** For `status`. The largest category comes first. */
 export function formatMemoryLines(memory: MemoryBreakdown, unit: string): string[] {

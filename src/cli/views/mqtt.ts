@@ -1,5 +1,5 @@
 import type {Connection} from '../../client/api/connections.js'
-import {type Columns, column} from '../../output/columns.js'
+import {type Columns, column, splitNames} from '../../output/columns.js'
 import {protocolColumns, unavailableColumns} from './connections.js'
 
 /** The columns of MQTT connections, over TCP and over WebSockets. */
@@ -17,10 +17,10 @@ export const mqttColumns = {
 
 /** The columns from 3.12 on, which introduced native MQTT. `all` is in the order of `-V`. */
 export const nativeMqttColumnSet = {
-  all: [
+  all: splitNames(
     'pid protocol host port peer_host peer_port ssl ssl_protocol ssl_key_exchange ssl_cipher ssl_hash vhost user client_id',
     'conn_name user_property connection_state ssl_login_name recv_cnt recv_oct send_cnt send_oct send_pend clean_sess',
     'will_msg retainer_pid exchange prefetch messages_unconfirmed messages_unacknowledged',
-  ].flatMap((line) => line.split(' ')),
+  ),
   defaults: ['client_id', 'conn_name'],
 }

@@ -1,5 +1,5 @@
 import type {Plugin} from '../../client/api/plugins.js'
-import {compareBytes} from '../../lib/byte_order.js'
+import {sortEntries} from '../../lib/byte_order.js'
 import {atom, atomMap, type Term} from '../../lib/erlang/term.js'
 
 /** A limitation of the management API, and a reason to prefer the node's CLI tool (`--via`). */
@@ -32,8 +32,7 @@ export const toPluginsTerm = (plugins: Plugin[], detail: PluginDetailLevel): Ter
     plugins: plugins.map((plugin) => toPluginMap(plugin, detail)),
   })
 
-const toSortedAtomMap = (fields: Record<string, Term>) =>
-  atomMap(Object.entries(fields).sort(([a], [b]) => compareBytes(a, b)))
+const toSortedAtomMap = (fields: Record<string, Term>) => atomMap(sortEntries(fields))
 
 const formatStatusAndName = ({name, isExplicit, version}: Plugin) =>
   `[${isExplicit ? 'E' : 'e'}${version ? '*' : ' '}] ${name}`

@@ -91,23 +91,15 @@ function translateProxyError(
     const message = `The ${proxyLabel} did not connect to ${url.host} within ${limits.connectMs / 1000} seconds.`
     return new TimedOut('connect', message, {cause})
   }
-  if (code === 'PRX_CONN')
-    return unavailableError(
-      {
-        summary: `The ${proxyLabel} cannot be used for ${url.host}, because it closed the connection`,
-        detail: 'check --proxy, HTTP_PROXY and HTTPS_PROXY.',
-      },
-      cause,
-    )
-  if (/^(ENOTFOUND|EAI_|ECONNREFUSED|E[A-Z]+UNREACH|ECONNRESET|EPIPE|HPE_)/.test(code))
-    return unavailableError(
-      {
-        summary: `The ${proxyLabel} cannot be used for ${url.host} (${code})`,
-        detail: 'check --proxy, HTTP_PROXY and HTTPS_PROXY.',
-      },
-      cause,
-    )
-  return undefined
+  if (!/^(PRX_CONN$|ENOTFOUND|EAI_|ECONNREFUSED|E[A-Z]+UNREACH|ECONNRESET|EPIPE|HPE_)/.test(code)) return undefined
+  const reason = code === 'PRX_CONN' ? ', because it closed the connection' : ` (${code})`
+  return unavailableError(
+    {
+      summary: `The ${proxyLabel} cannot be used for ${url.host}${reason}`,
+      detail: 'check --proxy, HTTP_PROXY and HTTPS_PROXY.',
+    },
+    cause,
+  )
 }
 
 const stoppedHint =

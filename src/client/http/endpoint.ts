@@ -4,6 +4,7 @@ import {promisify} from 'node:util'
 import type {Dispatcher} from 'undici'
 import {clock} from '../../lib/clock.js'
 import {TimedOut} from '../../lib/errors.js'
+import {pluralize} from '../../lib/text.js'
 import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
 import {findErrorCode, proxyAuthError, tooLargeCodes, translateConnectionError} from './connection_errors.js'
 import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
@@ -255,7 +256,4 @@ export class Endpoint {
   }
 }
 
-function formatSeconds(ms: number): string {
-  const seconds = Math.round(ms / 100) / 10
-  return seconds === 1 ? '1 second' : `${seconds} seconds`
-}
+const formatSeconds = (ms: number) => pluralize(Math.round(ms / 100) / 10, 'second')

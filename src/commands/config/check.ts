@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ConfigCommand} from '../../cli/base/config.js'
 import {checkProfiles} from '../../config/check.js'
 import {ConfigError, NoProfile} from '../../lib/errors.js'
+import {pluralize} from '../../lib/text.js'
 
 export default class Check extends ConfigCommand<typeof Check> {
   static override summary = 'Validate the configuration file'
@@ -27,6 +28,6 @@ export default class Check extends ConfigCommand<typeof Check> {
       findings.map(({profile = '', setting = '', status, message}) => ({profile, setting, status, message})),
     )
     const {length} = findings.filter(({status}) => status === 'failed')
-    if (length > 0) throw new ConfigError(`${length === 1 ? '1 setting' : `${length} settings`} cannot be used.`)
+    if (length > 0) throw new ConfigError(`${pluralize(length, 'setting')} cannot be used.`)
   }
 }

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {vhost} from '../../cli/parser/flags.js'
 import * as streams from '../../client/api/streams.js'
-import {compareBytes} from '../../lib/byte_order.js'
+import {sortEntries} from '../../lib/byte_order.js'
 import {atom, type Row} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 
@@ -49,10 +49,8 @@ export default class ListStreamTracking extends ApiCommand<typeof ListStreamTrac
 }
 
 const toRows = (type: string, values: Record<string, number> = {}): Row[] =>
-  Object.entries(values)
-    .sort(([one], [other]) => compareBytes(one, other))
-    .map(([name, value]) => [
-      ['type', atom(type)],
-      ['name', name],
-      ['tracking_value', value],
-    ])
+  sortEntries(values).map(([name, value]) => [
+    ['type', atom(type)],
+    ['name', name],
+    ['tracking_value', value],
+  ])

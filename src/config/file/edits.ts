@@ -127,18 +127,12 @@ function removeSpans(text: string, spans: readonly Span[]): string {
 /** Returns the edited document after verifying that it parses to the expected tables. */
 function verifyEdit(text: string, expected: Tables, location: string): string {
   try {
-    if (isDeepStrictEqual(toPlainValue(parse(text)), toPlainValue(expected))) return text
+    // The parser's objects have no prototype, so only their clones compare equal to object literals.
+    if (isDeepStrictEqual(structuredClone(parse(text)), structuredClone(expected))) return text
   } catch (error) {
     if (!(error instanceof TomlError)) throw error
   }
   throw new ConfigError(`${location} uses TOML syntax that rmqctl cannot edit safely: edit it manually.`)
-}
-
-/** The parser's objects have no prototype, so they would not compare equal to object literals. */
-function toPlainValue(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(toPlainValue)
-  if (typeof value !== 'object' || value === null || value instanceof Date) return value
-  return new Map(Object.entries(value).map(([key, fieldValue]) => [key, toPlainValue(fieldValue)]))
 }
 
 const detectLineEnding = (text: string) => (/\r\n/.test(text) ? '\r\n' : '\n')
