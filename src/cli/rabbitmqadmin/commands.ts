@@ -13,28 +13,19 @@ import {exportDefinitions, importDefinitions} from './definitions.js'
 import {AdminUsageError} from './errors.js'
 import {formatList, validateFormat} from './formats.js'
 import {getMessages, publishMessage} from './messages.js'
-import {
-  type CommandSyntax,
-  closableResources,
-  declarableResources,
-  deletableResources,
-  type ListingSpec,
-  listableResources,
-  purgeableResources,
-  showableResources,
-} from './resources.js'
+import {type CommandSyntax, changesByVerb, type ListingSpec, listingsByVerb} from './resources.js'
 import type {AdminSession} from './session.js'
 
 type Command = (session: AdminSession, args: readonly string[]) => Promise<void>
 
 /** The commands that need a broker. */
 export const commands: Readonly<Record<string, Command>> = {
-  list: (session, args) => printObjects(session, args, 'list', listableResources),
-  show: (session, args) => printObjects(session, args, 'show', showableResources),
+  list: (session, args) => printObjects(session, args, 'list'),
+  show: (session, args) => printObjects(session, args, 'show'),
   declare,
-  delete: (session, args) => remove(session, args, deletableResources, 'deleted'),
-  close: (session, args) => remove(session, args, closableResources, 'closed'),
-  purge: (session, args) => remove(session, args, purgeableResources, 'purged'),
+  delete: (session, args) => remove(session, args, 'delete'),
+  close: (session, args) => remove(session, args, 'close'),
+  purge: (session, args) => remove(session, args, 'purge'),
   publish: publishMessage,
   get: getMessages,
   export: exportDefinitions,
@@ -45,8 +36,8 @@ async function printObjects(
   session: AdminSession,
   [noun = '', ...requestedColumns]: readonly string[],
   verb: 'list' | 'show',
-  resources: Readonly<Record<string, ListingSpec>>,
 ): Promise<void> {
+  const resources = listingsByVerb[verb]
   if (!Object.hasOwn(resources, noun)) throw new AdminUsageError(`Don't know how to ${verb} ${noun || 'nothing'}`)
   const {isVhostScoped, json, columns: defaultColumns = []} = resources[noun] as ListingSpec
   const {settings} = session
@@ -104,7 +95,7 @@ async function parseResourceRequest(
 }
 
 async function declare(session: AdminSession, args: readonly string[]): Promise<void> {
-  const {noun, body, path} = await parseResourceRequest(session, args, declarableResources)
+  const {noun, body, path} = await parseResourceRequest(session, args, changesByVerb.declare)
   const item = noun === 'queue' ? withQueueType(body) : body
   await session.send(path, async (client) => {
     await assertSupported(
@@ -140,24 +131,13 @@ function parseBoolean(text: string): boolean {
   throw new AdminUsageError(`tracing must be true or false, not ${text}`)
 }
 
-async function remove(
-  session: AdminSession,
-  args: readonly string[],
-  resources: Readonly<Record<string, CommandSyntax>>,
-  pastTense: string,
-): Promise<void> {
-  const {noun, body, path} = await parseResourceRequest(session, args, resources)
-  await session.send(path, (client) =>
-    client.delete(path, {
-      outcomeIfLost: noun === 'queue' ? createQueueOutcomeCheck(client, body, pastTense) : 'undone',
-    }),
-  )
-  session.log(`${noun} ${pastTense}`)
+async function remove(session: AdminSession, args: readonly string[], verb: 'delete' | 'close' | 'purge') {
+  const {noun, body, path} = await parseResourceRequest(session, args, changesByVerb[verb])
+  await session.send(path, (client) => {
+    const checkDeletion = () => queues.checkDeletionOutcome(client, String(body.vhost), String(body.name))
+    // The outcome of a purge is unknown, since new messages may have arrived.
+    const queueOutcome = verb === 'purge' ? 'unknown' : checkDeletion
+    return client.delete(path, {outcomeIfLost: noun === 'queue' ? queueOutcome : 'undone'})
+  })
+  session.log(`${noun} ${verb}d`)
 }
-
-/**
- * Determines the outcome of a deletion if the response is lost. That of a purge is unknown, since new messages may have
- * arrived.
- */
-const createQueueOutcomeCheck = (client: HttpClient, {vhost, name}: AdminRequestBody, pastTense: string) =>
-  pastTense === 'purged' ? 'unknown' : () => queues.checkDeletionOutcome(client, String(vhost), String(name))

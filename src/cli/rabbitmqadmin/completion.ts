@@ -1,13 +1,6 @@
 import {adminFlags} from './flags.js'
 import {formatNames} from './formats.js'
-import {
-  closableResources,
-  declarableResources,
-  deletableResources,
-  listableResources,
-  purgeableResources,
-  showableResources,
-} from './resources.js'
+import {changesByVerb, listingsByVerb} from './resources.js'
 
 /** Flags whose values are completed by listing objects on the broker. */
 const resourceByFlag = {
@@ -17,14 +10,7 @@ const resourceByFlag = {
 
 /** Generates the bash completion script for rabbitmqadmin. */
 export function generateCompletionScript(commands: readonly string[]): string {
-  const nouns = {
-    list: listableResources,
-    show: showableResources,
-    declare: declarableResources,
-    delete: deletableResources,
-    close: closableResources,
-    purge: purgeableResources,
-  }
+  const nouns = {...listingsByVerb, ...changesByVerb}
   const staticCompletions = [
     ...Object.entries(nouns).map(([verb, resources]) => [verb, Object.keys(resources)] as const),
     ['help', ['subcommands', 'config']] as const,

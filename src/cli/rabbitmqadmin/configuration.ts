@@ -1,11 +1,6 @@
 import {statSync} from 'node:fs'
 import {join} from 'node:path'
-import {
-  type IniDocument,
-  IniError,
-  readSection as interpolateSection,
-  parseIni,
-} from '../../config/rabbitmqadmin/ini.js'
+import {type IniDocument, IniError, parseIni, readSection} from '../../config/rabbitmqadmin/ini.js'
 import {readTextFileSync} from '../../output/input.js'
 import {AdminCommandError, AdminUsageError} from './errors.js'
 import {type AdminSettingKey, type AdminSettingValues, adminFlags} from './flags.js'
@@ -27,7 +22,7 @@ export function loadConfiguration(flagValues: AdminSettingValues, env: NodeJS.Pr
   const file = flagValues.config ?? findDefaultFile(env)
   if (flagValues.config !== undefined && !isFile(flagValues.config))
     throw new AdminUsageError(`Could not read config file '${flagValues.config}'`)
-  const fileValues = file === undefined ? {} : readSection(file, node)
+  const fileValues = file === undefined ? {} : loadSection(file, node)
   return {file, node, fileValues, values: {...fileValues, ...flagValues}}
 }
 
@@ -42,7 +37,7 @@ const isFile = (path: string) => statSync(path, {throwIfNoEntry: false})?.isFile
 const isKnownKey = (key: string): key is AdminSettingKey =>
   key === 'declare_vhost' || (key !== 'help' && Object.hasOwn(adminFlags, key))
 
-function readSection(file: string, node: string): AdminSettingValues {
+function loadSection(file: string, node: string): AdminSettingValues {
   const ini = readIni(file)
   if (!ini.has(node) && node !== 'DEFAULT') {
     if (node === 'default') return {}
@@ -70,7 +65,7 @@ function readIni(file: string): IniDocument {
 
 function interpolate(ini: IniDocument, node: string, file: string): ReadonlyMap<string, string> {
   try {
-    return interpolateSection(ini, node)
+    return readSection(ini, node)
   } catch (error) {
     if (!(error instanceof IniError)) throw error
     throw new AdminCommandError(`Section '${node}' of ${file} has a single %: write %% for one.`)

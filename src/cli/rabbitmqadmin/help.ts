@@ -1,16 +1,6 @@
 import {AdminUsageError} from './errors.js'
 import {adminFlags} from './flags.js'
-import {
-  type CommandSyntax,
-  closableResources,
-  declarableResources,
-  deletableResources,
-  getSyntax,
-  listableResources,
-  publishSyntax,
-  purgeableResources,
-  showableResources,
-} from './resources.js'
+import {type CommandSyntax, changesByVerb, getSyntax, listingsByVerb, publishSyntax} from './resources.js'
 
 /** Returns the page for `help`, `help subcommands` or `help config`. */
 export function formatHelp([topic, ...extraArgs]: readonly string[]): string {
@@ -38,18 +28,15 @@ export function formatFlagHelp(): string {
 }
 
 function formatCommandHelp(): string {
-  const listLines = Object.keys(listableResources).map((noun) => `  list ${noun} [<column>...]\n`)
-  const showLines = Object.keys(showableResources).map((noun) => `  show ${noun} [<column>...]\n`)
+  const listLines = Object.entries(listingsByVerb).flatMap(([verb, resources]) =>
+    Object.keys(resources).map((noun) => `  ${verb} ${noun} [<column>...]\n`),
+  )
   return [
     `${usage}\n  where subcommand is one of:\n`,
     formatHeading('Display'),
     ...listLines,
-    ...showLines,
     formatHeading('Object Manipulation'),
-    formatSyntax('declare ', declarableResources),
-    formatSyntax('delete ', deletableResources),
-    formatSyntax('close ', closableResources),
-    formatSyntax('purge ', purgeableResources),
+    ...Object.entries(changesByVerb).map(([verb, resources]) => formatSyntax(`${verb} `, resources)),
     formatHeading('Broker Definitions'),
     '  export <file>\n  import <file>\n',
     formatHeading('Publishing and Consuming'),

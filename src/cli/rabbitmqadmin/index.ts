@@ -58,7 +58,7 @@ function removeScriptName(argv: readonly string[]): string[] {
 }
 
 function reportFailure(io: Io, error: unknown): number {
-  if (error instanceof AdminUsageError || error instanceof AdminCommandError) {
+  if (error instanceof AdminCommandError) {
     io.error(redactSecrets(error.report))
     return error.exitCode
   }

@@ -29,7 +29,7 @@ const policySyntax = {
   json: ['definition', 'priority'],
 }
 
-export const declarableResources: Readonly<Record<string, CommandSyntax>> = {
+const declarableResources: Readonly<Record<string, CommandSyntax>> = {
   exchange: {
     mandatory: ['name', 'type'],
     optional: {auto_delete: 'false', durable: 'true', internal: 'false', arguments: {}},
@@ -61,7 +61,7 @@ export const declarableResources: Readonly<Record<string, CommandSyntax>> = {
   vhost_limit: {mandatory: ['vhost', 'name', 'value'], json: ['value'], path: vhostLimitPath},
 }
 
-export const deletableResources: Readonly<Record<string, CommandSyntax>> = {
+const deletableResources: Readonly<Record<string, CommandSyntax>> = {
   exchange: {mandatory: ['name'], path: exchangePath},
   queue: {mandatory: ['name'], path: queuePath},
   binding: {
@@ -78,11 +78,11 @@ export const deletableResources: Readonly<Record<string, CommandSyntax>> = {
   vhost_limit: {mandatory: ['vhost', 'name'], path: vhostLimitPath},
 }
 
-export const closableResources: Readonly<Record<string, CommandSyntax>> = {
+const closableResources: Readonly<Record<string, CommandSyntax>> = {
   connection: {mandatory: ['name'], path: '/connections/{name}'},
 }
 
-export const purgeableResources: Readonly<Record<string, CommandSyntax>> = {
+const purgeableResources: Readonly<Record<string, CommandSyntax>> = {
   queue: {mandatory: ['name'], path: `${queuePath}/contents`},
 }
 
@@ -109,7 +109,7 @@ export interface ListingSpec {
   json?: readonly string[]
 }
 
-export const listableResources: Readonly<Record<string, ListingSpec>> = {
+const listableResources: Readonly<Record<string, ListingSpec>> = {
   connections: {columns: ['name', 'user', 'channels']},
   channels: {columns: ['name', 'user']},
   consumers: {isVhostScoped: true},
@@ -126,6 +126,17 @@ export const listableResources: Readonly<Record<string, ListingSpec>> = {
   vhost_limits: {json: ['value']},
 }
 
-export const showableResources: Readonly<Record<string, ListingSpec>> = {
+const showableResources: Readonly<Record<string, ListingSpec>> = {
   overview: {columns: ['rabbitmq_version', 'cluster_name', 'queue_totals.messages', 'object_totals.queues']},
+}
+
+/** The resources that each verb prints. */
+export const listingsByVerb = {list: listableResources, show: showableResources}
+
+/** The resources that each verb changes. */
+export const changesByVerb = {
+  declare: declarableResources,
+  delete: deletableResources,
+  close: closableResources,
+  purge: purgeableResources,
 }

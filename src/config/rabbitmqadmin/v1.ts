@@ -43,20 +43,15 @@ export function convertV1Profile(section: ReadonlyMap<string, string>, location:
   const host = baseUri.host ?? getString('hostname') ?? 'localhost'
   const port = parsePort(baseUri.port ?? getString('port') ?? '15672', location)
   const scheme = getBoolean('ssl') || baseUri.isTls ? 'https' : 'http'
-  const username = baseUri.username ?? section.get('username')
-  const password = baseUri.password ?? section.get('password')
   const key = resolvePath(getString('ssl_key_file'))
-  const cert = key && resolvePath(getString('ssl_cert_file'))
-  const cacert = resolvePath(getString('ssl_ca_cert_file'))
-
   const prefix = normalizePrefix(getString('path_prefix') ?? '')
   const flags: ConnectionFlags = {
     url: [`${scheme}://${joinHostAndPort(host, port)}${prefix}/api`],
-    ...(username !== undefined && {username}),
-    ...(password !== undefined && {password}),
-    ...(cacert && {cacert}),
-    ...(cert && {cert}),
-    ...(key && {key}),
+    username: baseUri.username ?? section.get('username'),
+    password: baseUri.password ?? section.get('password'),
+    cacert: resolvePath(getString('ssl_ca_cert_file')),
+    cert: key && resolvePath(getString('ssl_cert_file')),
+    key,
     ...(getBoolean('ssl_insecure') && {insecure: true}),
   }
   return {flags, skipsHostnameCheck: getBoolean('ssl_disable_hostname_verification'), warnings}
