@@ -83,12 +83,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
     const selection: Selection = items
       ? toSelection(items)
       : {includesVhost, includes: (item) => includesVhost(item.vhost)}
-    await abortAndReport(this, {
-      selection,
-      vhost: this.explicitVhost,
-      trustedChecksums: this.flags['trust-journal'] ?? [],
-      isDryRun: this.isDryRun,
-    })
+    await abortAndReport(this, {selection, vhost: this.explicitVhost, flags: this.flags})
   }
 
   protected override banner() {

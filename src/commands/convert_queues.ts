@@ -115,13 +115,6 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
 
   #abort(): Promise<void> {
-    const {flags, isDryRun} = this
-    const selection = this.#selection
-    return abortAndReport(this, {
-      selection,
-      vhost: flags.vhost,
-      trustedChecksums: flags['trust-journal'] ?? [],
-      isDryRun,
-    })
+    return abortAndReport(this, {selection: this.#selection, vhost: this.flags.vhost, flags: this.flags})
   }
 }

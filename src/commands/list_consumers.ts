@@ -3,8 +3,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {consumerColumns} from '../cli/views/consumers.js'
 import {withClientNames} from '../client/api/connections.js'
 import * as consumers from '../client/api/consumers.js'
-import {groupBy} from '../lib/collections.js'
-import {type Row, rowToTerm} from '../lib/erlang/term.js'
+import type {Row} from '../lib/erlang/term.js'
 
 type Consumer = consumers.Consumer
 
@@ -49,11 +48,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
 
   /** rabbitmqctl streams one list of consumers per queue, which is visible with the erlang and string formatters. */
   protected override async printItems(items: readonly Consumer[], rowOf: (item: Consumer) => Row) {
-    const {printer} = this
-    if (printer.formatterName !== 'erlang' && printer.formatterName !== 'string') return super.printItems(items, rowOf)
-    const groups = [...groupBy(items, ({queue}) => queue.name).values()]
-    const terms = groups.map((group) => group.map(rowOf).map(rowToTerm))
-    if (printer.formatterName === 'erlang') await printer.printValue(terms)
-    else for (const term of terms) await printer.printValue(term)
+    if (!this.printer.showsGroups) return super.printItems(items, rowOf)
+    await this.printer.printGrouped(items, rowOf, ({queue}) => queue.name)
   }
 }

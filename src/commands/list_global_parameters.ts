@@ -1,6 +1,6 @@
 import {ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
-import {type Stringified, stringifyValues} from '../cli/views/stringified.js'
+import {type Stringified, stringifyField} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
 import {type Columns, fields, fromAtoms} from '../output/columns.js'
 
@@ -25,6 +25,6 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   }
 
   protected override async items() {
-    return stringifyValues(await parameters.listGlobal(this.client))
+    return stringifyField(await parameters.listGlobal(this.client), 'value')
   }
 }

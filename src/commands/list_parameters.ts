@@ -1,6 +1,6 @@
 import {ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {type Stringified, stringifyValues} from '../cli/views/stringified.js'
+import {type Stringified, stringifyField} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
 import {fields} from '../output/columns.js'
 
@@ -23,6 +23,6 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
   }
 
   protected override async items() {
-    return stringifyValues(await parameters.listInVhost(this.client, this.flags.vhost))
+    return stringifyField(await parameters.listInVhost(this.client, this.flags.vhost), 'value')
   }
 }

@@ -1,7 +1,7 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
 import {vhost} from '../cli/parser/flags.js'
-import {groupTermsByConnection, streamColumns} from '../cli/views/streams.js'
+import {streamColumns} from '../cli/views/streams.js'
 import * as streams from '../client/api/streams.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import type {Row} from '../lib/erlang/term.js'
@@ -59,9 +59,9 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
     return streams.listPublishers(this.client, this.flags.vhost, requiredFields)
   }
 
+  /** rabbitmqctl streams one list per connection. */
   protected override async printItems(items: readonly Publisher[], rowOf: (item: Publisher) => Row) {
-    const terms = groupTermsByConnection(items, rowOf, this.printer.formatterName)
-    if (!terms) return super.printItems(items, rowOf)
-    for (const term of terms) await this.printer.printValue(term)
+    if (!this.printer.showsGroups) return super.printItems(items, rowOf)
+    await this.printer.printGrouped(items, rowOf, (item) => item.connection_details.name)
   }
 }

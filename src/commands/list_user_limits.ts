@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
-import {type Stringified, stringifyLimits} from '../cli/views/stringified.js'
+import {type Stringified, stringifyField} from '../cli/views/stringified.js'
 import * as limits from '../client/api/limits.js'
 import {stringify} from '../lib/json.js'
 import {fields} from '../output/columns.js'
@@ -41,6 +41,6 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
   }
 
   protected override async items() {
-    return stringifyLimits(await limits.listForUsers(this.client))
+    return stringifyField(await limits.listForUsers(this.client), 'limits')
   }
 }

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
 import {vhost} from '../cli/parser/flags.js'
-import {type Stringified, stringifyLimits} from '../cli/views/stringified.js'
+import {type Stringified, stringifyField} from '../cli/views/stringified.js'
 import * as limits from '../client/api/limits.js'
 import {stringify} from '../lib/json.js'
 import {fields} from '../output/columns.js'
@@ -40,6 +40,6 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   }
 
   protected override async items() {
-    return stringifyLimits(await limits.listForVhosts(this.client))
+    return stringifyField(await limits.listForVhosts(this.client), 'limits')
   }
 }

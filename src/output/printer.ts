@@ -1,5 +1,6 @@
-import {type Row, type Term, Tuple, termMap} from '../lib/erlang/term.js'
-import {ToolError} from '../lib/errors.js'
+import {groupValues} from '../lib/collections.js'
+import {type Row, rowToTerm, type Term, Tuple, termMap} from '../lib/erlang/term.js'
+import {type ExitName, ToolError} from '../lib/errors.js'
 import type {CheckResult} from './check_result.js'
 import type {AlignedListOptions, FormatOptions} from './formatters/formatter.js'
 import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
@@ -117,6 +118,24 @@ export class Printer {
     this.#io.printRedacted((await loadFormatter(this.formatterName)).formatRows(rows, this.formatOptions))
   }
 
+  /** Whether the formatter shows the groups in which rabbitmqctl streams some lists. */
+  get showsGroups(): boolean {
+    return this.formatterName === 'erlang' || this.formatterName === 'string'
+  }
+
+  /** Prints a list of rows for each group, for a formatter that `showsGroups`. */
+  async printGrouped<R>(items: readonly R[], toRow: (item: R) => Row, groupOf: (item: R) => string): Promise<void> {
+    const terms = groupValues(items, groupOf).map((group) => group.map(toRow).map(rowToTerm))
+    if (this.formatterName === 'erlang') await this.printValue(terms)
+    else for (const term of terms) await this.printValue(term)
+  }
+
+  /** Creates the error for a failure. @param object replaces the message in JSON and YAML */
+  async createError(message: string, object: Record<string, Term>, exit: ExitName): Promise<ToolError> {
+    if (!this.isObjectFormat) return ToolError.block(message, exit)
+    return ToolError.bare((await this.format(termMap(object))).trimEnd(), exit)
+  }
+
   /** Prints a short table. With `erlang`, its headings are strings, whereas those of a list are atoms. */
   async printSummary(rows: Row[]): Promise<void> {
     const toPairs = (row: Row): Term => row.map((pair) => new Tuple(pair))
@@ -151,7 +170,7 @@ export class Printer {
     const {layout = 'bare', object = {result: hasPassed ? 'ok' : 'error'}} = result
     if (this.isObjectFormat) {
       if (hasPassed) return this.printValue(termMap(object))
-      throw ToolError.bare((await this.format(termMap(object))).trimEnd(), 'unavailable')
+      throw await this.createError(summary, object, 'unavailable')
     }
     const text = this.#flags.silent && !result.ignoresSilent ? '' : (result.text ?? summary)
     if (!hasPassed) throw new ToolError(text, 'unavailable', {layout: text === '' ? 'bare' : layout})

@@ -9,7 +9,7 @@ import {UsageError} from '../../lib/errors.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 import {BaseCommand} from './base.js'
 
-type ProfileCheck = (profiles: Profiles) => Promise<void> | void
+type ProfileCheck = (profiles: Profiles) => void
 
 /** A command that reads or edits the configuration file of rmqctl. */
 export abstract class ConfigCommand<T extends typeof Command> extends BaseCommand<T> {
@@ -39,19 +39,20 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
       await this.printer.printValue([])
   }
 
-  /** Finds the file to edit. @param assertEditable is called now, and again while the file is locked */
-  protected async prepareEdit(assertEditable: ProfileCheck): Promise<void> {
+  /** Reads the file to edit. @param assertEditable is called now, and again while the file is locked */
+  protected async prepareEdit(assertEditable: ProfileCheck): Promise<Profiles> {
     const profiles = await this.profiles({mayBeMissing: true})
     this.file = profiles.file
     this.#assertEditable = assertEditable
-    await assertEditable(profiles)
+    assertEditable(profiles)
+    return profiles
   }
 
   /** Rewrites the file. @param edit returns its new text; `location` names the profile in errors */
   protected async saveEdit(profile: string, edit: (text: string, location: string) => string): Promise<void> {
     const {context, file} = this
     await rewriteFile(context.shutdown, file, async (text) => {
-      await this.#assertEditable(new Profiles(file, await parseToml(text, file), context))
+      this.#assertEditable(new Profiles(file, await parseToml(text, file), context))
       return edit(text, `The profile ${JSON.stringify(profile)} in ${file}`)
     })
     if (this.printer.isObjectFormat) await this.printer.printValue(termMap({result: 'ok', profile, file}))

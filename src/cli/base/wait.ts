@@ -1,6 +1,6 @@
 import type {Command} from '@oclif/core/command'
 import {termMap} from '../../lib/erlang/term.js'
-import {TimedOut, ToolError} from '../../lib/errors.js'
+import {TimedOut, type ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import type {Io} from '../../output/io.js'
 import type {Effect} from '../parser/command_class.js'
@@ -49,9 +49,8 @@ export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T
   protected abstract findBlocker(): Promise<string | undefined>
 
   protected async createWaitError(): Promise<ToolError> {
-    if (!this.printer.isObjectFormat) return ToolError.block(this.timeoutMessage, 'unavailable')
-    const object = termMap({message: this.timeoutMessage, node: `${this.flags.node}`, result: 'error'})
-    return ToolError.bare((await this.printer.format(object)).trimEnd(), 'unavailable')
+    const message = this.timeoutMessage
+    return this.printer.createError(message, {message, node: `${this.flags.node}`, result: 'error'}, 'unavailable')
   }
 
   /** For a command that waits for other nodes, in a single-node cluster. */

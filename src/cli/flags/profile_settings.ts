@@ -7,8 +7,11 @@ import {checkProfile} from '../../config/check.js'
 import type {ProfileChanges} from '../../config/file/edits.js'
 import type {ConnectionFlags} from '../../config/layers.js'
 import {secretKeys} from '../../config/layers.js'
+import type {Profiles} from '../../config/profiles.js'
+import {isTable} from '../../config/toml.js'
 import {UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
+import type {Printer} from '../../output/printer.js'
 import {readPassword} from '../../output/prompt.js'
 import {secret} from '../parser/redact_argv.js'
 
@@ -51,35 +54,32 @@ export function parseSettings(
   return changes
 }
 
-/** Reads the secret that `--prompt` names from standard input or a terminal, and adds it to the changes. */
-export async function promptAndAddSecret(
-  context: Context,
-  changes: ProfileChanges,
-  key: string,
-  profile: string,
-): Promise<ProfileChanges> {
-  const secret = await readPassword(context, `Enter ${key} for profile ${JSON.stringify(profile)}: `, true)
-  if (!secret) throw new UsageError(`standard input has no ${key}.`)
-  return new Map([...changes, [key, secret]])
-}
-
 /**
- * Validates a profile with the changes applied.
+ * Adds the secret that `--prompt` names to the changes, and validates the profile with them applied. It prints warnings,
+ * for example about a file that does not exist on this machine.
  *
- * @returns warnings, for example about a file that does not exist on this machine
  * @throws UsageError for a changed value that is malformed
  */
-export async function validateSettings(
-  context: Context,
-  changes: ProfileChanges,
-  current: Readonly<Record<string, unknown>>,
+export async function completeSettings(
+  {context, printer}: {context: Context; printer: Printer},
+  parsed: ProfileChanges,
+  {prompt, 'dry-run': isDryRun}: SettingFlags & {'dry-run': boolean},
   profile: string,
-  file: string,
-): Promise<string[]> {
-  const merged = Object.entries({...current, ...Object.fromEntries(changes)})
+  {file, tables}: Profiles,
+): Promise<ProfileChanges> {
+  const changes = new Map(parsed)
+  if (prompt !== undefined && !isDryRun) {
+    const secret = await readPassword(context, `Enter ${prompt} for profile ${JSON.stringify(profile)}: `, true)
+    if (!secret) throw new UsageError(`standard input has no ${prompt}.`)
+    changes.set(prompt, secret)
+  }
+  const current = tables.get(profile)
+  const merged = Object.entries({...(isTable(current) && current), ...Object.fromEntries(changes)})
   const table = Object.fromEntries(merged.filter(([, value]) => value !== undefined))
   const findings = await checkProfile(context, table, profile, file)
   const malformed = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
   if (malformed) throw new UsageError(malformed.message)
-  return findings.flatMap(({status, message}) => (status === 'ok' ? [] : [message]))
+  if (!printer.isQuiet && !isDryRun)
+    for (const {status, message} of findings) if (status !== 'ok') context.io.warn(`Warning: ${message}`)
+  return changes
 }

@@ -55,3 +55,5 @@ export const toGrowOptions = (strategy: string, flags: GrowFlags): GrowOptions =
 export const errorsOnlyFlag = {
   'errors-only': Flags.boolean({summary: 'Print only the queues whose change failed'}),
 }
+
+export const growFlags = {...patternFlags, ...membershipFlag, ...errorsOnlyFlag}

@@ -29,9 +29,7 @@ interface AbortOptions {
   selection: Selection
   /** The virtual host in which to look for temporary queues that have lost their journal. */
   vhost: string | undefined
-  /** The values of --trust-journal. */
-  trustedChecksums: readonly string[]
-  isDryRun: boolean
+  flags: {'dry-run': boolean; 'trust-journal': string[] | undefined}
 }
 
 /**
@@ -45,7 +43,7 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
   const {client, io, context} = command
   await preflight(client, {purpose: 'abort a replacement', tag: 'policymaker'})
   const {runs, refusals} = await selectRuns(command, options)
-  if (options.isDryRun && runs.length > 0) {
+  if (options.flags['dry-run'] && runs.length > 0) {
     for (const run of runs) printSteps(io, 'Dry run: nothing was changed. It would abort', run)
     if (refusals[0]) throw refusals[0]
     return
@@ -74,7 +72,7 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
     )
 }
 
-async function selectRuns({client, io}: ConnectedCommand, {selection, vhost, trustedChecksums}: AbortOptions) {
+async function selectRuns({client, io}: ConnectedCommand, {selection, vhost, flags}: AbortOptions) {
   const {journals, unusable} = await readJournals(client)
   for (const {problem} of unusable) io.warn(`Note: ${problem}.`)
   const reconstructed = vhost && (await ignoreNotFound(reconstructJournal(client, vhost, journals)))
@@ -88,7 +86,7 @@ async function selectRuns({client, io}: ConnectedCommand, {selection, vhost, tru
     }
     try {
       const run = await inspectRun(client, stored, selection)
-      const problem = findTrustProblem(run, trustedChecksums)
+      const problem = findTrustProblem(run, flags['trust-journal'] ?? [])
       if (problem) {
         printSteps(io, 'To abort', run)
         refusals.push(new NothingChanged(problem))

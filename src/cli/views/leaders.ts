@@ -1,6 +1,9 @@
-import type {LeaderCounts} from '../../client/api/leaders.js'
+import {type LeaderCounts, rebalance} from '../../client/api/leaders.js'
+import * as overview from '../../client/api/overview.js'
 import {supports} from '../../client/capabilities.js'
 import {atom, type Row, type Term, TermMap} from '../../lib/erlang/term.js'
+import type {CommandNode} from '../connection/command_node.js'
+import type {ConnectedCommand} from '../connection/connected_command.js'
 
 const headings: Record<string, string> = {
   quorum: 'Number of quorum queues',
@@ -8,8 +11,15 @@ const headings: Record<string, string> = {
   stream: 'Number of streams',
 }
 
+/** Rebalances the leaders of a queue type, or of `all`, and prints how many each node has afterwards. */
+export async function rebalanceAndPrint({client, printer, node}: ConnectedCommand & {node: CommandNode}, type: string) {
+  if (!printer.isObjectFormat) return printer.printSummary(toLeaderRows(await rebalance(client, type)))
+  const {rabbitmq_version: version} = await overview.get(client)
+  await printer.printValue(await node.wrapResult(toLeaderTerms(toLeaderRows(await rebalance(client, type)), version)))
+}
+
 /** The number of leaders on each node, by queue type. From 4.0 on, a type that no node has is omitted. */
-export function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
+function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
   const types = Object.keys(leaderCounts[0]?.counts ?? {}).filter(
     (type) => type !== 'stream' || leaderCounts.some(({counts}) => counts[type]),
   )
@@ -20,5 +30,5 @@ export function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
 }
 
 /** Converts the rows for JSON: objects from 4.3 on, lists of pairs before. */
-export const toLeaderTerms = (rows: readonly Row[], version: string): Term[] =>
+const toLeaderTerms = (rows: readonly Row[], version: string): Term[] =>
   rows.map((row) => (supports(version, 'cliLeaderObjects') ? new TermMap([...row]) : row.map((pair) => [...pair])))

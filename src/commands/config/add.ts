@@ -1,11 +1,5 @@
 import {ConfigCommand} from '../../cli/base/config.js'
-import {
-  parseSettings,
-  promptAndAddSecret,
-  settingArgs,
-  settingFlags,
-  validateSettings,
-} from '../../cli/flags/profile_settings.js'
+import {completeSettings, parseSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
 import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
 import {ToolError} from '../../lib/errors.js'
 
@@ -30,15 +24,11 @@ export default class Add extends ConfigCommand<typeof Add> {
 
   protected override async prepare() {
     const {profile} = this.args
-    const {prompt, 'dry-run': isDryRun} = this.flags
-    await this.prepareEdit(({file, tables}) => {
+    const profiles = await this.prepareEdit(({file, tables}) => {
       const message = `Profile ${JSON.stringify(profile)} already exists in ${file}: use config edit to change it.`
       if (tables.has(profile)) throw new ToolError(message, 'dataError')
     })
-    if (prompt !== undefined && !isDryRun)
-      this.#changes = await promptAndAddSecret(this.context, this.#changes, prompt, profile)
-    const warnings = await validateSettings(this.context, this.#changes, {}, profile, this.file)
-    if (!this.printer.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
+    this.#changes = await completeSettings(this, this.#changes, this.flags, profile, profiles)
   }
 
   protected override banner() {

@@ -1,14 +1,7 @@
 import {ConfigCommand} from '../../cli/base/config.js'
-import {
-  parseSettings,
-  promptAndAddSecret,
-  settingArgs,
-  settingFlags,
-  validateSettings,
-} from '../../cli/flags/profile_settings.js'
+import {completeSettings, parseSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
 import {repeatable} from '../../cli/parser/flags.js'
 import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
-import {isTable} from '../../config/toml.js'
 import {NoProfile} from '../../lib/errors.js'
 
 export default class Edit extends ConfigCommand<typeof Edit> {
@@ -33,21 +26,10 @@ export default class Edit extends ConfigCommand<typeof Edit> {
 
   protected override async prepare() {
     const {profile} = this.args
-    const {prompt, 'dry-run': isDryRun} = this.flags
-    await this.prepareEdit(({file, tables}) => {
+    const profiles = await this.prepareEdit(({file, tables}) => {
       if (!tables.has(profile)) throw new NoProfile(profile, file)
     })
-    if (prompt !== undefined && !isDryRun)
-      this.#changes = await promptAndAddSecret(this.context, this.#changes, prompt, profile)
-    const table = (await this.profiles()).tables.get(profile)
-    const warnings = await validateSettings(
-      this.context,
-      this.#changes,
-      isTable(table) ? table : {},
-      profile,
-      this.file,
-    )
-    if (!this.printer.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
+    this.#changes = await completeSettings(this, this.#changes, this.flags, profile, profiles)
   }
 
   protected override banner() {

@@ -1,7 +1,6 @@
 import {ConfigCommand} from '../../cli/base/config.js'
 import {locateConfig} from '../../config/profiles.js'
 import {findExplicitConfig} from '../../config/sources.js'
-import {termMap} from '../../lib/erlang/term.js'
 
 export default class Path extends ConfigCommand<typeof Path> {
   static override summary = 'Print the path of the configuration file, whether it exists or not'
@@ -10,6 +9,6 @@ export default class Path extends ConfigCommand<typeof Path> {
 
   protected override async work() {
     const path = locateConfig(findExplicitConfig(this.flags, this.context.env), this.context.env)
-    await this.printer.printValue(this.printer.isObjectFormat ? termMap({path}) : path)
+    await this.printer.printMessage(path, {path})
   }
 }

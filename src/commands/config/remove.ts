@@ -19,8 +19,8 @@ export default class Remove extends ConfigCommand<typeof Remove> {
     })
   }
 
-  protected override prepare() {
-    return this.prepareEdit((profiles) => this.#assertRemovable(profiles))
+  protected override async prepare() {
+    await this.prepareEdit((profiles) => this.#assertRemovable(profiles))
   }
 
   protected override banner() {

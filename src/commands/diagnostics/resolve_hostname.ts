@@ -2,8 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../../cli/base/base.js'
 import {qualifyNodeName} from '../../config/node_name.js'
-import {termMap} from '../../lib/erlang/term.js'
-import {ToolError, UsageError} from '../../lib/errors.js'
+import {UsageError} from '../../lib/errors.js'
 import {lookUpAddresses} from '../../operations/diagnostics/connectivity/network.js'
 
 export default class ResolveHostname extends BaseCommand<typeof ResolveHostname> {
@@ -54,11 +53,14 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
     const addresses = await lookUpAddresses(hostname, family.endsWith('6') ? 6 : 4)
     if (addresses.length === 0) {
       const message = 'Hostname does not resolve (resolution failed with an nxdomain)'
-      const object = termMap({result: 'error', node, message})
-      const text = this.printer.isObjectFormat ? (await this.printer.format(object)).trimEnd() : `Error:\n${message}`
-      throw ToolError.bare(text, 'dataError')
+      throw await this.printer.createError(message, {result: 'error', node, message}, 'dataError')
     }
-    const object = termMap({result: 'ok', node, hostname, address_family: family, addresses})
-    await this.printer.printValue(this.printer.isObjectFormat ? object : addresses.join('\n'))
+    await this.printer.printMessage(addresses.join('\n'), {
+      result: 'ok',
+      node,
+      hostname,
+      address_family: family,
+      addresses,
+    })
   }
 }

@@ -4,8 +4,6 @@ import {ApiCommand} from '../../cli/base/api.js'
 import {assertOnlineMode} from '../../cli/flags/node_flags.js'
 import {pluginDelayLimitation} from '../../cli/views/plugins.js'
 import * as plugins from '../../client/api/plugins.js'
-import {termMap} from '../../lib/erlang/term.js'
-import {ToolError} from '../../lib/errors.js'
 
 export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
   static override summary = 'Fail if any of the plugins is not enabled on a node'
@@ -41,9 +39,7 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
       return this.printer.printMessage(message, {message, result: 'ok'})
     }
     const message = `${capitalize(`${describePlugins(missing)} not enabled on node ${node}. `)}Enabled plugins and dependencies: ${active.join(', ')}`
-    if (!this.printer.isObjectFormat) throw ToolError.block(message, 'unavailable')
-    const text = await this.printer.format(termMap({message, result: 'error'}))
-    throw ToolError.bare(text.trimEnd(), 'unavailable')
+    throw await this.printer.createError(message, {message, result: 'error'}, 'unavailable')
   }
 }
 

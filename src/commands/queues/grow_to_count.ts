@@ -1,14 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ListCommand} from '../../cli/base/list.js'
-import {
-  assertMembership,
-  assertStrategy,
-  errorsOnlyFlag,
-  membershipFlag,
-  patternFlags,
-  strategyArg,
-  toGrowOptions,
-} from '../../cli/flags/replicas.js'
+import {assertMembership, assertStrategy, growFlags, strategyArg, toGrowOptions} from '../../cli/flags/replicas.js'
 import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
 import * as replicas from '../../client/api/replicas.js'
 import {UsageError} from '../../lib/errors.js'
@@ -28,7 +20,7 @@ export default class GrowToCount extends ListCommand<typeof GrowToCount, replica
     node_count: Args.string({required: true, description: 'Number of replicas that each queue should have'}),
     strategy: strategyArg('queues'),
   }
-  static override flags = {...patternFlags, ...membershipFlag, ...errorsOnlyFlag}
+  static override flags = growFlags
   static override columns = replicaChangeColumns
   static override key = ['vhost', 'name']
   static override effect = 'write' as const

@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../../cli/base/api.js'
 import {patternFlags} from '../../cli/flags/replicas.js'
-import {toLeaderRows, toLeaderTerms} from '../../cli/views/leaders.js'
+import {rebalanceAndPrint} from '../../cli/views/leaders.js'
 import * as leaders from '../../client/api/leaders.js'
-import * as overview from '../../client/api/overview.js'
 import {MissingFromApi, ToolError} from '../../lib/errors.js'
 
 export default class Rebalance extends ApiCommand<typeof Rebalance> {
@@ -47,13 +46,7 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
     return `Re-balancing leaders of ${this.args.type} queues...`
   }
 
-  async #rebalance() {
-    return toLeaderRows(await leaders.rebalance(this.client, this.args.type))
-  }
-
   protected override async work() {
-    if (!this.printer.isObjectFormat) return this.printer.printSummary(await this.#rebalance())
-    const {rabbitmq_version: version} = await overview.get(this.client)
-    await this.printer.printValue(await this.node.wrapResult(toLeaderTerms(await this.#rebalance(), version)))
+    await rebalanceAndPrint(this, this.args.type)
   }
 }

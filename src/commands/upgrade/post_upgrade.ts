@@ -1,7 +1,5 @@
 import {ApiCommand} from '../../cli/base/api.js'
-import {toLeaderRows, toLeaderTerms} from '../../cli/views/leaders.js'
-import * as leaders from '../../client/api/leaders.js'
-import * as overview from '../../client/api/overview.js'
+import {rebalanceAndPrint} from '../../cli/views/leaders.js'
 
 export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
   static override summary = 'Run the tasks that follow an upgrade: distribute queue leaders across the nodes'
@@ -18,13 +16,7 @@ export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
     return 'Executing post upgrade tasks...\nRebalancing queue masters...'
   }
 
-  async #rebalance() {
-    return toLeaderRows(await leaders.rebalance(this.client, 'all'))
-  }
-
   protected override async work() {
-    if (!this.printer.isObjectFormat) return this.printer.printSummary(await this.#rebalance())
-    const {rabbitmq_version: version} = await overview.get(this.client)
-    await this.printer.printValue(await this.node.wrapResult(toLeaderTerms(await this.#rebalance(), version)))
+    await rebalanceAndPrint(this, 'all')
   }
 }
