@@ -74,27 +74,17 @@ const decryptionMessages: CipherMessages = {
 
 type CipherArgs = Record<'value' | 'passphrase', string | undefined>
 
+type Convert = (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>
+
 /** Encryption or decryption of one value of a configuration file. */
-class CipherOperation {
-  readonly #messages: CipherMessages
-  readonly #convert: (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>
-
-  constructor(
-    messages: CipherMessages,
-    convert: (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>,
-  ) {
-    this.#messages = messages
-    this.#convert = convert
-  }
-
+const createOperation = (messages: CipherMessages, convert: Convert) => ({
   /** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
   validate({value}: CipherArgs, method: EncryptionMethod): void {
-    const messages = this.#messages
     if (messages.missingValue !== undefined && value === undefined) throw new UsageError(messages.missingValue)
     if (!isCipher(method.cipher)) throw UsageError.badArgument(messages.cipher)
     if (!isHash(method.hash)) throw UsageError.badArgument(messages.hash)
     if (method.iterations <= 0) throw UsageError.badArgument(messages.iterations)
-  }
+  },
 
   /** Missing arguments are read from standard input. @throws ToolError (69) */
   async run(command: {context: Context; printer: Printer}, args: CipherArgs, method: EncryptionMethod): Promise<Term> {
@@ -104,19 +94,19 @@ class CipherOperation {
     const entered = prompts.length === 0 ? [] : await readSecrets(command.context, prompts, command.printer.isQuiet)
     if (!entered) throw ToolError.block('not_enough_args', 'unavailable')
     const [value = '', passphrase = ''] = [...provided, ...entered]
-    return this.#convert(value, passphrase, method).catch((error: Error) => {
-      throw new ToolError(this.#messages.value, 'unavailable', {layout: 'block', cause: error})
+    return convert(value, passphrase, method).catch((error: Error) => {
+      throw new ToolError(messages.value, 'unavailable', {layout: 'block', cause: error})
     })
-  }
-}
+  },
+})
 
 /** Encrypts an Erlang term to Base64. */
-export const encryption = new CipherOperation(encryptionMessages, async (text, passphrase, method) =>
+export const encryption = createOperation(encryptionMessages, async (text, passphrase, method) =>
   encrypt(encodeTerm(parseLiteralTerm(text)), passphrase, method),
 )
 
 /** Decrypts to an Erlang term. @param toBase64 extracts the ciphertext from the value as it was typed */
 export const createDecryption = (toBase64: (value: string) => string) =>
-  new CipherOperation(decryptionMessages, async (value, passphrase, method) =>
+  createOperation(decryptionMessages, async (value, passphrase, method) =>
     decodeTerm(await decrypt(toBase64(value), passphrase, method)),
   )

@@ -1,49 +1,34 @@
 import type {MemoryBreakdown} from '../../client/api/nodes.js'
 import {compareBytes, sortEntries} from '../../lib/byte_order.js'
 import {formatNumberTerm} from '../../lib/erlang/print.js'
-import {atom, atomMap, atomPairs, Float, type Row, type Term, TermMap, Tuple, termMap} from '../../lib/erlang/term.js'
-import {convertBytes, formatBytes} from './units.js'
+import {atom, atomMap, atomPairs, Float, type Row, type Term, TermMap, termMap} from '../../lib/erlang/term.js'
+import {formatBytes} from './units.js'
 
 const toPercentage = (part: number, whole: number) => new Float(Number(((part / whole) * 100).toFixed(2)))
 
-const formatSize = (bytes: number, unit: string) => formatNumberTerm(convertBytes(bytes, unit))
-
 /** The output of `memory_breakdown`, largest category first. Percentages are relative to the largest total. */
-export class MemoryReport {
-  readonly #categories: {name: string; bytes: number; percentage: Float}[]
-
-  constructor({total, strategy: _, ...bytesByCategory}: MemoryBreakdown) {
-    const largestTotal = Math.max(...Object.values(total))
-    this.#categories = Object.entries(bytesByCategory as Record<string, number>)
-      .map(([name, bytes]) => ({name, bytes, percentage: toPercentage(bytes, largestTotal)}))
-      .sort((a, b) => b.bytes - a.bytes)
-  }
-
-  formatLines(unit: string): string {
-    return this.#categories
-      .map(
-        ({name, bytes, percentage}) =>
-          `${name}: ${formatSize(bytes, unit)} ${unit.toLowerCase()} (${formatNumberTerm(percentage)}%)\n`,
-      )
-      .join('')
-  }
-
-  get object(): Term {
-    return new TermMap(this.#categories.map(({name, ...usage}) => [name, toUsageMap(usage)]))
-  }
-
-  get term(): Term {
-    return this.#categories.map(({name, ...usage}) => new Tuple([atom(name), toUsageMap(usage)]))
-  }
-
-  /** Sorted by column name, in descending order. */
-  get row(): Row {
-    return this.#categories
-      .flatMap(({name, bytes, percentage}): [string, Term][] => [
-        [`${name}.bytes`, bytes],
-        [`${name}.percentage`, percentage],
-      ])
-      .sort(([a], [b]) => compareBytes(b, a))
+export function toMemoryReport({total, strategy: _, ...bytesByCategory}: MemoryBreakdown, unit: string) {
+  const largestTotal = Math.max(...Object.values(total))
+  const categories = Object.entries(bytesByCategory as Record<string, number>)
+    .map(([name, bytes]) => ({name, bytes, percentage: toPercentage(bytes, largestTotal)}))
+    .sort((a, b) => b.bytes - a.bytes)
+  const lines = categories.map(
+    ({name, bytes, percentage}) =>
+      `${name}: ${formatBytes(bytes, unit.toLowerCase())} (${formatNumberTerm(percentage)}%)\n`,
+  )
+  const cells = categories.flatMap(
+    ({name, bytes, percentage}): Row => [
+      [`${name}.bytes`, bytes],
+      [`${name}.percentage`, percentage],
+    ],
+  )
+  const usages = categories.map(({name, ...usage}) => [name, atomMap(Object.entries(usage))] as const)
+  return {
+    text: lines.join(''),
+    object: new TermMap(usages),
+    term: atomPairs(usages),
+    /** Sorted by column name, in descending order. */
+    row: cells.sort(([a], [b]) => compareBytes(b, a)),
   }
 }
 
@@ -78,5 +63,3 @@ export const toMemoryProplist = (memory: MemoryBreakdown): Term =>
       return [name, typeof value === 'string' ? atom(value) : value]
     }),
   )
-
-const toUsageMap = (usage: {bytes: number; percentage: Float}) => atomMap(Object.entries(usage))

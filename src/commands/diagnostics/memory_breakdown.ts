@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout, watchFlag} from '../../cli/parser/flags.js'
-import {MemoryReport} from '../../cli/views/memory.js'
+import {toMemoryReport} from '../../cli/views/memory.js'
 import {isUnit} from '../../cli/views/units.js'
 import * as nodes from '../../client/api/nodes.js'
 import {UsageError} from '../../lib/errors.js'
@@ -34,10 +34,10 @@ export default class MemoryBreakdown extends ApiCommand<typeof MemoryBreakdown> 
   }
 
   protected override async work() {
-    const report = new MemoryReport(await nodes.getMemory(this.client, `${this.flags.node}`))
+    const report = toMemoryReport(await nodes.getMemory(this.client, `${this.flags.node}`), this.flags.unit)
     if (this.printer.isObjectFormat) await this.printer.printValue(report.object)
     else if (this.printer.formatterName === 'csv') await this.printer.printRows([report.row])
     else if (this.flags.formatter) await this.printer.printValue(report.term)
-    else this.io.print(`${report.formatLines(this.flags.unit)}\n`)
+    else this.io.print(`${report.text}\n`)
   }
 }
