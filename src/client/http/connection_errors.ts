@@ -1,4 +1,4 @@
-import {ConfigError, ConnectionRefused, type Explanation, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
+import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
 import type {ConnectionLimits, HttpProxy} from './options.js'
 import {describeUnreadableStore} from './secure_context.js'
 
@@ -18,8 +18,6 @@ export interface ConnectionErrorContext {
   /** The limits in effect, which error messages quote. */
   limits: Omit<ConnectionLimits, 'maxSockets'>
 }
-
-type ErrorTranslator = (context: ConnectionErrorContext, error: SocketError, code: string) => ToolError
 
 interface SocketError extends Error {
   code?: string
@@ -55,14 +53,20 @@ export function translateConnectionError(error: unknown, context: ConnectionErro
   const proxyError = proxy && !wasSent && translateProxyError(error, code, proxy, context)
   if (proxyError) return proxyError
   if (internalErrorCodes.test(code)) return error
-  const [, translate] = translators.find(([codes]) => codes.test(code)) ?? [undefined, connectionLostError]
-  return translate(context, error, code)
+  return (
+    translateNetworkError(error, code, context) ??
+    translateTlsError(error, code, context) ??
+    connectionLostError(error, code, context)
+  )
 }
 
 const internalErrorCodes =
   /^(CLOSED|DESTROYED|INVALID_ARG|NOT_SUPPORTED|REQ_CONTENT_LENGTH_MISMATCH|ERR_INVALID|ERR_ASSERTION)/
 
-const unavailableError = (message: string | Explanation, cause: Error) => new ToolError(message, 'unavailable', {cause})
+const unavailableError = (cause: Error, summary: string, detail?: string) =>
+  new ToolError({summary, detail}, 'unavailable', {cause})
+
+const configError = (cause: Error, summary: string, detail?: string) => new ConfigError({summary, detail}, {cause})
 const defaultPort = ({protocol}: URL) => (protocol === 'https:' ? 15671 : 15672)
 
 const describeProxy = ({url, source}: HttpProxy) => `proxy ${url.origin} of ${source}`
@@ -84,189 +88,102 @@ function translateProxyError(
   const proxyLabel = describeProxy(proxy)
   const [, status] = /^Proxy response \((\d+)\)/.exec(cause.message) ?? []
   if (status === '407') return proxyAuthError(proxy, {cause})
-  if (status) return unavailableError(`The ${proxyLabel} returned ${status} for the request for ${url.host}.`, cause)
+  if (status) return unavailableError(cause, `The ${proxyLabel} returned ${status} for the request for ${url.host}`)
   if (code === 'PRX_TLS' || (code === 'ERR_TLS_CERT_ALTNAME_INVALID' && url.protocol === 'http:'))
-    return new ConfigError(`The certificate of the ${proxyLabel} is for another host.`, {cause})
+    return configError(cause, `The certificate of the ${proxyLabel} is for another host`)
   if (/^(CONNECT_TIMEOUT|HEADERS_TIMEOUT|ETIMEDOUT)$/.test(code)) {
     const message = `The ${proxyLabel} did not connect to ${url.host} within ${limits.connectMs / 1000} seconds.`
     return new TimedOut('connect', message, {cause})
   }
   if (!/^(PRX_CONN$|ENOTFOUND|EAI_|ECONNREFUSED|E[A-Z]+UNREACH|ECONNRESET|EPIPE|HPE_)/.test(code)) return undefined
   const reason = code === 'PRX_CONN' ? ', because it closed the connection' : ` (${code})`
-  return unavailableError(
-    {
-      summary: `The ${proxyLabel} cannot be used for ${url.host}${reason}`,
-      detail: 'check --proxy, HTTP_PROXY and HTTPS_PROXY.',
-    },
-    cause,
-  )
+  const summary = `The ${proxyLabel} cannot be used for ${url.host}${reason}`
+  return unavailableError(cause, summary, 'check --proxy, HTTP_PROXY and HTTPS_PROXY.')
 }
 
 const stoppedHint =
   'it responded earlier, so the broker or the rabbitmq_management plugin may have stopped: see its log.'
 
-const connectionRefusedError: ErrorTranslator = ({url, label, hasRespondedBefore, proxy}, error) => {
-  const hint = `is the broker running, is the rabbitmq_management plugin enabled, and is this the management port (usually ${defaultPort(url)})?`
-  if (!hasRespondedBefore && !proxy) return new ConnectionRefused(label, hint, {cause: error})
-  return unavailableError(
-    {summary: `${label} refused the connection`, detail: hasRespondedBefore ? stoppedHint : hint},
-    error,
-  )
-}
-
-const unknownHostError: ErrorTranslator = ({url, label}, error, code) =>
-  unavailableError(
-    {summary: `The host ${url.hostname} of ${label} cannot be resolved (${code})`, detail: 'check the host name.'},
-    error,
-  )
-
-const unreachableError: ErrorTranslator = ({label}, error, code) =>
-  unavailableError(
-    {summary: `${label} cannot be reached (${code})`, detail: 'check the host, the network and any firewall.'},
-    error,
-  )
-
-const connectTimeoutError: ErrorTranslator = ({label, limits}, cause) =>
-  new TimedOut(
-    'connect',
-    {
-      summary: `${label} did not accept a connection within ${limits.connectMs / 1000} seconds`,
-      detail: 'check the host, the port and any firewall.',
-    },
-    {cause},
-  )
-
-const idleTimeoutError: ErrorTranslator = ({label, limits}, cause) =>
-  new TimedOut('idle', `${label} sent nothing for ${limits.idleMs / 1000} seconds.`, {cause})
-
-const tooLargeError: ErrorTranslator = ({label, limits}, cause) =>
-  new TooLarge(
-    {
-      summary: `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in one response`,
-      detail: 'request fewer columns or one vhost.',
-    },
-    {cause},
-  )
-
-const connectionLostError: ErrorTranslator = ({url, label, hasRespondedBefore, hasHeaders}, error, code) => {
-  // Only system error codes add information; undici's codes would repeat the message.
-  const detail = /^E[A-Z]/.test(code) ? ` (${code})` : ''
-  if (hasHeaders) return unavailableError(`${label} sent an incomplete response${detail}.`, error)
-  const hint =
-    url.protocol === 'https:'
-      ? 'is this the management port (usually 15671), and does it need a client certificate (--cert and --key)?'
-      : 'is this the management port (usually 15672), and does it need https://?'
-  return unavailableError(
-    {
-      summary: `${label} closed the connection without a response${detail}`,
-      detail: hasRespondedBefore ? stoppedHint : hint,
-    },
-    error,
-  )
-}
-
-const notHttpError: ErrorTranslator = (context, error, code) => {
-  const {url, label, hasHeaders} = context
-  if (hasHeaders) return connectionLostError(context, error, code)
-  const data = error.data ?? ''
-  if (data.startsWith('AMQP')) {
-    return unavailableError(
-      {
-        summary: `${label} is the AMQP port of the broker`,
-        detail: `use the management port (usually ${defaultPort(url)}).`,
-      },
-      error,
-    )
-  }
-  // A TLS record header: alert (21) or handshake (22), protocol version 3.x.
-  if (['\x15\x03', '\x16\x03'].some((record) => data.startsWith(record))) return tlsRequiredError(context, error, code)
-  return unavailableError(
-    {
-      summary: `${label} did not respond with HTTP`,
-      detail: `is this the management port (usually ${defaultPort(url)})?`,
-    },
-    error,
-  )
-}
-
-const tlsRequiredError: ErrorTranslator = ({label}, error) =>
-  unavailableError({summary: `${label} requires TLS`, detail: `try ${label.replace('http:', 'https:')}.`}, error)
-
-const tlsUnsupportedError: ErrorTranslator = ({label}, error) =>
-  unavailableError(
-    {
-      summary: `${label} does not support TLS`,
-      detail: `try ${label.replace('https:', 'http:')}, or the management port for TLS (usually 15671).`,
-    },
-    error,
-  )
-
-const tlsNegotiationError: ErrorTranslator = ({label}, error, code) =>
-  unavailableError(`${label} and rmqctl share no TLS version or cipher (${code}).`, error)
-
-const untrustedCertificateError: ErrorTranslator = ({label}, cause, code) =>
-  new ConfigError(
-    {
-      summary: `The certificate of ${label} is not trusted (${code})`,
-      detail: `specify its CA with --cacert, or skip verification with --insecure${describeUnreadableStore()}.`,
-    },
-    {cause},
-  )
-
-const certificateValidityError: ErrorTranslator = ({label}, cause, code) =>
-  new ConfigError(
-    {
-      summary: `The certificate of ${label} ${code === 'CERT_HAS_EXPIRED' ? 'has expired' : 'is not valid yet'}`,
-      detail: 'renew it, or check the clock of this host.',
-    },
-    {cause},
-  )
-
-const revokedCertificateError: ErrorTranslator = ({label}, cause) =>
-  new ConfigError(`The certificate of ${label} is revoked.`, {cause})
-
-const hostnameMismatchError: ErrorTranslator = ({url, label}, error) => {
-  const names = error.cert?.subjectaltname || `CN:${error.cert?.subject?.CN ?? 'none'}`
-  return new ConfigError(
-    {
-      summary: `The certificate of ${label} is not for ${error.host ?? url.hostname} but for ${names}`,
-      detail: 'connect to one of those names.',
-    },
-    {cause: error},
-  )
-}
-
-const clientCertificateError: ErrorTranslator = ({label}, cause, code) =>
-  new ConfigError(
-    {summary: `${label} requires a trusted client certificate (${code})`, detail: 'specify one with --cert and --key.'},
-    {
-      cause,
-    },
-  )
-
 /** Error codes for an oversized response: undici's for the received size, and zlib's for the decompressed size. */
 export const tooLargeCodes = /^(RES_EXCEEDED_MAX_SIZE|ERR_BUFFER_TOO_LARGE)$/
 
-/** The first match wins. Any other code is handled by `connectionLostError`. */
-const translators: ReadonlyArray<readonly [codes: RegExp, explain: ErrorTranslator]> = [
-  [/^ECONNREFUSED$/, connectionRefusedError],
-  [/^(ENOTFOUND|EAI_)/, unknownHostError],
-  [/^(EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ENETDOWN|EADDRNOTAVAIL|EACCES|EPERM|EINVAL)$/, unreachableError],
-  [/^(CONNECT_TIMEOUT|ETIMEDOUT)$/, connectTimeoutError],
-  [/^(HEADERS|BODY)_TIMEOUT$/, idleTimeoutError],
-  [tooLargeCodes, tooLargeError],
-  [/^HPE_/, notHttpError],
-  [/^(ERR_SSL_WRONG_VERSION_NUMBER|ERR_SSL_PACKET_LENGTH_TOO_LONG|ERR_SSL_HTTP_REQUEST|EPROTO)$/, tlsUnsupportedError],
-  [/^ERR_TLS_CERT_ALTNAME_INVALID$/, hostnameMismatchError],
-  [/^(CERT_HAS_EXPIRED|CERT_NOT_YET_VALID)$/, certificateValidityError],
-  [/^CERT_REVOKED$/, revokedCertificateError],
-  [
-    /ALERT_(CERTIFICATE_REQUIRED|BAD_CERTIFICATE|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED|CERTIFICATE_REVOKED|UNKNOWN_CA|UNSUPPORTED_CERTIFICATE|ACCESS_DENIED|HANDSHAKE_FAILURE)/,
-    clientCertificateError,
-  ],
-  [/^ERR_SSL_(UNSUPPORTED_PROTOCOL|NO_|TLSV1_ALERT_PROTOCOL_VERSION)/, tlsNegotiationError],
-  [
-    /CERT|SELF_SIGNED|UNABLE_TO_|^INVALID_CA|^INVALID_PURPOSE|^HOSTNAME_MISMATCH|PATH_LENGTH/,
-    untrustedCertificateError,
-  ],
-]
+function translateNetworkError(cause: SocketError, code: string, context: ConnectionErrorContext) {
+  const {url, label, limits, hasRespondedBefore} = context
+  if (code === 'ECONNREFUSED') {
+    const hint = `is the broker running, is the rabbitmq_management plugin enabled, and is this the management port (usually ${defaultPort(url)})?`
+    if (!hasRespondedBefore && !context.proxy) return new ConnectionRefused(label, hint, {cause})
+    return unavailableError(cause, `${label} refused the connection`, hasRespondedBefore ? stoppedHint : hint)
+  }
+  if (/^(ENOTFOUND|EAI_)/.test(code)) {
+    const summary = `The host ${url.hostname} of ${label} cannot be resolved (${code})`
+    return unavailableError(cause, summary, 'check the host name.')
+  }
+  if (/^(EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ENETDOWN|EADDRNOTAVAIL|EACCES|EPERM|EINVAL)$/.test(code)) {
+    const summary = `${label} cannot be reached (${code})`
+    return unavailableError(cause, summary, 'check the host, the network and any firewall.')
+  }
+  if (/^(CONNECT_TIMEOUT|ETIMEDOUT)$/.test(code)) {
+    const summary = `${label} did not accept a connection within ${limits.connectMs / 1000} seconds`
+    return new TimedOut('connect', {summary, detail: 'check the host, the port and any firewall.'}, {cause})
+  }
+  if (/^(HEADERS|BODY)_TIMEOUT$/.test(code))
+    return new TimedOut('idle', `${label} sent nothing for ${limits.idleMs / 1000} seconds.`, {cause})
+  if (tooLargeCodes.test(code)) {
+    const summary = `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in one response`
+    return new TooLarge({summary, detail: 'request fewer columns or one vhost.'}, {cause})
+  }
+  return code.startsWith('HPE_') && !context.hasHeaders ? notHttpError(cause, context) : undefined
+}
+
+function notHttpError(cause: SocketError, {url, label}: ConnectionErrorContext): ToolError {
+  const data = cause.data ?? ''
+  const port = `the management port (usually ${defaultPort(url)})`
+  if (data.startsWith('AMQP')) return unavailableError(cause, `${label} is the AMQP port of the broker`, `use ${port}.`)
+  // A TLS record header: alert (21) or handshake (22), protocol version 3.x.
+  if (['\x15\x03', '\x16\x03'].some((record) => data.startsWith(record)))
+    return unavailableError(cause, `${label} requires TLS`, `try ${label.replace('http:', 'https:')}.`)
+  return unavailableError(cause, `${label} did not respond with HTTP`, `is this ${port}?`)
+}
+
+const clientCertificateCodes =
+  /ALERT_(CERTIFICATE_REQUIRED|BAD_CERTIFICATE|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED|CERTIFICATE_REVOKED|UNKNOWN_CA|UNSUPPORTED_CERTIFICATE|ACCESS_DENIED|HANDSHAKE_FAILURE)/
+
+/** The first match wins: the last pattern also matches most of the other codes. */
+function translateTlsError(cause: SocketError, code: string, {url, label}: ConnectionErrorContext) {
+  const certificate = `The certificate of ${label}`
+  if (/^(ERR_SSL_WRONG_VERSION_NUMBER|ERR_SSL_PACKET_LENGTH_TOO_LONG|ERR_SSL_HTTP_REQUEST|EPROTO)$/.test(code)) {
+    const hint = `try ${label.replace('https:', 'http:')}, or the management port for TLS (usually 15671).`
+    return unavailableError(cause, `${label} does not support TLS`, hint)
+  }
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
+    const names = cause.cert?.subjectaltname || `CN:${cause.cert?.subject?.CN ?? 'none'}`
+    const summary = `${certificate} is not for ${cause.host ?? url.hostname} but for ${names}`
+    return configError(cause, summary, 'connect to one of those names.')
+  }
+  const validityHint = 'renew it, or check the clock of this host.'
+  if (code === 'CERT_HAS_EXPIRED') return configError(cause, `${certificate} has expired`, validityHint)
+  if (code === 'CERT_NOT_YET_VALID') return configError(cause, `${certificate} is not valid yet`, validityHint)
+  if (code === 'CERT_REVOKED') return configError(cause, `${certificate} is revoked`)
+  if (clientCertificateCodes.test(code)) {
+    const summary = `${label} requires a trusted client certificate (${code})`
+    return configError(cause, summary, 'specify one with --cert and --key.')
+  }
+  if (/^ERR_SSL_(UNSUPPORTED_PROTOCOL|NO_|TLSV1_ALERT_PROTOCOL_VERSION)/.test(code))
+    return unavailableError(cause, `${label} and rmqctl share no TLS version or cipher (${code})`)
+  if (/CERT|SELF_SIGNED|UNABLE_TO_|^INVALID_CA|^INVALID_PURPOSE|^HOSTNAME_MISMATCH|PATH_LENGTH/.test(code)) {
+    const hint = `specify its CA with --cacert, or skip verification with --insecure${describeUnreadableStore()}.`
+    return configError(cause, `${certificate} is not trusted (${code})`, hint)
+  }
+  return undefined
+}
+
+function connectionLostError(cause: Error, code: string, context: ConnectionErrorContext): ToolError {
+  const {url, label, hasRespondedBefore, hasHeaders} = context
+  // Only system error codes add information; undici's codes would repeat the message.
+  const suffix = /^E[A-Z]/.test(code) ? ` (${code})` : ''
+  if (hasHeaders) return unavailableError(cause, `${label} sent an incomplete response${suffix}`)
+  const summary = `${label} closed the connection without a response${suffix}`
+  const requirement = url.protocol === 'https:' ? 'a client certificate (--cert and --key)' : 'https://'
+  const hint = `is this the management port (usually ${defaultPort(url)}), and does it need ${requirement}?`
+  return unavailableError(cause, summary, hasRespondedBefore ? stoppedHint : hint)
+}
