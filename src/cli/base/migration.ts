@@ -54,6 +54,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected stored!: StoredLinks
   protected readonly planRunner = new PlanRunner(this, {compare: () => this.compare(), getFlags: () => this.planFlags})
 
+  protected get clients() {
+    return {old: this.old.client, new: this.client}
+  }
+
   /** The flags that allow destructive changes of definitions. */
   protected get planFlags(): PlanFlags {
     return {}
@@ -116,8 +120,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected async compare() {
     const {'queue-type': type} = this.flags
     const target = await fetchMigrationTarget(this.client, type)
-    const clusters = {old: this.old.client, new: this.client}
-    const {definitions, notes, queues} = await translateDefinitions(clusters, target, this.explicitVhost)
+    const {definitions, notes, queues} = await translateDefinitions(this.clients, target, this.explicitVhost)
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const isExcluded = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
     const comparison = await Comparison.fromDesiredState(this.client, {...desired, notes}, {isExcluded})

@@ -25,9 +25,8 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   }
 
   protected override async work() {
-    const {old, client, explicitVhost} = this
+    const {old, clients, explicitVhost} = this
     const {links} = this.stored
-    const clients = {old: old.client, new: client}
     const unswitched = links.find(({active}) => active === 'old')
     if (unswitched)
       throw createRefusalError(

@@ -107,7 +107,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       await this.#connectVhost(vhost, queues.filter(isInVhost), links.filter(isInVhost))
     }
     const current = await fetchLinks(old, client, this.explicitVhost)
-    const [stuck] = await waitForLinks({old: old.client, new: client}, current.links)
+    const [stuck] = await waitForLinks(this.clients, current.links)
     if (stuck)
       throw new ToolError(
         `the new cluster cannot forward messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
@@ -120,14 +120,14 @@ export default class Start extends MigrationCommand<typeof Start> {
   }
 
   async #connectVhost(vhost: string, queues: readonly QueuePair[], links: readonly MigrationLink[]) {
-    const {old, client, flags} = this
+    const {old, flags} = this
     const address = this.#address
     const passwords = links.map(({oldUri}) => oldUri.password)
     const credentials = await (flags['create-user']
       ? ensureShovelUser(old.client, vhost, passwords)
       : old.getCredentials())
     const access = {credentials, address, isAddressExplicit: flags['from-amqp'] !== undefined}
-    await createLinks({old: old.client, new: client}, queues, links, access)
+    await createLinks(this.clients, queues, links, access)
     await removeShovelUsers(old.client, vhost, credentials.username)
   }
 
@@ -137,7 +137,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       explicitVhost === undefined ? (await vhosts.list(old.client, ['name'])).map(({name}) => name) : [explicitVhost]
     const newVhosts = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
     const shared = oldVhosts.filter((name) => newVhosts.has(name))
-    return (await Promise.all(shared.map((name) => listQueuePairs({old: old.client, new: client}, name)))).flat()
+    return (await Promise.all(shared.map((name) => listQueuePairs(this.clients, name)))).flat()
   }
 
   #findBlocker(queue: QueuePair): string | undefined {

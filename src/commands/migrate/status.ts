@@ -19,9 +19,9 @@ export default class Status extends MigrationCommand<typeof Status> {
   static override effect = 'read' as const
 
   protected override async work() {
-    const {old, client, explicitVhost} = this
+    const {old, explicitVhost} = this
     const {links} = this.stored
-    const all = await fetchLinkProgress({old: old.client, new: client}, links)
+    const all = await fetchLinkProgress(this.clients, links)
     const isInteractive = this.printer.formatterName === 'aligned'
     // A queue is pending while it is missing, or has messages on the cluster without its consumers.
     const pending = all.filter(
@@ -33,7 +33,7 @@ export default class Status extends MigrationCommand<typeof Status> {
     if (rows.length > 0 || !isInteractive) await this.printer.printRows(rows)
     const moved = all.filter(({active}) => active === 'new').length
     this.io.warn(`${formatCount(moved)} of ${formatCount(all.length)} queues are active on the new cluster.`)
-    for (const {link, reason} of await findFailingLinks({old: old.client, new: client}, pending))
+    for (const {link, reason} of await findFailingLinks(this.clients, pending))
       this.io.warn(`The messages of '${link.name}' in vhost '${link.vhost}' are not being forwarded: ${reason}.`)
     const missingBindings = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
     if (missingBindings.length > 0)

@@ -63,15 +63,14 @@ export default class Switch extends MigrationCommand<typeof Switch> {
       (link) => link.active !== active || isGradual(link) !== flags.gradual || !isStarted(link),
     )
     const reversed = pending.filter((link) => link.active !== active)
-    const {client: old} = this.old
-    const pairs = pending.length > 0 ? await listQueuePairs({old, new: client}, flags.vhost) : []
+    const pairs = pending.length > 0 ? await listQueuePairs(this.clients, flags.vhost) : []
     if (flags.gradual) assertConsumersMayOverlap(pairs.filter(({name}) => pending.some((link) => link.name === name)))
     if (!flags['allow-data-loss']) this.#assertNoLoss(reversed, pairs)
     if (pending.length > 0)
-      await awaitAll([old, client].map((cluster) => disableDefaultDeliveryLimit(cluster, [flags.vhost])))
+      await awaitAll([this.old.client, client].map((cluster) => disableDefaultDeliveryLimit(cluster, [flags.vhost])))
     if (pending.length > 0) await switchLinks(client, pending, active, flags.gradual)
     const [stuck] = await waitForLinks(
-      {old, new: client},
+      this.clients,
       selected.map((link) => ({...link, active})),
     )
     if (stuck) {
