@@ -19,15 +19,8 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
   static override effect = 'read' as const
   static override actsOnNode = true
 
-  #isNoOp = false
-
-  protected override async prepare() {
-    await super.prepare()
-    this.#isNoOp = await nodeSupports(this.client, 'cliNoNodeHealthCheck')
-  }
-
-  protected override banner() {
-    if (this.#isNoOp)
+  protected override async banner() {
+    if (await nodeSupports(this.client, 'cliNoNodeHealthCheck'))
       return `This command is DEPRECATED and is a no-op. It will be removed in a future version. \n${advice}`
     return [
       'This command is DEPRECATED and will be removed in a future version.',
@@ -40,7 +33,7 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
 
   protected override async work() {
     const {node = ''} = this.flags
-    if (!this.#isNoOp) {
+    if (!(await nodeSupports(this.client, 'cliNoNodeHealthCheck'))) {
       const reason = await health.checkNode(this.client, this.connection.settings.node?.name)
       if (reason !== undefined) throw ToolError.block(`Error: health check failed. Message: ${reason}`, 'software')
       await this.printer.printValue('Health check passed')

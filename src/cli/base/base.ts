@@ -131,7 +131,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
         this.warn(`--${name} does not apply to the HTTP API and is ignored.`)
     this.validate()
     await this.prepare()
-    const banner = this.banner()
+    const banner = await this.banner()
     if (banner !== undefined && printer.showsBanner) {
       this.announce(banner)
       printer.listOptions.emptyText = this.emptyText()
@@ -147,8 +147,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Fetches what the banner and the work need. */
   protected async prepare(): Promise<void> {}
 
-  /** The line that announces the operation. */
-  protected banner(): string | undefined {
+  /** The line that announces the operation. It may depend on the broker's version. */
+  protected banner(): Promise<string> | string | undefined {
     return undefined
   }
 

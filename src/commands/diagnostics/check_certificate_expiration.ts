@@ -23,21 +23,15 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
     }),
   }
 
-  #scope = ''
-
   protected override validate() {
     const {unit} = this.flags
     if (!units.includes(unit.toLowerCase()))
       throw new UsageError(`"unit '${unit}' is not supported. Please use one of: ${units.join(', ')}"`)
   }
 
-  protected override async prepare() {
-    await super.prepare()
-    if (await nodeSupports(this.client, 'cliAllCertificates')) this.#scope = ' for all certificates'
-  }
-
-  protected override banner() {
-    return `Checking certificate expiration${this.#scope} on node ${this.flags.node} ...`
+  protected override async banner() {
+    const scope = (await nodeSupports(this.client, 'cliAllCertificates')) ? ' for all certificates' : ''
+    return `Checking certificate expiration${scope} on node ${this.flags.node} ...`
   }
 
   protected override async probe(): Promise<CheckResult> {

@@ -16,20 +16,14 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
   static override access = 'the management tag'
   static override flags = timeout
 
-  #isNoOp = false
-
-  protected override async prepare() {
-    await super.prepare()
-    this.#isNoOp = !(await nodeSupports(this.client, 'mirroring'))
-  }
-
-  protected override banner() {
-    if (this.#isNoOp) return 'This command is DEPRECATED and is a no-op. It will be removed in a future version.'
+  protected override async banner() {
+    if (!(await nodeSupports(this.client, 'mirroring')))
+      return 'This command is DEPRECATED and is a no-op. It will be removed in a future version.'
     return `Checking if node ${this.flags.node} is critical for data safety of any classic mirrored queues ...`
   }
 
   protected override async probe(): Promise<CheckResult> {
-    if (this.#isNoOp) return {status: 'OK', summary: 'ok', ignoresSilent: true}
+    if (!(await nodeSupports(this.client, 'mirroring'))) return {status: 'OK', summary: 'ok', ignoresSilent: true}
     await this.node.assertServing('the synchronised mirrors')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkMirrors(this.client)

@@ -14,15 +14,8 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   static override access = 'the management tag'
   static override flags = timeout
 
-  #hasStreams = false
-
-  protected override async prepare() {
-    await super.prepare()
-    this.#hasStreams = await nodeSupports(this.client, 'cliChecksStreams')
-  }
-
-  protected override banner() {
-    const subject = this.#hasStreams ? 'queues/streams' : 'quorum queues'
+  protected override async banner() {
+    const subject = (await nodeSupports(this.client, 'cliChecksStreams')) ? 'queues/streams' : 'quorum queues'
     return `Checking if node ${this.flags.node} is critical for quorum of any ${subject} ...`
   }
 
@@ -32,9 +25,10 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
     const {passed, queues, reason} = await health.checkQuorum(this.client)
     const metrics = [{label: 'critical_queues', value: passed ? 0 : queues.length}]
     if (passed && reason) return {...createSingleNodeResult(node), metrics}
-    const subject = this.#hasStreams ? 'queues/streams' : 'quorum queues'
+    const hasStreams = await nodeSupports(this.client, 'cliChecksStreams')
+    const subject = hasStreams ? 'queues/streams' : 'quorum queues'
     if (passed) return {status: 'OK', summary: `Node ${node} reported no ${subject} with minimum quorum`, metrics}
-    const consequence = this.#hasStreams
+    const consequence = hasStreams
       ? `will become unavailable if node ${node} stops`
       : `would lose quorum if node ${node} is stopped`
     const object = toCriticalQueuesObject(queues, `Node ${node} reported local queues with minimum online quorum`)

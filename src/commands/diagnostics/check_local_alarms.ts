@@ -15,22 +15,20 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
   static override access = 'the management tag'
   static override flags = timeout
 
-  #isNoOp = false
-
-  protected override async prepare() {
-    await super.prepare()
-    // A monitoring system must not get an OK that nothing has checked.
-    this.#isNoOp = !this.printer.isNagios && (await nodeSupports(this.client, 'cliNoLocalAlarms'))
+  /** A monitoring system must not get an OK that nothing has checked. */
+  async #isNoOp() {
+    return !this.printer.isNagios && nodeSupports(this.client, 'cliNoLocalAlarms')
   }
 
-  protected override banner() {
-    if (this.#isNoOp) return 'This command is DEPRECATED and is a no-op. It will be removed in a future version.'
+  protected override async banner() {
+    if (await this.#isNoOp())
+      return 'This command is DEPRECATED and is a no-op. It will be removed in a future version.'
     return `Asking node ${this.flags.node} to report any local resource alarms ...`
   }
 
   protected override async probe(): Promise<CheckResult> {
     const {node} = this.flags
-    const alarms = this.#isNoOp ? [] : await this.#alarms()
+    const alarms = (await this.#isNoOp()) ? [] : await this.#alarms()
     const metrics = [{label: 'alarms', value: alarms.length}]
     if (alarms.length === 0) return {status: 'OK', summary: `Node ${node} reported no local alarms`, metrics}
     const {local = []} = toAlarmsObject(alarms, node)

@@ -18,9 +18,6 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
   }
   static override flags = {...vhost, ...membershipFlag, ...timeout}
 
-  /** Up to 4.2 the banner of rabbitmq-queues says "replica". */
-  #supportsAllRaftTypes = true
-
   protected override validate() {
     assertMembership(this.flags.membership)
   }
@@ -28,11 +25,11 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
   protected override async prepare() {
     await super.prepare()
     await replicas.assertRunningMember(this.client, this.args.node)
-    this.#supportsAllRaftTypes = await replicas.supportsAllRaftTypes(this.client)
   }
 
-  protected override banner() {
-    const noun = this.#supportsAllRaftTypes ? 'member' : 'replica'
+  /** Up to 4.2 the banner of rabbitmq-queues says "replica". */
+  protected override async banner() {
+    const noun = (await replicas.supportsAllRaftTypes(this.client)) ? 'member' : 'replica'
     return `Adding a ${noun} for queue ${this.args.queue} on node ${this.args.node}...`
   }
 

@@ -22,15 +22,8 @@ export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
   static override defaultFormatter = 'pretty_table' as const
 
   /** Up to 4.2 the banner of rabbitmq-queues says "quorum queue". */
-  #supportsAllRaftTypes = true
-
-  protected override async prepare() {
-    await super.prepare()
-    this.#supportsAllRaftTypes = await supportsAllRaftTypes(this.client)
-  }
-
-  protected override banner() {
-    const noun = this.#supportsAllRaftTypes ? 'queue' : 'quorum queue'
+  protected override async banner() {
+    const noun = (await supportsAllRaftTypes(this.client)) ? 'queue' : 'quorum queue'
     return `Status of ${noun} ${this.args.queue} on node ${this.flags.node} ...`
   }
 

@@ -43,20 +43,14 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
     VhostNotFound: (vhost: string) => ({text: `Virtual host '${vhost}' does not exist`, exit: 'software' as const}),
   }
 
-  #isExperimental = false
-
   protected override validate() {
     assertValidPartitionOptions(this.flags)
     assertValidStreamOptions(this.flags)
   }
 
-  protected override async prepare() {
-    await super.prepare()
-    this.#isExperimental = !(await nodeSupports(this.client, 'cliStableSuperStreams'))
-  }
-
-  protected override banner() {
-    return `Adding a super stream${this.#isExperimental ? ' (experimental feature)' : ''}...`
+  protected override async banner() {
+    const isExperimental = !(await nodeSupports(this.client, 'cliStableSuperStreams'))
+    return `Adding a super stream${isExperimental ? ' (experimental feature)' : ''}...`
   }
 
   protected override async perform() {

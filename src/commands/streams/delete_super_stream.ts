@@ -17,15 +17,9 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
   static override args = {name: Args.string({required: true, description: 'Name of the super stream'})}
   static override flags = {...vhost, ...ifExistsFlag}
 
-  #isExperimental = false
-
-  protected override async prepare() {
-    await super.prepare()
-    this.#isExperimental = !(await nodeSupports(this.client, 'cliStableSuperStreams'))
-  }
-
-  protected override banner() {
-    return `Deleting a super stream${this.#isExperimental ? ' (experimental feature)' : ''}...`
+  protected override async banner() {
+    const isExperimental = !(await nodeSupports(this.client, 'cliStableSuperStreams'))
+    return `Deleting a super stream${isExperimental ? ' (experimental feature)' : ''}...`
   }
 
   protected override async perform() {
