@@ -1,8 +1,7 @@
 import {ConfigError, UsageError} from '../lib/errors.js'
 import {assertTrusted} from '../lib/file_owners.js'
 import type {Context} from '../output/context.js'
-import type {ConnectionFlags} from './layers.js'
-import {findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
+import {type ConnectionFlags, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
 import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
 import {readLayers} from './sources.js'
 import {

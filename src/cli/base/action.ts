@@ -1,6 +1,5 @@
 import type {Command} from '@oclif/core/command'
-import type {Term} from '../../lib/erlang/term.js'
-import {termMap} from '../../lib/erlang/term.js'
+import {type Term, termMap} from '../../lib/erlang/term.js'
 import type {Effect} from '../parser/command_class.js'
 import {ApiCommand} from './api.js'
 

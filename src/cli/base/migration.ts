@@ -17,8 +17,7 @@ import {type MigrationStep, preflightMigration} from '../../operations/migrate/r
 import {fetchLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import {vhost} from '../parser/flags.js'
-import type {PlanFlags} from '../plans/plan_runner.js'
-import {PlanRunner, planExits} from '../plans/plan_runner.js'
+import {type PlanFlags, PlanRunner, planExits} from '../plans/plan_runner.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 
 export const clusterFlags = {

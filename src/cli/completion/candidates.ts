@@ -4,15 +4,12 @@ import {escapeLineForTerminal} from '../../output/terminal.js'
 import type {CommandClass} from '../parser/command_class.js'
 import {findCommand} from '../parser/find_command.js'
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from '../parser/flags.js'
-import type {Invocation, Program} from '../parser/invocation.js'
-import {parseCommandLine} from '../parser/invocation.js'
+import {type Invocation, type Program, parseCommandLine} from '../parser/invocation.js'
 import {listCommands} from '../parser/manifest.js'
-import type {Options} from '../parser/tokenize.js'
-import {type FlagDefinitions, parseTokens, resolveFlagName} from '../parser/tokenize.js'
+import {type FlagDefinitions, type Options, parseTokens, resolveFlagName} from '../parser/tokenize.js'
 import {describeTopic} from '../parser/tools.js'
 import {parseGlobalFlags} from '../parser/values.js'
-import type {Completions} from './values.js'
-import {type CompletionScope, completeValue} from './values.js'
+import {type CompletionScope, type Completions, completeValue} from './values.js'
 
 /**
  * Finds the completions for the last token.

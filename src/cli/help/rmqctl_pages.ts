@@ -11,13 +11,11 @@ import {
   formatParagraph,
   getWrapWidth,
 } from '../../output/description_list.js'
-import type {Output} from '../../output/io.js'
-import {bold} from '../../output/io.js'
+import {bold, type Output} from '../../output/io.js'
 import {listPluginCommands} from '../oclif/plugins.js'
 import {connectionFlags, generalFlags, yesFlag} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
-import type {Command} from '../parser/manifest.js'
-import {listCommands} from '../parser/manifest.js'
+import {type Command, listCommands} from '../parser/manifest.js'
 import type {FlagDefinitions} from '../parser/tokenize.js'
 import {describeTopic, getToolName} from '../parser/tools.js'
 import {formatUsageLine} from '../parser/usage.js'

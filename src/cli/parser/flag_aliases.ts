@@ -1,8 +1,7 @@
 import {UsageError} from '../../lib/errors.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import {lastValue} from './invocation.js'
-import type {Token} from './tokenize.js'
-import {type FlagDefinitions, type Options, resolveFlagName, tokenize} from './tokenize.js'
+import {type FlagDefinitions, type Options, resolveFlagName, type Token, tokenize} from './tokenize.js'
 
 /** Common flags of other tools, and their equivalents in rmqctl. RabbitMQ's CLI tools reject them. */
 const flagAliases = new Map([

@@ -5,8 +5,7 @@ import {drawSparkline} from '../../output/screen/sparkline.js'
 import {measureWidth} from '../../output/width.js'
 import {drawQueueDetails, drawQueueTable, getMessageHistory, getSamples, type Viewport} from './queues.js'
 import {isSelected, listVhostOptions, type TopSnapshot, type TopViewState} from './state.js'
-import type {ScreenColumn} from './table.js'
-import {drawTable, numberColumn} from './table.js'
+import {drawTable, numberColumn, type ScreenColumn} from './table.js'
 
 /** The refresh status that the header displays. */
 export interface RefreshStatus {

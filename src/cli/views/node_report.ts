@@ -1,6 +1,5 @@
 import type {Term} from '../../lib/erlang/term.js'
-import type {Io} from '../../output/io.js'
-import {bold} from '../../output/io.js'
+import {bold, type Io} from '../../output/io.js'
 import type {Printer} from '../../output/printer.js'
 import {type Field, formatLine, formatSections, type Line, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'

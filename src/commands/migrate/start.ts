@@ -11,8 +11,7 @@ import {
   listQueuePairs,
   type QueuePair,
 } from '../../operations/migrate/queue_pairs.js'
-import type {MigrationStep} from '../../operations/migrate/requirements.js'
-import {preflightOwnCredentials} from '../../operations/migrate/requirements.js'
+import {type MigrationStep, preflightOwnCredentials} from '../../operations/migrate/requirements.js'
 import {ensureShovelUser, removeShovelUsers} from '../../operations/migrate/shovel_users.js'
 import {fetchLinks, type MigrationLink} from '../../operations/migrate/stored_links.js'
 
