@@ -54,7 +54,12 @@ describe('a registered secret', () => {
     const {io} = createTestContext()
     io.redactor.add('hunter2')
     io[method]('the broker refused "hunter2"')
-    expect(written.mock.calls.join('').trimEnd()).toBe('the broker refused "****"')
+    expect(
+      written.mock.calls
+        .map(([text]) => text)
+        .join('')
+        .trimEnd(),
+    ).toBe('the broker refused "****"')
   })
 
   it('is forgotten when another command line begins', () => {
