@@ -1,5 +1,5 @@
 import {dirname} from 'node:path'
-import type {Options} from '@oclif/core/interfaces'
+import type {Config} from '@oclif/core/config'
 import {loadConfig} from './cli/oclif/config.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp, runPluginCommand} from './cli/oclif/plugins.js'
 import {runCommand} from './cli/oclif/scope.js'
@@ -28,21 +28,24 @@ import {Shutdown} from './output/signals.js'
 interface MainOptions {
   /** How the program was called. A link named after one of RabbitMQ's CLI tools makes it that tool. */
   program: string
-  /** For oclif's `Config.load`. By default, the commands are those of the build. */
-  loadOptions?: Options | undefined
+  /** By default, that of the build. */
+  config?: Config | undefined
   /** Provides the streams and the environment. Default: this process. */
   runtime?: ProcessLike
   shutdown?: Shutdown
 }
 
+/** Loads oclif's configuration for the build. */
+export const loadBuildConfig = (): Promise<Config> => loadConfig({root: dirname(import.meta.dirname)})
+
 /** Runs the command line of this process, then exits. */
-export async function run(loadOptions?: Options): Promise<void> {
+export async function run(config?: Config): Promise<void> {
   // Node.js warnings are meant for developers, and a script may treat any output on stderr as a failure.
   process.removeAllListeners('warning')
   const shutdown = new Shutdown()
   shutdown.watchOutput()
   const [, program = '', ...argv] = process.argv
-  const exitCode = await main(argv, {program, loadOptions, shutdown})
+  const exitCode = await main(argv, {program, config, shutdown})
   // The command of a plugin may have set `process.exitCode` instead of throwing.
   process.exitCode = exitCode || process.exitCode
   await Promise.all(
@@ -62,13 +65,8 @@ export async function run(loadOptions?: Options): Promise<void> {
  * @returns the exit code
  */
 export async function main(argv: readonly string[], mainOptions: MainOptions): Promise<number> {
-  const {
-    program,
-    loadOptions = {root: dirname(import.meta.dirname)},
-    runtime = process,
-    shutdown = new Shutdown(),
-  } = mainOptions
-  const loadProgram = async (tool: Tool) => ({tool, manifest: readManifest(await loadConfig(loadOptions), tool)})
+  const {program, config, runtime = process, shutdown = new Shutdown()} = mainOptions
+  const loadProgram = async (tool: Tool) => ({tool, manifest: readManifest(config ?? (await loadBuildConfig()), tool)})
   if (argv.length === 1 && argv[0] === '--auto-complete') return exitCodes.success
   if (argv[0] === '__complete') {
     const {printCompletions} = await import('./cli/completion/complete.js')

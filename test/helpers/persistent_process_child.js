@@ -3,7 +3,8 @@
 import {Readable, Writable} from 'node:stream'
 import {pathToFileURL} from 'node:url'
 
-const {main} = await import(pathToFileURL(process.argv[2]).href)
+const {loadBuildConfig, main} = await import(pathToFileURL(process.argv[2]).href)
+const config = await loadBuildConfig()
 
 /** Collects what is written to it. */
 class MemoryStream extends Writable {
@@ -26,7 +27,7 @@ process.on('message', async ({program, args, env, stdin}) => {
     stderr: new MemoryStream(),
     env,
   }
-  const exitCode = await main(args, {program, runtime})
+  const exitCode = await main(args, {program, config, runtime})
   process.send({exitCode, stdout: runtime.stdout.text, stderr: runtime.stderr.text})
 })
 process.on('disconnect', () => process.exit())

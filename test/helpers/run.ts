@@ -3,7 +3,7 @@ import {Readable, Writable} from 'node:stream'
 import {main} from '../../src/main.js'
 import {assertNetworkBlocked, withHealthyBroker} from './network.js'
 import {assertQuietSuccess, scanOutcome, traceEnv} from './secret_scan.js'
-import {sourceLoadOptions} from './sources.js'
+import {sourceConfig} from './sources.js'
 
 export interface RunOutcome {
   exitCode: number
@@ -50,7 +50,7 @@ export function withStreams(streams: StreamOptions) {
       stderr: createOutputStream((text) => (output.stderr += text), streams.stderr),
       env: {...defaultEnv, ...env},
     }
-    const exitCode = await withHealthyBroker(() => main(argv, {program, loadOptions: sourceLoadOptions, runtime}))
+    const exitCode = await withHealthyBroker(() => main(argv, {program, config: sourceConfig, runtime}))
     return assertQuietSuccess(program, scanOutcome({exitCode, ...output}, argv, env))
   }
   return {runAs, run: (...argv: string[]) => runAs('rmqctl', {}, ...argv)}

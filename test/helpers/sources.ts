@@ -1,7 +1,6 @@
 import {Plugin} from '@oclif/core/config'
-import type {Options} from '@oclif/core/interfaces'
-
 import {readCommands} from '../../scripts/manifest.js'
+import {loadConfig} from '../../src/cli/oclif/config.js'
 import {root} from './paths.js'
 
 /** Loads the commands from `src` through vitest, so that they share modules such as the clock with the tests. */
@@ -16,6 +15,6 @@ const plugin = new SourcePlugin({root, isRoot: true})
 await plugin.load()
 
 /** Makes `main` run the sources. Names and help come from the committed manifest. */
-export const sourceLoadOptions: Options = {root, plugins: new Map([[plugin.name, plugin]])}
+export const sourceConfig = await loadConfig({root, plugins: new Map([[plugin.name, plugin]])})
 
 export const manifest = {commands: readCommands()}

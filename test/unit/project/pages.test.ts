@@ -3,7 +3,6 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {parse} from 'shell-quote'
 import {expect, it} from 'vitest'
-import {loadConfig} from '../../../src/cli/oclif/config.js'
 import {createCommand} from '../../../src/cli/oclif/scope.js'
 import {parseNested} from '../../../src/cli/parser/parse_nested.js'
 import {CertificateAuthority} from '../../helpers/certificates.js'
@@ -11,7 +10,7 @@ import {createTestContext} from '../../helpers/context.js'
 import {blockNetwork} from '../../helpers/network.js'
 import {pages, parseCodeBlocks, parseSteps} from '../../helpers/pages.js'
 import {run} from '../../helpers/run.js'
-import {manifest, sourceLoadOptions} from '../../helpers/sources.js'
+import {manifest, sourceConfig} from '../../helpers/sources.js'
 
 blockNetwork()
 
@@ -84,7 +83,7 @@ it('examples that cannot be tested have valid command lines', async () => {
   for (const line of lines) {
     const [id = '', ...argv] = parse(line).map(String)
     const context = createTestContext()
-    const invocation = await parseNested(context, await loadConfig(sourceLoadOptions), id, argv)
+    const invocation = await parseNested(context, sourceConfig, id, argv)
     await expect(createCommand({invocation, context}).checkCommandLine(), line).resolves.toBeUndefined()
   }
 })

@@ -1,14 +1,11 @@
 import {describe, expect, it} from 'vitest'
-import {loadConfig} from '../../../../src/cli/oclif/config.js'
 
 import {suggestCommand} from '../../../../src/cli/parser/command_suggestions.js'
 import {lookUpCommand, readManifest} from '../../../../src/cli/parser/manifest.js'
 import {identifyTool} from '../../../../src/cli/parser/tools.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
-import {sourceLoadOptions} from '../../../helpers/sources.js'
-
-const config = await loadConfig(sourceLoadOptions)
+import {sourceConfig} from '../../../helpers/sources.js'
 
 mockNetwork()
 
@@ -50,7 +47,7 @@ describe('an unknown command', () => {
   )
 
   const tool = identifyTool('rmqctl')
-  const manifest = readManifest(config, tool)
+  const manifest = readManifest(sourceConfig, tool)
   const objects = new Set(
     Object.values(manifest.commands).flatMap(({id, effect}) =>
       effect === 'write' ? (/_(.*)/.exec(id)?.[1] ?? []) : [],
