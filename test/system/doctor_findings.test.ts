@@ -151,7 +151,6 @@ describe('doctor', () => {
 
   it('lists the skipped checks, and reports no false findings for objects that the user cannot see', async () => {
     const [nodeChecks, connectionCheck] = [['federation links', 'nodes', 'shovels'], 'connections of other users']
-    const contents = ['exchanges', 'operator policies', 'policies', 'queues']
     const visible = [
       'unroutable-dead-letters',
       'stuck-dead-letters',
@@ -167,7 +166,6 @@ describe('doctor', () => {
       ['management', true, unhealthy, [connectionCheck, ...nodeChecks], visible],
       // It does not see the virtual host /, but that was not requested.
       ['management', true, undefined, [connectionCheck, ...nodeChecks], visible],
-      ['monitoring', false, unhealthy, [...contents, parameterCheck], connectionRules],
       ['monitoring', false, undefined, ['virtual hosts without permissions', parameterCheck], connectionRules],
     ] as const) {
       const user = `doctor_${tag}`
@@ -185,6 +183,11 @@ describe('doctor', () => {
       expect(queueFindings.length).toBeGreaterThan(1)
       expect(rules).toEqual(expect.arrayContaining(queueFindings.map(({rule}) => rule)))
       expect(found.stderr).toContain(`Not checked (insufficient permissions): ${expected.join(', ')}.\n`)
+      if (!hasAccess) {
+        const env = {RMQCTL_USERNAME: user, RMQCTL_PASSWORD: 's3cret'}
+        const refused = await runRmqctl(broker, ['doctor', '-p', unhealthy], {...asRmqctl, env})
+        expect(refused).toMatchObject({exitCode: 77, stderr: expect.stringContaining('cannot be checked')})
+      }
       await callApi(broker, 'DELETE', `/users/${user}`)
     }
   })
