@@ -159,8 +159,8 @@ describe('definitions', () => {
       expect(rabbitmqctlOutcome.exchanges).toHaveLength(exchanges.length - 1)
     }
     for (const category of Object.keys(rmqctlOutcome)) {
-      const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map((each) => comparable(each[category], category))
-      expect(actual).toEqual(omitUndefinedQueueTypes(expected))
+      const expected = omitUndefinedQueueTypes(rabbitmqctlOutcome[category])
+      expect(comparable(rmqctlOutcome[category], category)).toEqual(comparable(expected, category))
     }
   })
 
