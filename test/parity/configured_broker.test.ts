@@ -1,6 +1,7 @@
 /** Refusals that depend on rabbitmq.conf, so each group needs a separate broker. */
 
 import {afterAll, describe, expect, it} from 'vitest'
+import {callApi} from '../helpers/broker/api.js'
 
 import type {Broker} from '../helpers/broker/index.js'
 import {compareOnce, formatTitle, type KnownDifference, type ParityCase} from '../helpers/live/compare.js'
@@ -24,6 +25,10 @@ const [byLength, byPattern] = await Promise.all([
   startNode({config: [`${validator}_password_regexp`, 'credential_validator.regexp = ^[a-z]+$']}),
 ])
 afterAll(() => Promise.all([byLength.stop(), byPattern.stop()]))
+
+// Without another administrator, rmqctl would refuse to clear the password of guest before the validator does.
+for (const broker of [byLength, byPattern])
+  await callApi(broker, 'PUT', '/users/operator', {password: 'bunny', tags: 'administrator'})
 
 /** Defines one test for each command line, which both tools must refuse without changing anything. */
 function compareRefusals(broker: Broker, exitCode: number, cases: ParityCase[]) {
