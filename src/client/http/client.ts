@@ -261,10 +261,12 @@ export class HttpClient {
     const request = {method: 'GET', path: `/api${path}${search}`} as const
     const {statisticsWait: wait} = this.#overrides
     if (wait && readsStatistics(path, query)) await this.awaitStatistics()
+    const precedesWait = !wait?.isOver && path !== '/overview'
     const response = await (listingPattern.test(path) ? this.#sendListing(request) : this.#send(request))
-    // If a parallel request is waiting, this response would be stale by the time that the caller has both. The wait
+    // If a parallel request waits or has waited, this response is stale by the time that the caller has both. The wait
     // itself may need the overview.
-    if (wait?.promise && path !== '/overview' && (await this.awaitStatistics())) return this.#getJson(path, query)
+    if (precedesWait && wait?.promise && (wait.isOver || (await this.awaitStatistics())))
+      return this.#getJson(path, query)
     const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength
     if (isLarge && isTooExpensiveToParse(response.text)) {

@@ -74,6 +74,18 @@ describe('wait_for_statistics', () => {
     })
   })
 
+  it('repeats a request whose response arrives after the wait', async ({onTestFinished}) => {
+    useFakeClock()
+    const client = HttpClient.connect({...createSettings(origin), waitsForStatistics: true})
+    onTestFinished(client.close)
+    mockSettings('')
+    management()
+      .get('/api/cluster-name')
+      .reply(200, () => client.awaitStatistics().then(() => ({name: 'old'})))
+    management().get('/api/cluster-name').reply(200, {name: 'new'})
+    expect(await client.get('/cluster-name')).toEqual({name: 'new'})
+  })
+
   it('does not pause between the changes of a command', async ({onTestFinished}) => {
     useFakeClock()
     const client = HttpClient.connect({...createSettings(origin), waitsForStatistics: true})
