@@ -4,7 +4,7 @@
  * Usage: npm run test:matrix [-- VERSION … FILE … FLAG …]
  */
 import {spawnSync} from 'node:child_process'
-import {testedVersions} from '../src/client/capabilities.js'
+import {testedVersions} from '../src/model/capabilities.js'
 
 const args = process.argv.slice(2)
 const unknownVersion = args.find((arg) => /^\d+(\.\d+)+$/.test(arg) && !testedVersions.includes(arg))

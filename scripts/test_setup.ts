@@ -5,7 +5,7 @@
  * Usage: npm run test:setup [-- VERSION …] (default: all versions of the matrix, and Wine)
  */
 import {existsSync, rmSync, writeFileSync} from 'node:fs'
-import {testedVersions} from '../src/client/capabilities.js'
+import {testedVersions} from '../src/model/capabilities.js'
 
 import {findCodename} from '../test/helpers/broker/apt.js'
 import {createDebianChroot} from '../test/helpers/broker/chroot.js'

@@ -1,7 +1,6 @@
-type Fields = Record<string | symbol, unknown>
+import {countsFromStatistics} from '../model/queue.js'
 
-/** Marks a queue of RabbitMQ 3.6 or 3.7, whose counts always come from the statistics and so are seconds old. */
-export const countsFromStatistics = Symbol('countsFromStatistics')
+type Fields = Record<string | symbol, unknown>
 
 /** Completes one object. @param isRequested whether the `columns` of the request include a field */
 type Normalizer = (object: Fields, isRequested: (field: string) => boolean) => Fields

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {missingPasswordError} from '../cli/errors/error_texts.js'
 import {secret} from '../cli/parser/redact_argv.js'
-import * as users from '../client/api/users.js'
+import * as users from '../client/api/users/index.js'
 import {ToolError} from '../lib/errors.js'
 import {readPassword} from '../output/prompt.js'
 

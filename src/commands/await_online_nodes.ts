@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {WaitCommand} from '../cli/base/wait.js'
 import {timeout} from '../cli/parser/flags.js'
-import * as nodes from '../client/api/nodes.js'
+import * as nodes from '../client/api/nodes/index.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 
 export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNodes> {

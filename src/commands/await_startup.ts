@@ -1,6 +1,6 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {waitFor} from '../cli/base/wait.js'
-import * as startup from '../client/api/startup.js'
+import * as startup from '../client/api/nodes/startup.js'
 import type {TargetNode} from '../config/resolve.js'
 
 export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {vhost} from '../cli/parser/flags.js'
-import * as mirrors from '../client/api/mirrors.js'
+import * as mirrors from '../client/api/queues/mirrors.js'
 import {atom} from '../lib/erlang/term.js'
 
 export default class CancelSyncQueue extends ActionCommand<typeof CancelSyncQueue> {

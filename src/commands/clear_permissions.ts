@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {permissionErrorTexts} from '../cli/errors/error_texts.js'
 import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions.js'
+import * as permissions from '../client/api/permissions/index.js'
 
 export default class ClearPermissions extends ActionCommand<typeof ClearPermissions> {
   static override summary = "Remove a user's permissions in a virtual host"

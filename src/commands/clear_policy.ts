@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.js'
 import {bulkFlags, ifExistsFlag, vhost} from '../cli/parser/flags.js'
-import * as policies from '../client/api/policies.js'
+import * as policies from '../client/api/policies/index.js'
 
 export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, ListedPolicy> {
   static override summary = 'Delete a policy'

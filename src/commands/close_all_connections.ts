@@ -3,8 +3,8 @@ import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {prepareCloseReason} from '../cli/flags/close_reason.js'
 import {vhost} from '../cli/parser/flags.js'
-import * as connections from '../client/api/connections.js'
-import * as session from '../client/api/session.js'
+import * as connections from '../client/api/connections/index.js'
+import * as session from '../client/api/session/index.js'
 
 export default class CloseAllConnections extends ActionCommand<typeof CloseAllConnections> {
   static override summary = 'Close all connections in a virtual host or to a node'

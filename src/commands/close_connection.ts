@@ -5,8 +5,8 @@ import {prepareCloseReason} from '../cli/flags/close_reason.js'
 import {bulkFlags} from '../cli/parser/flags.js'
 import {decodeConnectionName} from '../cli/views/connection_names.js'
 import {amqpConnectionColumns} from '../cli/views/connections.js'
-import {ConnectionNotFound} from '../client/api/broker_errors.js'
-import * as connections from '../client/api/connections.js'
+import * as connections from '../client/api/connections/index.js'
+import {ConnectionNotFound} from '../client/broker_errors.js'
 import {ToolError} from '../lib/errors.js'
 
 /**

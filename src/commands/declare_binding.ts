@@ -1,6 +1,6 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
-import * as bindings from '../client/api/bindings.js'
+import * as bindings from '../client/api/bindings/index.js'
 
 export default class DeclareBinding extends ActionCommand<typeof DeclareBinding> {
   static override isExtension = true

@@ -1,8 +1,8 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
 import {ifExistsFlag} from '../cli/parser/flags.js'
-import * as bindings from '../client/api/bindings.js'
-import * as queues from '../client/api/queues.js'
+import * as bindings from '../client/api/bindings/index.js'
+import * as queues from '../client/api/queues/index.js'
 import {NoSuchObject, ToolError} from '../lib/errors.js'
 
 export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {

@@ -3,11 +3,12 @@ import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
-import {ExchangeNotFound} from '../client/api/broker_errors.js'
-import * as exchanges from '../client/api/exchanges.js'
+import * as exchanges from '../client/api/exchanges/index.js'
+import {ExchangeNotFound} from '../client/broker_errors.js'
 import {NoSuchObject} from '../lib/errors.js'
+import type {Exchange} from '../model/topology.js'
 
-export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange, exchanges.Exchange> {
+export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange, Exchange> {
   static override isExtension = true
   static override summary = 'Delete an exchange with its bindings'
   static override usage = 'delete_exchange <exchange> [--if-unused] [--if-exists]'
@@ -36,7 +37,7 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     const {client, flags} = this
     return {
       list: (fields: string[]) => exchanges.list(client, flags.vhost, fields),
-      remove: ({name}: exchanges.Exchange) => exchanges.remove(client, flags.vhost, name, flags['if-unused']),
+      remove: ({name}: Exchange) => exchanges.remove(client, flags.vhost, name, flags['if-unused']),
     }
   }
 

@@ -6,11 +6,11 @@ import {createQueueTargets} from '../cli/removal/queue_targets.js'
 import {RemovalSkipped} from '../cli/removal/revalidate_removal.js'
 import {requiresZero} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
-import {DeleteConditionFailed, DeleteConditionIgnored, QueueNotFound} from '../client/api/broker_errors.js'
-import {QueueUnavailable} from '../client/api/queue_counts.js'
-import * as queues from '../client/api/queues.js'
+import * as queues from '../client/api/queues/index.js'
 import {nodeSupports} from '../client/api/versions.js'
+import {DeleteConditionFailed, DeleteConditionIgnored, QueueNotFound} from '../client/broker_errors.js'
 import {HttpError, NoSuchObject, ToolError, UsageError} from '../lib/errors.js'
+import {QueueUnavailable} from '../model/queue_counts.js'
 
 /** Each condition in the banner, as a --where filter, as the error before 3.12.5, and as a reason to skip a queue. */
 const conditionTexts = {

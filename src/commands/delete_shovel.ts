@@ -3,9 +3,9 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import {formatShovelNotFound} from '../cli/views/links.js'
-import {ShovelNotFound} from '../client/api/broker_errors.js'
 import * as shovels from '../client/api/shovels.js'
 import {nodeSupports} from '../client/api/versions.js'
+import {ShovelNotFound} from '../client/broker_errors.js'
 import {HttpError, NoSuchObject} from '../lib/errors.js'
 
 export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {

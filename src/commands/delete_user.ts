@@ -3,10 +3,10 @@ import {RemovalCommand} from '../cli/base/removal.js'
 import {userErrorTexts} from '../cli/errors/error_texts.js'
 import {bulkFlags, ifExistsFlag} from '../cli/parser/flags.js'
 import {userColumns} from '../cli/views/users.js'
-import {UserNotFound} from '../client/api/broker_errors.js'
-import * as session from '../client/api/session.js'
-import * as users from '../client/api/users.js'
+import * as session from '../client/api/session/index.js'
+import * as users from '../client/api/users/index.js'
 import {nodeSupports} from '../client/api/versions.js'
+import {UserNotFound} from '../client/broker_errors.js'
 
 export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.User> {
   static override summary = 'Delete a user'

@@ -2,10 +2,10 @@ import * as Args from '@oclif/core/args'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, ifExistsFlag} from '../cli/parser/flags.js'
 import {vhostColumns} from '../cli/views/vhosts.js'
-import {countOf, sumOf} from '../client/api/queue_counts.js'
-import * as queues from '../client/api/queues.js'
+import * as queues from '../client/api/queues/index.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {formatCount} from '../lib/numbers.js'
+import {countOf, sumOf} from '../model/queue_counts.js'
 
 export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhosts.Vhost> {
   static override summary = 'Delete a virtual host and everything in it'

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
-import {FeatureFlagUnsupported} from '../client/api/broker_errors.js'
 import * as features from '../client/api/features.js'
-import * as nodeVersions from '../client/api/node_versions.js'
+import * as nodeVersions from '../client/api/nodes/versions.js'
 import {nodeSupports} from '../client/api/versions.js'
+import {FeatureFlagUnsupported} from '../client/broker_errors.js'
 import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
 
 export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatureFlag> {

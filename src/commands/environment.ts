@@ -1,5 +1,5 @@
 import {ApiCommand} from '../cli/base/api.js'
-import * as environment from '../client/api/environment.js'
+import * as environment from '../client/api/nodes/environment.js'
 import {charlistsToBinaries, parseTerm} from '../lib/erlang/parse.js'
 
 export default class Environment extends ApiCommand<typeof Environment> {

@@ -4,7 +4,7 @@ import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../cli/base/api.js'
 import {assertJsonFormat, assertPathExists, formatFlag, writeDefinitionsText} from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import * as definitions from '../client/api/definitions.js'
+import * as definitions from '../client/api/definitions/index.js'
 
 export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'

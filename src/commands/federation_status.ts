@@ -3,7 +3,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
-import * as session from '../client/api/session.js'
+import * as session from '../client/api/session/index.js'
 import {assertNotHidden} from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
 

@@ -9,7 +9,7 @@ import {
   readDefinitionsText,
 } from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import * as definitions from '../client/api/definitions.js'
+import * as definitions from '../client/api/definitions/index.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError} from '../lib/errors.js'

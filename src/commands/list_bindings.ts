@@ -1,10 +1,9 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import * as bindings from '../client/api/bindings.js'
+import * as bindings from '../client/api/bindings/index.js'
 import {amqpTable, atom} from '../lib/erlang/term.js'
+import type {Binding} from '../model/topology.js'
 import {type Columns, column, fromAtoms} from '../output/columns.js'
-
-type Binding = bindings.Binding
 
 export default class ListBindings extends ListCommand<typeof ListBindings, Binding> {
   static override summary = 'List bindings, including those of the default exchange'

@@ -1,7 +1,7 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {encodeConnectionName} from '../cli/views/connection_names.js'
 import * as channels from '../client/api/channels.js'
-import {withClientNames} from '../client/api/connections.js'
+import {withClientNames} from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {
   type Columns,

@@ -1,7 +1,7 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
 import {amqpConnectionColumns} from '../cli/views/connections.js'
-import * as connections from '../client/api/connections.js'
+import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 
 export default class ListConnections extends ListCommand<typeof ListConnections, connections.Connection> {

@@ -1,7 +1,7 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {consumerColumns} from '../cli/views/consumers.js'
-import {withClientNames} from '../client/api/connections.js'
+import {withClientNames} from '../client/api/connections/index.js'
 import * as consumers from '../client/api/consumers.js'
 import type {Row} from '../lib/erlang/term.js'
 

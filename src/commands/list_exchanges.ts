@@ -1,9 +1,10 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
-import * as exchanges from '../client/api/exchanges.js'
+import * as exchanges from '../client/api/exchanges/index.js'
+import type {Exchange} from '../model/topology.js'
 
-export default class ListExchanges extends ListCommand<typeof ListExchanges, exchanges.Exchange> {
+export default class ListExchanges extends ListCommand<typeof ListExchanges, Exchange> {
   static override summary = 'List exchanges and their properties'
   static override aliases = ['diagnostics:list_exchanges']
   static override usage = 'list_exchanges [--vhost <vhost>] [--no-table-headers] [<column> ...]'

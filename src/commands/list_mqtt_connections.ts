@@ -1,7 +1,7 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
 import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
-import * as connections from '../client/api/connections.js'
+import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {splitNames} from '../output/columns.js'
 

@@ -1,6 +1,6 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
-import * as nodeSummaries from '../client/api/node_summaries.js'
+import * as nodeSummaries from '../client/api/nodes/summaries.js'
 import {type Columns, displayAs, fields, fromAtoms, fromJson} from '../output/columns.js'
 
 type Node = nodeSummaries.NodeSummary

@@ -2,10 +2,10 @@ import * as Flags from '@oclif/core/flags'
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
-import {describeUnknownCounts, isAvailable} from '../client/api/queue_counts.js'
-import * as queues from '../client/api/queues.js'
+import * as queues from '../client/api/queues/index.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {type Row, TermMap} from '../lib/erlang/term.js'
+import {describeUnknownCounts, isAvailable} from '../model/queue_counts.js'
 
 export default class ListQueues extends ListCommand<typeof ListQueues, queues.Queue> {
   static override summary = 'List queues and their properties'

@@ -1,6 +1,6 @@
 import {ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions.js'
+import * as permissions from '../client/api/permissions/index.js'
 import {fields} from '../output/columns.js'
 
 export default class ListTopicPermissions extends ListCommand<typeof ListTopicPermissions, permissions.TopicGrant> {

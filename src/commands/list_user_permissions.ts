@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions.js'
+import * as permissions from '../client/api/permissions/index.js'
 import {fields} from '../output/columns.js'
 
 export default class ListUserPermissions extends ListCommand<typeof ListUserPermissions, permissions.Grant> {

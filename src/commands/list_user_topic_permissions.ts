@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions.js'
+import * as permissions from '../client/api/permissions/index.js'
 import {fields} from '../output/columns.js'
 
 type Grant = permissions.TopicGrant

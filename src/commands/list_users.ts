@@ -1,7 +1,7 @@
 import {ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
 import {userColumns} from '../cli/views/users.js'
-import * as users from '../client/api/users.js'
+import * as users from '../client/api/users/index.js'
 
 export default class ListUsers extends ListCommand<typeof ListUsers, users.User> {
   static override summary = 'List users and their tags'

@@ -1,7 +1,7 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout} from '../cli/parser/flags.js'
-import {NodeNotRunning} from '../client/api/broker_errors.js'
-import * as nodes from '../client/api/nodes.js'
+import * as nodes from '../client/api/nodes/index.js'
+import {NodeNotRunning} from '../client/broker_errors.js'
 import {AlreadyReported, isTransient, ToolError} from '../lib/errors.js'
 
 export default class Ping extends ApiCommand<typeof Ping> {

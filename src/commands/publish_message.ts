@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
-import * as messages from '../client/api/messages.js'
+import * as messages from '../client/api/messages/index.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'

@@ -2,8 +2,8 @@ import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatShovelNotFound} from '../cli/views/links.js'
-import {ShovelNotFound} from '../client/api/broker_errors.js'
 import * as shovels from '../client/api/shovels.js'
+import {ShovelNotFound} from '../client/broker_errors.js'
 import {ToolError} from '../lib/errors.js'
 
 export default class RestartShovel extends ApiCommand<typeof RestartShovel> {

@@ -1,7 +1,7 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {VhostNotFound} from '../client/api/broker_errors.js'
 import * as vhosts from '../client/api/vhosts.js'
+import {VhostNotFound} from '../client/broker_errors.js'
 import {HttpError, ToolError} from '../lib/errors.js'
 
 export default class RestartVhost extends ApiCommand<typeof RestartVhost> {

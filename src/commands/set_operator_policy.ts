@@ -1,7 +1,7 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {parsePolicy, policyArgs, policyFlags} from '../cli/flags/policies.js'
 import {vhost} from '../cli/parser/flags.js'
-import * as policies from '../client/api/policies.js'
+import * as policies from '../client/api/policies/index.js'
 
 export default class SetOperatorPolicy extends ActionCommand<typeof SetOperatorPolicy> {
   static override summary = 'Create or replace an operator policy'

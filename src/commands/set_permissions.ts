@@ -2,7 +2,7 @@ import {ActionCommand} from '../cli/base/action.js'
 import {permissionErrorTexts} from '../cli/errors/error_texts.js'
 import {permissionArgs} from '../cli/flags/permissions.js'
 import {vhost} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions.js'
+import * as permissions from '../client/api/permissions/index.js'
 
 export default class SetPermissions extends ActionCommand<typeof SetPermissions> {
   static override summary = "Set a user's permissions in a virtual host"

@@ -1,7 +1,7 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {permissionErrorTexts} from '../cli/errors/error_texts.js'
 import {permissionArgs} from '../cli/flags/permissions.js'
-import * as permissions from '../client/api/permissions.js'
+import * as permissions from '../client/api/permissions/index.js'
 
 export default class SetPermissionsGlobally extends ActionCommand<typeof SetPermissionsGlobally> {
   static override summary = "Set a user's permissions in every virtual host"

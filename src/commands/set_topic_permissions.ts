@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {permissionErrorTexts} from '../cli/errors/error_texts.js'
 import {vhost} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions.js'
+import * as permissions from '../client/api/permissions/index.js'
 
 export default class SetTopicPermissions extends ActionCommand<typeof SetTopicPermissions> {
   static override summary = "Set a user's topic permissions on an exchange"

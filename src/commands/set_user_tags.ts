@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {userErrorTexts} from '../cli/errors/error_texts.js'
-import * as users from '../client/api/users.js'
+import * as users from '../client/api/users/index.js'
 
 export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
   static override summary = 'Set the tags of a user'

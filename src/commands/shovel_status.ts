@@ -1,7 +1,7 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toLinkRows, toShovelRecord} from '../cli/views/links.js'
-import * as session from '../client/api/session.js'
+import * as session from '../client/api/session/index.js'
 import * as shovels from '../client/api/shovels.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {assertNotHidden, noAccessError} from '../client/api/vhosts.js'

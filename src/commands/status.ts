@@ -4,7 +4,7 @@ import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {describeUnreported, printReport} from '../cli/views/node_report.js'
 import {toStatusReport} from '../cli/views/status.js'
 import {isUnit} from '../cli/views/units.js'
-import * as status from '../client/api/status.js'
+import * as status from '../client/api/nodes/status.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {UsageError} from '../lib/errors.js'
 

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {createNullHeaderWarner} from '../client/api/message_losses.js'
+import {createNullHeaderWarner} from '../client/api/messages/losses.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'

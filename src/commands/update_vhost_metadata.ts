@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {assertQueueType, defaultQueueTypeFlag} from '../cli/flags/queue_types.js'
-import {parseTags} from '../client/api/session.js'
+import {parseTags} from '../client/api/session/index.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {UsageError} from '../lib/errors.js'
 

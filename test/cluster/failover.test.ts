@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import * as users from '../../src/client/api/users.js'
+import * as users from '../../src/client/api/users/index.js'
 import * as vhosts from '../../src/client/api/vhosts.js'
 import {HttpClient, path} from '../../src/client/http/client.js'
 import {ToolError} from '../../src/lib/errors.js'

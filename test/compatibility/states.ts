@@ -1,4 +1,4 @@
-import {testedVersions} from '../../src/client/capabilities.js'
+import {testedVersions} from '../../src/model/capabilities.js'
 import type {BrokerVersion} from '../helpers/broker/versions.js'
 
 /** A broker as somebody really has it. Each one is a project of the matrix, such as `4.2.5 killed`. */

@@ -1,6 +1,6 @@
-import {listMatching} from '../../src/client/api/effective_policy.js'
-import type {ReceivedMessage} from '../../src/client/api/messages.js'
-import type {NamedPolicy} from '../../src/client/api/policies.js'
+import type {ReceivedMessage} from '../../src/client/api/messages/index.js'
+import {listMatching} from '../../src/model/effective_policy.js'
+import type {NamedPolicy} from '../../src/model/policy.js'
 import {management, notFound} from './management.js'
 
 type Fields = Record<string, unknown>

@@ -1,10 +1,9 @@
 import {isDeepStrictEqual} from 'node:util'
-
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-
-import {resolveEffectivePolicy} from '../../src/client/api/effective_policy.js'
-import type {NamedPolicy} from '../../src/client/api/policies.js'
 import {compilePcre} from '../../src/lib/erlang/pcre.js'
+
+import {resolveEffectivePolicy} from '../../src/model/effective_policy.js'
+import type {NamedPolicy} from '../../src/model/policy.js'
 import {callApi} from '../helpers/broker/api.js'
 import {waitForBroker} from '../helpers/live/clients.js'
 import {broker} from '../helpers/live/shared_broker.js'

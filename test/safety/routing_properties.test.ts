@@ -1,12 +1,12 @@
 import amqp, {type ConfirmChannel} from 'amqplib'
 import fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
-
-import type {Certainty, Messages} from '../../src/client/api/binding_match.js'
-import {findDeadLetterRoute} from '../../src/client/api/dead_letters.js'
-import {Retention} from '../../src/client/api/retention.js'
-import {type Route, Routing} from '../../src/client/api/routing.js'
+import {fetchRouting} from '../../src/client/api/bindings/topology.js'
 import {HttpClient} from '../../src/client/http/client.js'
+import type {Certainty, Messages} from '../../src/model/binding_match.js'
+import {findDeadLetterRoute} from '../../src/model/dead_letters.js'
+import {Retention} from '../../src/model/retention.js'
+import type {Route} from '../../src/model/routing.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
@@ -134,7 +134,7 @@ describe('the routing model', () => {
     const seen = new Set<string>()
 
     async function check(channel: ConfirmChannel, setup: Scenario) {
-      const routing = await Routing.fetch(client, vhost)
+      const routing = await fetchRouting(client, vhost)
       for (const [id, {exchange, routingKey, headers}] of setup.messages.entries())
         channel.publish(exchange, routingKey, Buffer.alloc(0), {headers, messageId: `${id}`})
       await channel.waitForConfirms()

@@ -1,5 +1,5 @@
-import {NodeNotRunning, VhostNotFound} from '../../client/api/broker_errors.js'
 import * as vhosts from '../../client/api/vhosts.js'
+import {NodeNotRunning, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
 import {BrokerError, NothingChanged, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'

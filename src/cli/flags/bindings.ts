@@ -4,7 +4,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
 
-import type {BindingIdentity} from '../../client/api/bindings.js'
+import type {BindingIdentity} from '../../client/api/bindings/index.js'
 import {timeout, vhost} from '../parser/flags.js'
 import {pairsFlag, parsePairs} from './pairs.js'
 

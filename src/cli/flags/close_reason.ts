@@ -1,4 +1,4 @@
-import * as connections from '../../client/api/connections.js'
+import * as connections from '../../client/api/connections/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 
 /**

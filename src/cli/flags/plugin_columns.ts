@@ -2,8 +2,8 @@
 
 import * as Flags from '@oclif/core/flags'
 import {nodeSupports} from '../../client/api/versions.js'
-import type {Capability} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
+import type {Capability} from '../../model/capabilities.js'
 
 export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
 

@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import type {NamedPolicy, Policy} from '../../client/api/policies.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {propertyList} from '../../lib/erlang/term.js'
 import {type JsonObject, stringify} from '../../lib/json.js'
+import type {NamedPolicy, Policy} from '../../model/policy.js'
 import {type Columns, fields} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {integer} from '../parser/flags.js'

@@ -3,14 +3,14 @@ import {stat} from 'node:fs/promises'
 import type {Readable} from 'node:stream'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
-import {findUnpublishableHeaders} from '../../client/api/message_losses.js'
 import {
   type Message,
   type MessageProperties,
   omitDeliveryCounts,
   parseProperty,
   type ReceivedMessage,
-} from '../../client/api/messages.js'
+} from '../../client/api/messages/index.js'
+import {findUnpublishableHeaders} from '../../client/api/messages/losses.js'
 import {ToolError} from '../../lib/errors.js'
 import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {NotText} from '../../output/input.js'

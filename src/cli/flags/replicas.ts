@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {compileBytePattern} from '../../client/api/byte_pattern.js'
-import type {GrowOptions} from '../../client/api/replicas.js'
+import type {GrowOptions} from '../../client/api/queues/replicas.js'
 import {UsageError} from '../../lib/errors.js'
+import {compileBytePattern} from '../../model/byte_pattern.js'
 
 export const membershipFlag = {
   membership: Flags.string({

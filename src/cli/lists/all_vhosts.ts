@@ -1,5 +1,5 @@
-import {hasAccess} from '../../client/api/access.js'
-import * as session from '../../client/api/session.js'
+import {hasAccess} from '../../client/api/session/access.js'
+import * as session from '../../client/api/session/index.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {isAccessDenied} from '../../lib/errors.js'

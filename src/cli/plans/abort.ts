@@ -1,7 +1,7 @@
-import {ignoreNotFound} from '../../client/api/broker_errors.js'
-import {describeMessages} from '../../client/api/queue_counts.js'
+import {ignoreNotFound} from '../../client/broker_errors.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
+import {describeMessages} from '../../model/queue_counts.js'
 import {preflight} from '../../operations/preflight.js'
 import {type AbortedItem, abortRuns} from '../../operations/recreate/abort.js'
 import {

@@ -1,4 +1,4 @@
-import {assertNoNewline} from '../../client/api/session.js'
+import {assertNoNewline} from '../../client/api/session/index.js'
 import {path} from '../../client/http/client.js'
 import {isObject, type Json, parseUserJson} from '../../lib/json.js'
 import {redactSecrets} from '../../lib/redact.js'

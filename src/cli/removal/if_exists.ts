@@ -1,5 +1,5 @@
-import {isNotFound, VhostNotFound} from '../../client/api/broker_errors.js'
 import * as vhosts from '../../client/api/vhosts.js'
+import {isNotFound, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {BrokerError, NoSuchObject} from '../../lib/errors.js'
 

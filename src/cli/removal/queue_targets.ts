@@ -1,10 +1,10 @@
 import * as consumers from '../../client/api/consumers.js'
-import {countOf, describeMessages, describeUnknownCounts} from '../../client/api/queue_counts.js'
-import * as queues from '../../client/api/queues.js'
+import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {countsFromStatistics} from '../../client/old_responses.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {selectPlural} from '../../lib/text.js'
+import {countsFromStatistics} from '../../model/queue.js'
+import {countOf, describeMessages, describeUnknownCounts} from '../../model/queue_counts.js'
 import type {Condition, Selection} from '../views/conditions.js'
 import type {RemovalTargets} from './revalidate_removal.js'
 

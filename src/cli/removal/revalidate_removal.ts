@@ -1,4 +1,4 @@
-import {isNotFound} from '../../client/api/broker_errors.js'
+import {isNotFound} from '../../client/broker_errors.js'
 import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'

@@ -1,4 +1,4 @@
-import {supports} from '../../client/capabilities.js'
+import {supports} from '../../model/capabilities.js'
 import {splitNames} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 

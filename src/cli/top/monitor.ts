@@ -1,7 +1,7 @@
-import {describeMissingAccess} from '../../client/api/access.js'
-import * as monitor from '../../client/api/monitor.js'
+import {describeMissingAccess} from '../../client/api/session/access.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
+import * as monitor from '../../operations/snapshot/monitor.js'
 import {isDescending, isSelected, type TopSnapshot, type TopViewState} from './state.js'
 
 /** Fetches only the data that the current view displays. */

@@ -1,6 +1,6 @@
-import type {MetricDetails, MonitoredQueue} from '../../client/api/monitor.js'
-import {isAvailable} from '../../client/api/queue_counts.js'
 import {formatCount, formatPerSecond, formatSize, toPlainNumber} from '../../lib/numbers.js'
+import {isAvailable} from '../../model/queue_counts.js'
+import type {MetricDetails, MonitoredQueue} from '../../operations/snapshot/monitor.js'
 import type {ScreenLine} from '../../output/screen/lines.js'
 import {drawChart, drawSparkline} from '../../output/screen/sparkline.js'
 import {isDescending, type TopViewState} from './state.js'

@@ -4,7 +4,7 @@ import type {
   MonitoredNode,
   MonitoredQueue,
   QueueSelection,
-} from '../../client/api/monitor.js'
+} from '../../operations/snapshot/monitor.js'
 
 /** The data from the last refresh. */
 export interface TopSnapshot {

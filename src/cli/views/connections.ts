@@ -1,4 +1,4 @@
-import type {Connection} from '../../client/api/connections.js'
+import type {Connection} from '../../client/api/connections/index.js'
 import {toAddressTerm} from '../../lib/erlang/address.js'
 import {amqpTable, type Term, Tuple} from '../../lib/erlang/term.js'
 import {

@@ -1,5 +1,5 @@
-import type {Exchange} from '../../client/api/exchanges.js'
 import {amqpTable} from '../../lib/erlang/term.js'
+import type {Exchange} from '../../model/topology.js'
 import {type Columns, column, fields, fromAtoms} from '../../output/columns.js'
 
 export const exchangeColumns = {

@@ -1,7 +1,7 @@
-import {type LeaderCounts, rebalance} from '../../client/api/leaders.js'
 import * as overview from '../../client/api/overview.js'
-import {supports} from '../../client/capabilities.js'
+import {type LeaderCounts, rebalance} from '../../client/api/queues/leaders.js'
 import {atom, type Row, type Term, TermMap} from '../../lib/erlang/term.js'
+import {supports} from '../../model/capabilities.js'
 import type {CommandNode} from '../connection/command_node.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 

@@ -1,4 +1,4 @@
-import type {MemoryBreakdown} from '../../client/api/nodes.js'
+import type {MemoryBreakdown} from '../../client/api/nodes/index.js'
 import {compareBytes, sortEntries} from '../../lib/byte_order.js'
 import {formatNumberTerm} from '../../lib/erlang/print.js'
 import {atom, atomMap, atomPairs, Float, type Row, type Term, TermMap, termMap} from '../../lib/erlang/term.js'

@@ -1,4 +1,4 @@
-import type {Connection} from '../../client/api/connections.js'
+import type {Connection} from '../../client/api/connections/index.js'
 import {type Columns, column, splitNames} from '../../output/columns.js'
 import {protocolColumns, unavailableColumns} from './connections.js'
 

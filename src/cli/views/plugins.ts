@@ -1,4 +1,4 @@
-import type {Plugin} from '../../client/api/plugins.js'
+import type {Plugin} from '../../client/api/nodes/plugins.js'
 import {sortEntries} from '../../lib/byte_order.js'
 import {atom, atomMap, type Term} from '../../lib/erlang/term.js'
 

@@ -1,6 +1,6 @@
-import {countOf} from '../../client/api/queue_counts.js'
-import type {Queue} from '../../client/api/queues.js'
+import type {Queue} from '../../client/api/queues/index.js'
 import {isNumber} from '../../lib/erlang/term.js'
+import {countOf} from '../../model/queue_counts.js'
 import {formatCell} from '../../output/cell.js'
 import type {Columns} from '../../output/columns.js'
 import type {Metric, Range} from '../../output/nagios.js'

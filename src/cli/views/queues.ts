@@ -1,4 +1,4 @@
-import type {Queue} from '../../client/api/queues.js'
+import type {Queue} from '../../client/api/queues/index.js'
 import {amqpTable, propertyList} from '../../lib/erlang/term.js'
 import {
   type Columns,

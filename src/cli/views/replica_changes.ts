@@ -1,4 +1,4 @@
-import type {ReplicaChange} from '../../client/api/replicas.js'
+import type {ReplicaChange} from '../../client/api/queues/replicas.js'
 import {type Columns, displayAs, fields} from '../../output/columns.js'
 
 export const replicaChangeColumns = {

@@ -1,5 +1,5 @@
 import type {Listener} from '../../client/api/cluster.js'
-import type {NodeAlarm} from '../../client/api/nodes.js'
+import type {NodeAlarm} from '../../client/api/nodes/index.js'
 import {parseAddress} from '../../lib/erlang/address.js'
 import {atom, atomPairs, type Term, Tuple, termMap} from '../../lib/erlang/term.js'
 

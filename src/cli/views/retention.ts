@@ -1,5 +1,5 @@
-import {toExactPattern} from '../../client/api/byte_pattern.js'
 import {shellQuote} from '../../lib/shell_quote.js'
+import {toExactPattern} from '../../model/byte_pattern.js'
 
 interface StreamRetention {
   vhost: string

@@ -1,4 +1,4 @@
-import type {NodeStatus} from '../../client/api/status.js'
+import type {NodeStatus} from '../../client/api/nodes/status.js'
 import type {NodeReport} from './node_report.js'
 import {toStatusSections} from './status/sections.js'
 import {toStatusObject, toStatusTerm} from './status/term.js'

@@ -1,4 +1,4 @@
-import type {StreamClient} from '../../client/api/streams.js'
+import type {StreamClient} from '../../client/api/streams/index.js'
 import {column, fromAtoms, pidColumn} from '../../output/columns.js'
 
 /** The columns that publishers and consumers share. */

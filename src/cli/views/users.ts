@@ -1,5 +1,5 @@
-import * as session from '../../client/api/session.js'
-import type {User} from '../../client/api/users.js'
+import * as session from '../../client/api/session/index.js'
+import type {User} from '../../client/api/users/index.js'
 import {atoms} from '../../lib/erlang/term.js'
 import {type Columns, column} from '../../output/columns.js'
 

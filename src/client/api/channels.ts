@@ -1,6 +1,6 @@
+import type {PollCounters} from '../../model/polling.js'
 import type {HttpClient} from '../http/client.js'
-import {markDuplicateNames} from './connections.js'
-import type {PollCounters} from './polling.js'
+import {markDuplicateNames} from './connections/index.js'
 
 export interface Channel {
   /** Such as `10.0.0.5:50123 -> 10.0.0.1:5672 (1)`. */

@@ -1,10 +1,9 @@
 import {ignoreStatus, StatisticsDisabled, ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
-import type {FeatureFlag} from './features.js'
-import {listFlags} from './features.js'
+import {type FeatureFlag, listFlags} from './features.js'
 import * as health from './health.js'
-import * as nodes from './nodes.js'
-import * as session from './session.js'
+import * as nodes from './nodes/index.js'
+import * as session from './session/index.js'
 
 export interface Listener {
   node: string

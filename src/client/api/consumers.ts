@@ -1,10 +1,10 @@
 import {countBy} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
+import type {Queue} from '../../model/queue.js'
+import {isAvailable} from '../../model/queue_counts.js'
 import {type HttpClient, path} from '../http/client.js'
-import type {Queue} from './queue.js'
-import {isAvailable} from './queue_counts.js'
-import * as queues from './queues.js'
-import * as session from './session.js'
+import * as queues from './queues/index.js'
+import * as session from './session/index.js'
 import * as vhosts from './vhosts.js'
 
 export interface Consumer {

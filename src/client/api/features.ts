@@ -1,7 +1,7 @@
 import {type HttpError, ToolError, translateStatus} from '../../lib/errors.js'
+import {emptyIfUnsupported, FeatureFlagUnsupported, rejectionError} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {emptyIfUnsupported, FeatureFlagUnsupported, rejectionError} from './broker_errors.js'
-import * as nodeVersions from './node_versions.js'
+import * as nodeVersions from './nodes/versions.js'
 import {assertSupported, nodeSupports} from './versions.js'
 
 export interface FeatureFlag {

@@ -1,8 +1,8 @@
 import pRetry from 'p-retry'
 import {HttpError, translateStatus} from '../../lib/errors.js'
 import {isObject} from '../../lib/json.js'
+import {LinkNotFound, PluginDisabled} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {LinkNotFound, PluginDisabled} from './broker_errors.js'
 import * as parameters from './parameters.js'
 
 /** A link from a federated exchange or queue to its upstream. */

@@ -1,6 +1,6 @@
 import {HttpError, ignoreError, UnsupportedFeature} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import * as nodes from './nodes.js'
+import * as nodes from './nodes/index.js'
 import * as vhosts from './vhosts.js'
 
 /** A resource alarm on one node. File descriptor alarms exist up to 4.2, and only the serving node reports them. */

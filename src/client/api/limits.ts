@@ -1,10 +1,10 @@
 import {compareBytes} from '../../lib/byte_order.js'
 import {HttpError, InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
+import {emptyIfUnsupported, ParameterNotFound, rejectionError, UserNotFound, VhostNotFound} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {emptyIfUnsupported, ParameterNotFound, rejectionError, UserNotFound, VhostNotFound} from './broker_errors.js'
 import * as parameters from './parameters.js'
-import * as users from './users.js'
+import * as users from './users/index.js'
 import * as vhosts from './vhosts.js'
 
 /** Limit values keyed by name, in sorted order. */

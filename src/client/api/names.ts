@@ -1,5 +1,5 @@
+import {toPrefixPattern} from '../../model/byte_pattern.js'
 import {type HttpClient, path} from '../http/client.js'
-import {toPrefixPattern} from './byte_pattern.js'
 import {noStatistics} from './statistics.js'
 
 /** Resource types, named as in the API. */

@@ -1,9 +1,9 @@
 import {HttpError, ignoreError, TooLarge, translateStatus, UnexpectedResponse} from '../../lib/errors.js'
 import {isObject, type Json} from '../../lib/json.js'
+import {listItemFeatures} from '../../model/required_features.js'
+import {ignoreNotFound, ParameterNotFound, rejectionError, UnknownComponent, VhostNotFound} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ignoreNotFound, ParameterNotFound, rejectionError, UnknownComponent, VhostNotFound} from './broker_errors.js'
-import * as policies from './policies.js'
-import {listItemFeatures} from './required_features.js'
+import * as policies from './policies/index.js'
 import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts.js'
 

@@ -1,10 +1,10 @@
 import {unescape as percentDecode} from 'node:querystring'
 import {HttpError, ignoreError, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
+import {ignoreNotFound, PluginDisabled, ShovelNotFound} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ignoreNotFound, PluginDisabled, ShovelNotFound} from './broker_errors.js'
-import * as permissions from './permissions.js'
-import * as session from './session.js'
+import * as permissions from './permissions/index.js'
+import * as session from './session/index.js'
 import * as vhosts from './vhosts.js'
 
 /** A static shovel has no virtual host. Source and destination are known only while the shovel is running. */

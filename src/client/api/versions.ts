@@ -1,5 +1,11 @@
 import {ignoreStatus} from '../../lib/errors.js'
-import {type Capability, type FeatureName, findUnsupportedError, sortVersions, supports} from '../capabilities.js'
+import {
+  type Capability,
+  type FeatureName,
+  findUnsupportedError,
+  sortVersions,
+  supports,
+} from '../../model/capabilities.js'
 import type {HttpClient} from '../http/client.js'
 import * as overview from './overview.js'
 

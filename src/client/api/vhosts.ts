@@ -9,11 +9,11 @@ import {
   translateStatus,
   UnsupportedFeature,
 } from '../../lib/errors.js'
+import {listVhostFeatures} from '../../model/required_features.js'
+import {emptyIfUnsupported, VhostNotFound} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {emptyIfUnsupported, VhostNotFound} from './broker_errors.js'
 import {readModifyWrite} from './read_modify_write.js'
-import {listVhostFeatures} from './required_features.js'
-import * as session from './session.js'
+import * as session from './session/index.js'
 import {noStatistics} from './statistics.js'
 import {assertStorableTags} from './tags.js'
 import {assertSupported, nodeSupports} from './versions.js'
@@ -119,7 +119,7 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
   // 4.2.5 stores tags inside `metadata` unparsed, and all versions read the queue type only from there.
   const definition = {name, description, tags, metadata: {default_queue_type: type}}
   // Most commands load this module, and few need the parser for Erlang terms.
-  const {withoutCreatorPermissions} = await import('./creator_permissions.js')
+  const {withoutCreatorPermissions} = await import('./permissions/creators.js')
   const body = {description, tags, default_queue_type: type, defaultqueuetype: type}
   // An import into 3.8.19 would set the description to `undefined`.
   const isImportable = await nodeSupports(client, 'vhostMetadataUpdate')

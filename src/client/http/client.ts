@@ -9,7 +9,7 @@ import {
   UnknownOutcome,
 } from '../../lib/errors.js'
 import {type Json, parse, smallJsonLength, stringify} from '../../lib/json.js'
-import {findUnsupportedError, listFeaturesOfPath, supports} from '../capabilities.js'
+import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/capabilities.js'
 import {collectionDelayMs, emissionIntervalMs, readsStatistics} from '../data_sources.js'
 import {normalizeResponse} from '../old_responses.js'
 import {hasAmbiguousTable} from '../table_values.js'

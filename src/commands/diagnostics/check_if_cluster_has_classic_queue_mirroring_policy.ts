@@ -1,8 +1,9 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
 import {timeout} from '../../cli/parser/flags.js'
-import * as policies from '../../client/api/policies.js'
+import * as policies from '../../client/api/policies/index.js'
 import {termMap} from '../../lib/erlang/term.js'
+import type {NamedPolicy} from '../../model/policy.js'
 import type {CheckResult} from '../../output/check_result.js'
 import {toRow} from '../../output/columns.js'
 
@@ -41,5 +42,5 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckC
   }
 }
 
-const toPolicyTerm = (policy: policies.NamedPolicy) =>
+const toPolicyTerm = (policy: NamedPolicy) =>
   termMap(Object.fromEntries(toRow(mirroringPolicyColumns, Object.keys(mirroringPolicyColumns), policy)))

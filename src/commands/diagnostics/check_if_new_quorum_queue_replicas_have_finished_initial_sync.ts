@@ -1,7 +1,7 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {toCriticalQueuesObject} from '../../cli/views/checks.js'
-import * as quorumStatus from '../../client/api/quorum_status.js'
+import * as quorumStatus from '../../client/api/queues/quorum_status.js'
 import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extends CheckCommand<

@@ -2,7 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatRunningState} from '../../cli/views/checks.js'
 import * as cluster from '../../client/api/cluster.js'
-import * as nodes from '../../client/api/nodes.js'
+import * as nodes from '../../client/api/nodes/index.js'
 import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckRunning extends CheckCommand<typeof CheckRunning> {

@@ -1,7 +1,7 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as cluster from '../../client/api/cluster.js'
-import * as nodes from '../../client/api/nodes.js'
+import * as nodes from '../../client/api/nodes/index.js'
 
 export default class IsBooting extends ApiCommand<typeof IsBooting> {
   static override summary = 'Show whether RabbitMQ is booting on the node'

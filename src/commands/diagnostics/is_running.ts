@@ -2,7 +2,7 @@ import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatRunningState} from '../../cli/views/checks.js'
 import * as cluster from '../../client/api/cluster.js'
-import * as nodes from '../../client/api/nodes.js'
+import * as nodes from '../../client/api/nodes/index.js'
 
 export default class IsRunning extends ApiCommand<typeof IsRunning> {
   static override summary = 'Show whether RabbitMQ is fully booted on the node'

@@ -1,11 +1,12 @@
 import {ListCommand} from '../../cli/base/list.js'
 import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
 import {timeout} from '../../cli/parser/flags.js'
-import * as policies from '../../client/api/policies.js'
+import * as policies from '../../client/api/policies/index.js'
+import type {NamedPolicy} from '../../model/policy.js'
 
 export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListCommand<
   typeof ListOperatorPoliciesWithClassicQueueMirroring,
-  policies.NamedPolicy
+  NamedPolicy
 > {
   static override summary = 'List the operator policies that mirror classic queues, in all virtual hosts'
   static override aliases = ['queues:list_operator_policies_with_classic_queue_mirroring']

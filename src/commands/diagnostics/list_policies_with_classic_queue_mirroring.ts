@@ -1,11 +1,12 @@
 import {ListCommand} from '../../cli/base/list.js'
 import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
 import {timeout} from '../../cli/parser/flags.js'
-import * as policies from '../../client/api/policies.js'
+import * as policies from '../../client/api/policies/index.js'
+import type {NamedPolicy} from '../../model/policy.js'
 
 export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   typeof ListPoliciesWithClassicQueueMirroring,
-  policies.NamedPolicy
+  NamedPolicy
 > {
   static override summary = 'List the policies that mirror classic queues, in all virtual hosts'
   static override aliases = ['queues:list_policies_with_classic_queue_mirroring']

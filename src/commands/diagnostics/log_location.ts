@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
-import * as nodes from '../../client/api/nodes.js'
+import * as nodes from '../../client/api/nodes/index.js'
 import {ToolError} from '../../lib/errors.js'
 
 export default class LogLocation extends ApiCommand<typeof LogLocation> {

@@ -3,7 +3,7 @@ import {ApiCommand} from '../../cli/base/api.js'
 import {timeout, watchFlag} from '../../cli/parser/flags.js'
 import {toMemoryReport} from '../../cli/views/memory.js'
 import {isUnit} from '../../cli/views/units.js'
-import * as nodes from '../../client/api/nodes.js'
+import * as nodes from '../../client/api/nodes/index.js'
 import {UsageError} from '../../lib/errors.js'
 
 export default class MemoryBreakdown extends ApiCommand<typeof MemoryBreakdown> {

@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
 import {planFlags} from '../../cli/plans/plan_runner.js'
-import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {isPartialFailure, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
 import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
@@ -14,6 +13,7 @@ import {
 import {type MigrationStep, preflightOwnCredentials} from '../../operations/migrate/requirements.js'
 import {ensureShovelUser, removeShovelUsers} from '../../operations/migrate/shovel_users.js'
 import {fetchLinks, type MigrationLink} from '../../operations/migrate/stored_links.js'
+import {keyOf} from '../../operations/snapshot/snapshot.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Start a blue-green migration: copy definitions and connect the queues'

@@ -1,7 +1,7 @@
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
-import {formatApplication} from '../../client/api/clients.js'
 import {formatCount} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
+import {formatApplication} from '../../model/application.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
 import {findFailingLinks} from '../../operations/migrate/links.js'
 import {fetchLinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'

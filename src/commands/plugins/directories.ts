@@ -1,6 +1,6 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {assertOnlineMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
-import * as environment from '../../client/api/environment.js'
+import * as environment from '../../client/api/nodes/environment.js'
 import {getProplistValue, parseTerm, termToString} from '../../lib/erlang/parse.js'
 import {MissingFromApi} from '../../lib/errors.js'
 

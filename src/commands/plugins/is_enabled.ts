@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {assertOnlineMode} from '../../cli/flags/node_flags.js'
 import {pluginDelayLimitation} from '../../cli/views/plugins.js'
-import * as plugins from '../../client/api/plugins.js'
+import * as plugins from '../../client/api/nodes/plugins.js'
 
 export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
   static override summary = 'Fail if any of the plugins is not enabled on a node'

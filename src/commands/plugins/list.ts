@@ -2,9 +2,9 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {formatPlugins, pluginDelayLimitation, toPluginsTerm} from '../../cli/views/plugins.js'
-import {compileBytePattern} from '../../client/api/byte_pattern.js'
-import * as plugins from '../../client/api/plugins.js'
+import * as plugins from '../../client/api/nodes/plugins.js'
 import {UsageError} from '../../lib/errors.js'
+import {compileBytePattern} from '../../model/byte_pattern.js'
 
 export default class List extends ApiCommand<typeof List> {
   static override summary = 'List the plugins that are enabled on a node'

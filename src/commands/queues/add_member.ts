@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
 import {assertMembership, membershipFlag} from '../../cli/flags/replicas.js'
 import {timeout, vhost} from '../../cli/parser/flags.js'
-import * as replicas from '../../client/api/replicas.js'
+import * as replicas from '../../client/api/queues/replicas.js'
 
 export default class AddMember extends ActionCommand<typeof AddMember> {
   static override summary = 'Add a replica of a quorum queue on a node'

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ListCommand} from '../../cli/base/list.js'
 import {assertMembership, assertStrategy, growFlags, strategyArg, toGrowOptions} from '../../cli/flags/replicas.js'
 import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
-import * as replicas from '../../client/api/replicas.js'
+import * as replicas from '../../client/api/queues/replicas.js'
 
 export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChange> {
   static override summary = 'Add a replica on a node to every matching quorum queue'

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ListCommand} from '../../cli/base/list.js'
 import {assertMembership, assertStrategy, growFlags, strategyArg, toGrowOptions} from '../../cli/flags/replicas.js'
 import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
-import * as replicas from '../../client/api/replicas.js'
+import * as replicas from '../../client/api/queues/replicas.js'
 import {UsageError} from '../../lib/errors.js'
 
 export default class GrowToCount extends ListCommand<typeof GrowToCount, replicas.ReplicaChange> {

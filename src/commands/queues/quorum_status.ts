@@ -2,8 +2,8 @@ import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../../cli/base/api.js'
 import {vhost} from '../../cli/parser/flags.js'
 import * as overview from '../../client/api/overview.js'
-import * as status from '../../client/api/quorum_status.js'
-import {supportsAllRaftTypes} from '../../client/api/replicas.js'
+import * as status from '../../client/api/queues/quorum_status.js'
+import {supportsAllRaftTypes} from '../../client/api/queues/replicas.js'
 import {atom, type Term} from '../../lib/erlang/term.js'
 
 export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../../cli/base/api.js'
 import {patternFlags} from '../../cli/flags/replicas.js'
 import {rebalanceAndPrint} from '../../cli/views/leaders.js'
-import * as leaders from '../../client/api/leaders.js'
+import * as leaders from '../../client/api/queues/leaders.js'
 import {MissingFromApi, ToolError} from '../../lib/errors.js'
 
 export default class Rebalance extends ApiCommand<typeof Rebalance> {

@@ -6,8 +6,8 @@ import {
   assertValidPartitionOptions,
   assertValidStreamOptions,
   getBindingKeys,
-} from '../../client/api/stream_arguments.js'
-import * as superStreams from '../../client/api/super_streams.js'
+} from '../../client/api/streams/arguments.js'
+import * as superStreams from '../../client/api/streams/super_streams.js'
 import {nodeSupports} from '../../client/api/versions.js'
 
 const stringFlag = (helpValue: string, summary: string) => Flags.string({helpValue, summary})

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
 import {ifExistsFlag, vhost} from '../../cli/parser/flags.js'
-import * as superStreams from '../../client/api/super_streams.js'
+import * as superStreams from '../../client/api/streams/super_streams.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import {NoSuchObject} from '../../lib/errors.js'
 

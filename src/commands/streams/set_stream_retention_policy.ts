@@ -2,10 +2,10 @@ import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {formatRetentionAdvice} from '../../cli/views/retention.js'
-import {objectNotFoundError, QueueNotFound} from '../../client/api/broker_errors.js'
-import {parseMaxAgeMs} from '../../client/api/stream_arguments.js'
-import * as streams from '../../client/api/streams.js'
+import {parseMaxAgeMs} from '../../client/api/streams/arguments.js'
+import * as streams from '../../client/api/streams/index.js'
 import {nodeSupports} from '../../client/api/versions.js'
+import {objectNotFoundError, QueueNotFound} from '../../client/broker_errors.js'
 import {ToolError} from '../../lib/errors.js'
 
 export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetStreamRetentionPolicy> {

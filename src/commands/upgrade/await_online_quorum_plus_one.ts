@@ -1,6 +1,6 @@
 import {WaitCommand} from '../../cli/base/wait.js'
 import * as health from '../../client/api/health.js'
-import * as nodes from '../../client/api/nodes.js'
+import * as nodes from '../../client/api/nodes/index.js'
 import {nodeSupports} from '../../client/api/versions.js'
 
 export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOnlineQuorumPlusOne> {

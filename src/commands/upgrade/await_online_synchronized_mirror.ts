@@ -1,7 +1,7 @@
 import {WaitCommand} from '../../cli/base/wait.js'
 import * as health from '../../client/api/health.js'
-import * as mirrors from '../../client/api/mirrors.js'
-import * as nodes from '../../client/api/nodes.js'
+import * as nodes from '../../client/api/nodes/index.js'
+import * as mirrors from '../../client/api/queues/mirrors.js'
 
 export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof AwaitOnlineSynchronizedMirror> {
   static override summary =

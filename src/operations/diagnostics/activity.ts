@@ -1,9 +1,9 @@
-import {addChannelHistories, addQueueHistories, type QueueSnapshot} from '../../client/api/history.js'
-import type {MetricDetails} from '../../client/api/monitor.js'
-import {countPolls, findPollingChannels} from '../../client/api/polling.js'
-import {isAvailable} from '../../client/api/queue_counts.js'
-import type {Snapshot} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {countPolls, findPollingChannels} from '../../model/polling.js'
+import {isAvailable} from '../../model/queue_counts.js'
+import {addChannelHistories, addQueueHistories, type QueueSnapshot} from '../snapshot/history.js'
+import type {MetricDetails} from '../snapshot/monitor.js'
+import type {Snapshot} from '../snapshot/snapshot.js'
 import {ClusterView} from './cluster_view.js'
 
 /**

@@ -1,21 +1,22 @@
-import {type ClientApplication, groupByApplication} from '../../client/api/clients.js'
-import type {Connection} from '../../client/api/connections.js'
-import {type DeadLetterRoute, findDeadLetterRoute} from '../../client/api/dead_letters.js'
+import type {Connection} from '../../client/api/connections/index.js'
+import {groupBy} from '../../lib/collections.js'
+import type {ClientApplication} from '../../model/application.js'
+import {describeMissing, supports} from '../../model/capabilities.js'
+import {type DeadLetterRoute, findDeadLetterRoute} from '../../model/dead_letters.js'
 import {
   type EffectivePolicy,
   findUnknownPolicy,
   type PolicyRules,
   resolveEffectivePolicy,
-} from '../../client/api/effective_policy.js'
-import type {QueueSnapshot} from '../../client/api/history.js'
-import {findPollingChannels} from '../../client/api/polling.js'
-import {isAvailable} from '../../client/api/queue_counts.js'
-import {Retention} from '../../client/api/retention.js'
-import {Routing} from '../../client/api/routing.js'
-import {type ExchangeSnapshot, keyOf, type Snapshot} from '../../client/api/snapshot.js'
-import {describeMissing, supports} from '../../client/capabilities.js'
-import {groupBy} from '../../lib/collections.js'
+} from '../../model/effective_policy.js'
+import {findPollingChannels} from '../../model/polling.js'
+import {isAvailable} from '../../model/queue_counts.js'
+import {Retention} from '../../model/retention.js'
+import {Routing} from '../../model/routing.js'
 import type {ResourceRef} from '../messages/move/counts.js'
+import type {QueueSnapshot} from '../snapshot/history.js'
+import {type ExchangeSnapshot, keyOf, type Snapshot} from '../snapshot/snapshot.js'
+import {groupByApplication} from '../state/clients.js'
 
 /** A snapshot with the lookups that rules need: the consumers and limits of a queue, and the routing of an exchange. */
 export class ClusterView {

@@ -1,16 +1,18 @@
-import type {Certainty, Messages} from '../../client/api/binding_match.js'
-import * as exchanges from '../../client/api/exchanges.js'
-import {describeState} from '../../client/api/queue_counts.js'
-import * as queues from '../../client/api/queues.js'
-import {type Route, Routing} from '../../client/api/routing.js'
-import {listUnavailable} from '../../client/api/unavailable_queues.js'
+import {fetchRouting} from '../../client/api/bindings/topology.js'
+import * as exchanges from '../../client/api/exchanges/index.js'
+import * as queues from '../../client/api/queues/index.js'
+import {listUnavailable} from '../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
+import type {Certainty, Messages} from '../../model/binding_match.js'
+import {describeState} from '../../model/queue_counts.js'
+import type {Route} from '../../model/routing.js'
+import type {Exchange} from '../../model/topology.js'
 
 /** Where an exchange routes some messages. */
 export interface ExchangeDescription {
   vhost: string
-  exchange: exchanges.Exchange
+  exchange: Exchange
   messages: Messages
   /** Whether the messages are routed to at least one queue. */
   routed: Certainty
@@ -38,7 +40,7 @@ export async function describeExchange(
     const isQueue = (await queues.list(client, vhost, ['name'])).some((queue) => queue.name === messages.routingKey)
     if (!isQueue) return {...subject, routed: 'never', routes: [], queues: []}
   }
-  const [routing, unavailable] = await Promise.all([Routing.fetch(client, vhost), listUnavailable(client, vhost)])
+  const [routing, unavailable] = await Promise.all([fetchRouting(client, vhost), listUnavailable(client, vhost)])
   const outages = new Map(unavailable.map((queue) => [queue.name, describeState(queue)]))
   const certainQueues = routing.findCertainQueues(exchange.name, messages)
   return {

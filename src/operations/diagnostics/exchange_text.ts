@@ -1,8 +1,8 @@
-import {isModelledType, type Messages} from '../../client/api/binding_match.js'
-import type {Route} from '../../client/api/routing.js'
 import {type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
 import {formatQuantity} from '../../lib/numbers.js'
 import {formatList} from '../../lib/text.js'
+import {isModelledType, type Messages} from '../../model/binding_match.js'
+import type {Route} from '../../model/routing.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import type {ExchangeDescription} from './exchange.js'
 

@@ -1,4 +1,4 @@
-import type {ClientApplication} from '../../client/api/clients.js'
+import type {ClientApplication} from '../../model/application.js'
 
 /** An object that a finding is about. Nodes and users have no virtual host. */
 export type FindingSubject = {

@@ -1,14 +1,14 @@
-import {type Messages, toBoundMessages} from '../../client/api/binding_match.js'
-import * as exchanges from '../../client/api/exchanges.js'
+import {fetchRouting} from '../../client/api/bindings/topology.js'
+import * as exchanges from '../../client/api/exchanges/index.js'
 import * as parameters from '../../client/api/parameters.js'
-import * as queues from '../../client/api/queues.js'
-import {Routing} from '../../client/api/routing.js'
+import * as queues from '../../client/api/queues/index.js'
+import {assertAvailable} from '../../client/api/queues/unavailable.js'
 import {parseUri} from '../../client/api/shovels.js'
-import {assertAvailable} from '../../client/api/unavailable_queues.js'
 import {clusterSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
+import {type Messages, toBoundMessages} from '../../model/binding_match.js'
 import {toMap} from '../definitions/kinds/values.js'
 import {fetchDeadLetterPredicate, fetchQueueLimits} from '../messages/move/capacity.js'
 import type {Link, LinkKind} from './declare.js'
@@ -130,10 +130,7 @@ async function findSuccessors(client: HttpClient, link: Link, candidates: readon
   if (exchange === undefined) return []
   if (localVhost === undefined)
     return select((source) => source.exchange === exchange && source.key === (key ?? toEnd(link, 'src').key))
-  const [routing, messages] = await Promise.all([
-    Routing.fetch(client, localVhost),
-    findForwardedMessages(client, link),
-  ])
+  const [routing, messages] = await Promise.all([fetchRouting(client, localVhost), findForwardedMessages(client, link)])
   const receivers = routing.findReachableQueues(exchange, messages)
   return select((source) =>
     source.exchange === undefined
@@ -147,7 +144,7 @@ async function findDestinationRisk(client: HttpClient, link: Link): Promise<stri
   const {localVhost: vhost, queue, exchange = ''} = toEnd(link, 'dest')
   if (vhost === undefined) return undefined
   const messages = queue === undefined ? await findForwardedMessages(client, link) : {routingKey: queue}
-  const routing = await Routing.fetch(client, vhost)
+  const routing = await fetchRouting(client, vhost)
   const names = routing.findReachableQueues(exchange, messages)
   await assertAvailable(client, vhost, [...names])
   const routed = routing.reachesQueue(exchange, messages)

@@ -1,5 +1,5 @@
-import {PluginDisabled} from '../../client/api/broker_errors.js'
 import * as federation from '../../client/api/federation.js'
+import {PluginDisabled} from '../../client/broker_errors.js'
 import {ignoreError, ignoreStatus} from '../../lib/errors.js'
 import type {LinkKind} from './declare.js'
 

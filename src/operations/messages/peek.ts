@@ -1,6 +1,6 @@
-import type {Queue} from '../../client/api/queue.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
+import type {Queue} from '../../model/queue.js'
 import type {Context} from '../../output/context.js'
 import {checkTag} from '../preflight.js'
 import {

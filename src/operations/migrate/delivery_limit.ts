@@ -1,4 +1,4 @@
-import * as policies from '../../client/api/policies.js'
+import * as policies from '../../client/api/policies/index.js'
 import {clusterSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {isRmqctlObject, migrationPrefix} from '../messages/move/temporary.js'

@@ -1,5 +1,5 @@
 import {findListeners} from '../../client/api/cluster.js'
-import * as environment from '../../client/api/environment.js'
+import * as environment from '../../client/api/nodes/environment.js'
 import {parseTermination} from '../../client/api/shovels.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'

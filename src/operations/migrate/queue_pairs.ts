@@ -1,15 +1,17 @@
-import {listReceiversByQueue} from '../../client/api/clients.js'
+import {fetchRouting} from '../../client/api/bindings/topology.js'
 import {countByQueue} from '../../client/api/consumers.js'
-import {fetchPolicyRules} from '../../client/api/policy_rules.js'
-import {countOf, describeOutage, isAvailable} from '../../client/api/queue_counts.js'
-import * as queues from '../../client/api/queues.js'
-import {Routing} from '../../client/api/routing.js'
+import {fetchPolicyRules} from '../../client/api/policies/rules.js'
+import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {compareSettings, compareTypes} from '../behaviour/compare.js'
-import {type QueueState, withoutTemporaryPolicies} from '../behaviour/settings.js'
+import {compareSettings, compareTypes} from '../../model/behaviour/compare.js'
+import type {QueueState} from '../../model/behaviour/settings.js'
+import {countOf, describeOutage, isAvailable} from '../../model/queue_counts.js'
+import type {Routing} from '../../model/routing.js'
 import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from '../messages/move/capacity.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {isRmqctlObject} from '../messages/move/temporary.js'
+import {withoutTemporaryPolicies} from '../state/activity.js'
+import {listReceiversByQueue} from '../state/clients.js'
 import type {ClusterClients} from './sides.js'
 
 /** A queue on one of the two clusters. */
@@ -43,7 +45,7 @@ async function fetchPairedQueues(client: HttpClient, vhost: string): Promise<Map
   const names = new Set(longLivedQueues.map(({name}) => name))
   const allLimits = await fetchQueueLimits(client, vhost, longLivedQueues)
   const hasDeadLettering = allLimits.some(({retention}) => retention.get('dead-letter-exchange') !== undefined)
-  const routing = hasDeadLettering ? await Routing.fetch(client, vhost) : undefined
+  const routing = hasDeadLettering ? await fetchRouting(client, vhost) : undefined
   // The bindings of these queues are unknown, so they are not compared.
   for (const name of routing?.queuesWithUnknownBindings ?? []) names.delete(name)
   return new Map(

@@ -1,4 +1,4 @@
-import * as queues from '../../client/api/queues.js'
+import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import {preflight, type Requirements} from '../preflight.js'

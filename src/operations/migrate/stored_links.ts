@@ -1,5 +1,5 @@
 import {createHash} from 'node:crypto'
-import * as exchanges from '../../client/api/exchanges.js'
+import * as exchanges from '../../client/api/exchanges/index.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as shovels from '../../client/api/shovels.js'
 import * as vhosts from '../../client/api/vhosts.js'

@@ -1,4 +1,4 @@
-import * as bindings from '../../client/api/bindings.js'
+import * as bindings from '../../client/api/bindings/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {isTemporary} from '../messages/move/temporary.js'

@@ -1,6 +1,6 @@
-import {ignoreNotFound} from '../../client/api/broker_errors.js'
-import * as connections from '../../client/api/connections.js'
+import * as connections from '../../client/api/connections/index.js'
 import * as limits from '../../client/api/limits.js'
+import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Json} from '../../lib/json.js'
 import type {Journal} from './journal.js'

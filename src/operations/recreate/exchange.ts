@@ -1,12 +1,13 @@
-import type {BindingIdentity} from '../../client/api/bindings.js'
-import {ignoreNotFound} from '../../client/api/broker_errors.js'
-import * as bulk from '../../client/api/bulk.js'
-import * as exchanges from '../../client/api/exchanges.js'
-import * as permissions from '../../client/api/permissions.js'
-import {QueueUnavailable} from '../../client/api/queue_counts.js'
-import {listWithUnknownBindings} from '../../client/api/unavailable_queues.js'
+import type {BindingIdentity} from '../../client/api/bindings/index.js'
+import * as bulk from '../../client/api/definitions/bulk.js'
+import * as exchanges from '../../client/api/exchanges/index.js'
+import * as permissions from '../../client/api/permissions/index.js'
+import {listWithUnknownBindings} from '../../client/api/queues/unavailable.js'
+import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
+import {QueueUnavailable} from '../../model/queue_counts.js'
+import type {Exchange} from '../../model/topology.js'
 import {copyBindings, listBindingCopies} from './bindings.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
 import {createRedeclaredError, replaceOrRollBack} from './rollback.js'
@@ -45,7 +46,7 @@ export async function abortExchange(client: HttpClient, item: ReplacementItem): 
 }
 
 /** Whether an exchange exists as defined. RabbitMQ 3.10 may report `auto_delete` as the string `undefined`. */
-export function matchesExchange(exchange: exchanges.Exchange | undefined, definition: ResourceDefinition): boolean {
+export function matchesExchange(exchange: Exchange | undefined, definition: ResourceDefinition): boolean {
   if (!exchange) return false
   const {type, durable, internal, auto_delete, arguments: args} = exchange
   const live = {type, durable, internal, auto_delete: auto_delete === true, arguments: {...args}}

@@ -1,5 +1,5 @@
-import * as deletionMarks from '../../client/api/deletion_marks.js'
-import {assertNoNewline} from '../../client/api/session.js'
+import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
+import {assertNoNewline} from '../../client/api/session/index.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import {InvalidName, ignoreError, isPartialFailure, ToolError} from '../../lib/errors.js'

@@ -1,5 +1,5 @@
 import {createHash} from 'node:crypto'
-import type {BindingIdentity} from '../../client/api/bindings.js'
+import type {BindingIdentity} from '../../client/api/bindings/index.js'
 
 import type {JsonObject} from '../../lib/json.js'
 

@@ -1,6 +1,6 @@
-import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import * as parameters from '../../client/api/parameters.js'
-import * as policies from '../../client/api/policies.js'
+import * as policies from '../../client/api/policies/index.js'
+import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'

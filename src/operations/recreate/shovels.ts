@@ -1,4 +1,4 @@
-import * as bulk from '../../client/api/bulk.js'
+import * as bulk from '../../client/api/definitions/bulk.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as shovels from '../../client/api/shovels.js'
 import type {HttpClient} from '../../client/http/client.js'

@@ -1,6 +1,6 @@
-import {ParameterNotFound} from '../../client/api/broker_errors.js'
 import * as parameters from '../../client/api/parameters.js'
-import * as users from '../../client/api/users.js'
+import * as users from '../../client/api/users/index.js'
+import {ParameterNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'

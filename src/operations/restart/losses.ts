@@ -1,4 +1,4 @@
-import {type Count, countOf, describeMessages, isAvailable} from '../../client/api/queue_counts.js'
+import {type Count, countOf, describeMessages, isAvailable} from '../../model/queue_counts.js'
 import {describeQueue, hasSingleCopy, type QueueState} from './queues.js'
 
 /** Messages that a restart would lose. */

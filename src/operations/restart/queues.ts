@@ -1,8 +1,8 @@
-import type {Queue} from '../../client/api/queue.js'
-import {availabilityFields, isAvailable} from '../../client/api/queue_counts.js'
-import {createRequest, listWithAndWithoutTotals} from '../../client/api/queues.js'
+import {createRequest, listWithAndWithoutTotals} from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
+import type {Queue} from '../../model/queue.js'
+import {availabilityFields, isAvailable} from '../../model/queue_counts.js'
 
 /** A queue with its current count and replicas. `statistics` is seconds old, and empty for a new queue. */
 export type QueueState = Queue & {statistics: Partial<Queue>}

@@ -1,5 +1,5 @@
 import * as features from '../../client/api/features.js'
-import * as leaders from '../../client/api/leaders.js'
+import * as leaders from '../../client/api/queues/leaders.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'

@@ -1,7 +1,6 @@
 import fc from 'fast-check'
-
-import {hasStaleCounts, totalFields} from '../../../src/client/api/queue_counts.js'
 import {type ResourceName, selectFields} from '../../../src/client/data_sources.js'
+import {hasStaleCounts, totalFields} from '../../../src/model/queue_counts.js'
 import type {Read} from './broker_pair.js'
 import {type Model, passwords, typeOf, usernames} from './model.js'
 

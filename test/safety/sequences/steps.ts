@@ -1,7 +1,7 @@
 import type {ConfirmChannel} from 'amqplib'
 import fc from 'fast-check'
 import {expect} from 'vitest'
-import {hasStaleCounts} from '../../../src/client/api/queue_counts.js'
+import {hasStaleCounts} from '../../../src/model/queue_counts.js'
 
 import {evalErlang} from '../../helpers/live/tools.js'
 import type {BrokerPair} from './broker_pair.js'

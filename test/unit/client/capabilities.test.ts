@@ -2,6 +2,8 @@ import nock from 'nock'
 import {describe, expect, it, onTestFinished} from 'vitest'
 
 import * as versions from '../../../src/client/api/versions.js'
+import {HttpClient} from '../../../src/client/http/client.js'
+import {HttpError, MissingFromApi, StatisticsDisabled, UnsupportedFeature} from '../../../src/lib/errors.js'
 import {
   type Capability,
   describeMissing,
@@ -12,9 +14,7 @@ import {
   sortVersions,
   supports,
   type Versions,
-} from '../../../src/client/capabilities.js'
-import {HttpClient} from '../../../src/client/http/client.js'
-import {HttpError, MissingFromApi, StatisticsDisabled, UnsupportedFeature} from '../../../src/lib/errors.js'
+} from '../../../src/model/capabilities.js'
 import {management, mockOverview, notFound, origin} from '../../helpers/management.js'
 import {mockNetwork} from '../../helpers/network.js'
 import {createSettings} from '../../helpers/settings.js'

@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
-
-import {countsFromStatistics, normalizeResponse} from '../../../src/client/old_responses.js'
+import {normalizeResponse} from '../../../src/client/old_responses.js'
+import {countsFromStatistics} from '../../../src/model/queue.js'
 
 const classic = {type: 'classic', [countsFromStatistics]: true}
 

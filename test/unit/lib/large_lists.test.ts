@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import type {ReceivedMessage} from '../../../src/client/api/messages.js'
+import type {ReceivedMessage} from '../../../src/client/api/messages/index.js'
 import {termToString} from '../../../src/lib/erlang/parse.js'
 import {RecoveryBuffer} from '../../../src/operations/messages/backup/recovery_buffer.js'
 import {formatCodeBlock} from '../../../src/output/formatters/markdown.js'

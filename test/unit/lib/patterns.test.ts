@@ -1,11 +1,10 @@
 import {describe, expect, it, onTestFinished, vi} from 'vitest'
-
-import {matchBinding} from '../../../src/client/api/binding_match.js'
-import {compileBytePattern, compileBytePatterns, isValidBytePattern} from '../../../src/client/api/byte_pattern.js'
-import {resolveEffectivePolicy, resolvePossiblePolicies} from '../../../src/client/api/effective_policy.js'
-import type {NamedPolicy} from '../../../src/client/api/policies.js'
-import type {Queue} from '../../../src/client/api/queue.js'
-import {Routing} from '../../../src/client/api/routing.js'
+import {matchBinding} from '../../../src/model/binding_match.js'
+import {compileBytePattern, compileBytePatterns, isValidBytePattern} from '../../../src/model/byte_pattern.js'
+import {resolveEffectivePolicy, resolvePossiblePolicies} from '../../../src/model/effective_policy.js'
+import type {NamedPolicy} from '../../../src/model/policy.js'
+import type {Queue} from '../../../src/model/queue.js'
+import {Routing} from '../../../src/model/routing.js'
 import {findQueueLoss} from '../../../src/operations/definitions/plan/queue_losses.js'
 
 const name = `${'a'.repeat(50)}-b`

@@ -4,16 +4,17 @@ import {fileURLToPath} from 'node:url'
 
 import {describe, expect, it} from 'vitest'
 
-import {features} from '../../../src/client/capabilities.js'
+import {features} from '../../../src/model/capabilities.js'
 
 /** The directories of `src`, and what each may import. */
 const mayImport: Record<string, string[]> = {
-  commands: ['cli', 'operations', 'config', 'output', 'client', 'lib'],
-  cli: ['operations', 'config', 'output', 'client', 'lib'],
-  operations: ['config', 'output', 'client', 'lib'],
-  config: ['output', 'client', 'lib'],
+  commands: ['cli', 'operations', 'config', 'output', 'client', 'model', 'lib'],
+  cli: ['operations', 'config', 'output', 'client', 'model', 'lib'],
+  operations: ['config', 'output', 'client', 'model', 'lib'],
+  config: ['output', 'client', 'model', 'lib'],
   output: ['lib'],
-  client: ['lib'],
+  client: ['model', 'lib'],
+  model: ['lib'],
   lib: [],
 }
 
@@ -113,13 +114,18 @@ describe('src', () => {
     ).toEqual([])
   })
 
+  it('has no I/O and no clock in model/', () => {
+    const impure = /\bawait |\basync |\bprocess\.|\bDate\.now|from '(?!\.|node:crypto)|lib\/(clock|poll)/
+    expect(findSources(impure).filter((file) => file.startsWith('model/'))).toEqual([])
+  })
+
   it('sleeps only through lib/clock.ts', () => {
     expect(findSources(/node:timers/)).toEqual(['lib/clock.ts'])
   })
 
-  it('documents every exported function of client/ and operations/', () => {
+  it('documents every exported function of model/, client/ and operations/', () => {
     const undocumented = /(?<!\*\/\n)^export (async |function |const \w+(: \w+)? = (async )?[(<])/m
-    expect(findSources(undocumented).filter((file) => /^(client|operations)\//.test(file))).toEqual([])
+    expect(findSources(undocumented).filter((file) => /^(model|client|operations)\//.test(file))).toEqual([])
   })
 
   it('names the endpoint of every function in client/api/ that sends a request', () => {
@@ -146,12 +152,12 @@ describe('src', () => {
     ['orders versions', /[vV]ersion [<>]=? | [<>]=? [\w.]*[vV]ersion\b/],
     ['compares with a version', / ([<>]=?|[=!]==) '\d+\.\d/],
   ])('%s only in the table of capabilities and the upgrade rules', (_, pattern) => {
-    const mayCompare = /^(client\/capabilities\.ts|operations\/diagnostics\/upgrade\/)/
+    const mayCompare = /^(model\/capabilities\.ts|operations\/diagnostics\/upgrade\/)/
     expect(findSources(pattern).filter((file) => !mayCompare.test(file))).toEqual([])
   })
 
   it('uses every capability, by its name or its endpoint', () => {
-    const table = 'client/capabilities.ts'
+    const table = 'model/capabilities.ts'
     const names = sources.get(table)?.match(/(?<=^ {2})\w+(?=: \{)/gm) ?? []
     const withEndpoint = Object.entries(features).flatMap(([name, feature]) => ('endpoint' in feature ? [name] : []))
     const isNamed = (name: string) => findSources(new RegExp(`'${name}'`)).some((file) => file !== table)
@@ -179,7 +185,7 @@ describe('src', () => {
     const foreignText = [
       'cli/flags/json_syntax.ts', // V8
       'cli/runners/fleet/run.ts', // RabbitMQ's CLI tools, with --via
-      'client/api/byte_pattern.ts', // V8
+      'model/byte_pattern.ts', // V8
       'client/http/connection_errors.ts', // OpenSSL and undici
       'lib/json.ts', // V8
     ]

@@ -1,11 +1,11 @@
-import {listApplications} from '../../../client/api/environment.js'
-import {isCoreApplication} from '../../../client/api/erlang_applications.js'
-import {toAlarms} from '../../../client/api/nodes.js'
-import type {NodeDetails, NodeStatus} from '../../../client/api/status.js'
-import {supports} from '../../../client/capabilities.js'
+import {listApplications} from '../../../client/api/nodes/environment.js'
+import {toAlarms} from '../../../client/api/nodes/index.js'
+import type {NodeDetails, NodeStatus} from '../../../client/api/nodes/status.js'
 import {compareBytes} from '../../../lib/byte_order.js'
 import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/parse.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
+import {supports} from '../../../model/capabilities.js'
+import {isCoreApplication} from '../../../model/erlang_applications.js'
 import {sortListeners} from '../listeners.js'
 
 /** RabbitMQ uses fewer file descriptors than the system allows: 19903 of 20000. */

@@ -1,4 +1,4 @@
-import * as bindings from '../../../client/api/bindings.js'
+import * as bindings from '../../../client/api/bindings/index.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {formatValue, toMap} from './values.js'

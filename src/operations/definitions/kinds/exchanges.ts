@@ -1,4 +1,4 @@
-import * as exchanges from '../../../client/api/exchanges.js'
+import * as exchanges from '../../../client/api/exchanges/index.js'
 import {type FindableKind, itemSchema, listAcrossVhosts} from './kind.js'
 import {toMap} from './values.js'
 

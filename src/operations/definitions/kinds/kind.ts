@@ -1,6 +1,6 @@
-import type {FeatureName} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import type {FeatureName} from '../../../model/capabilities.js'
 import type {AccessLevel} from '../../preflight.js'
 import {isEmpty} from './values.js'
 

@@ -1,4 +1,4 @@
-import * as deletionMarks from '../../../client/api/deletion_marks.js'
+import * as deletionMarks from '../../../client/api/exchanges/deletion_marks.js'
 import * as parameters from '../../../client/api/parameters.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'

@@ -1,9 +1,10 @@
-import type {PolicyRules} from '../../../client/api/effective_policy.js'
-import * as policies from '../../../client/api/policies.js'
-import {isNewerSetting} from '../../../client/api/queue_arguments.js'
-import {supports} from '../../../client/capabilities.js'
+import * as policies from '../../../client/api/policies/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {supports} from '../../../model/capabilities.js'
+import type {PolicyRules} from '../../../model/effective_policy.js'
+import type {NamedPolicy, Policy} from '../../../model/policy.js'
+import {isNewerSetting} from '../../../model/queue_arguments.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {policyFields} from './known_settings.js'
 import {parameterSchema} from './parameters.js'
@@ -18,7 +19,7 @@ export const temporaryPolicyPrefix = 'rmqctl-stand-in-'
 /** Creates the part of a `Kind` that policies and operator policies share. */
 function createPolicyOperations(kind: policies.PolicyKind) {
   const set = (client: HttpClient, {vhost, name, ...policy}: JsonObject) =>
-    policies.set(client, kind, String(vhost), String(name), policy as policies.Policy)
+    policies.set(client, kind, String(vhost), String(name), policy as Policy)
   return {
     identity: ['vhost', 'name'],
     async list(client: HttpClient, vhosts: readonly string[]) {
@@ -73,7 +74,7 @@ export const toPolicyRules = (
   operatorPolicies: JsonObject[],
   version: string,
 ): PolicyRules => ({
-  policies: policies as policies.NamedPolicy[],
-  operatorPolicies: operatorPolicies as policies.NamedPolicy[],
+  policies: policies as NamedPolicy[],
+  operatorPolicies: operatorPolicies as NamedPolicy[],
   version,
 })

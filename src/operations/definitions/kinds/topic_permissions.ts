@@ -1,4 +1,4 @@
-import * as permissions from '../../../client/api/permissions.js'
+import * as permissions from '../../../client/api/permissions/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'

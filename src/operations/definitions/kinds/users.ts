@@ -1,14 +1,13 @@
 import * as limits from '../../../client/api/limits.js'
-import {hashAlgorithms, matchesStoredHash} from '../../../client/api/password_hashes.js'
-import * as session from '../../../client/api/session.js'
-import * as users from '../../../client/api/users.js'
+import * as session from '../../../client/api/session/index.js'
+import * as users from '../../../client/api/users/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {findUserNameError} from '../../../client/http/fixed_routes.js'
 import {HttpError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
 import {toClause} from '../../../lib/text.js'
-import type {Kind} from './kind.js'
-import {itemSchema} from './kind.js'
+import {hashAlgorithms, matchesStoredHash} from '../../../model/password_hashes.js'
+import {itemSchema, type Kind} from './kind.js'
 import {toMap} from './values.js'
 
 /** Fields that a file omits, such as the password, are left unchanged. */

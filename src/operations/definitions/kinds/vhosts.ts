@@ -1,10 +1,8 @@
-import {listVhostFeatures} from '../../../client/api/required_features.js'
-import * as session from '../../../client/api/session.js'
+import * as session from '../../../client/api/session/index.js'
 import * as vhosts from '../../../client/api/vhosts.js'
-import type {Json, JsonObject} from '../../../lib/json.js'
-import {omitUndefined, toCanonicalJson} from '../../../lib/json.js'
-import type {Kind} from './kind.js'
-import {itemSchema} from './kind.js'
+import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
+import {listVhostFeatures} from '../../../model/required_features.js'
+import {itemSchema, type Kind} from './kind.js'
 
 const metadataSchemas = {
   description: {type: 'string'},

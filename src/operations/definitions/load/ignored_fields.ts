@@ -1,4 +1,4 @@
-import {getItems} from '../../../client/api/definitions.js'
+import {getItems} from '../../../client/api/definitions/index.js'
 import {groupValues} from '../../../lib/collections.js'
 import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {kindOf} from '../kinds/index.js'

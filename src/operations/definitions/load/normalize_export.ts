@@ -1,5 +1,5 @@
-import {supports} from '../../../client/capabilities.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import {supports} from '../../../model/capabilities.js'
 
 /** Returns a copy of a definitions export with version-specific quirks corrected. */
 export function normalizeExport(document: JsonObject): JsonObject {

@@ -1,8 +1,7 @@
 import {format, type OutputUnit, type Schema, Validator} from '@cfworker/json-schema'
-
-import {isValidBytePattern} from '../../../client/api/byte_pattern.js'
-import {parseMaxAgeMs} from '../../../client/api/stream_arguments.js'
+import {parseMaxAgeMs} from '../../../client/api/streams/arguments.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import {isValidBytePattern} from '../../../model/byte_pattern.js'
 import {kinds} from '../kinds/index.js'
 import {categories, type Kind} from '../kinds/kind.js'
 import {exchangeArguments, limits, policyFields, policySettings, queueArguments} from '../kinds/known_settings.js'

@@ -2,18 +2,16 @@ import * as overview from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
 import {formatList} from '../../../lib/text.js'
-import {fetchActivity} from '../../behaviour/activity.js'
-import type {BehaviourChange} from '../../behaviour/change.js'
-import {fetchHasRelaxedChecks, resolveDefaultType} from '../../behaviour/clients.js'
-import {compareBehaviour, compareSettings} from '../../behaviour/compare.js'
+import type {BehaviourChange} from '../../../model/behaviour/change.js'
+import {resolveDefaultType} from '../../../model/behaviour/clients.js'
+import {compareBehaviour, compareSettings} from '../../../model/behaviour/compare.js'
 import {
   type EffectiveSettings,
-  fetchQueueStates,
   listChangedSettings,
   listPossibleSettings,
   type QueueState,
-  withoutTemporaryPolicies,
-} from '../../behaviour/settings.js'
+} from '../../../model/behaviour/settings.js'
+import {fetchActivity, fetchHasRelaxedChecks, fetchQueueStates, withoutTemporaryPolicies} from '../../state/activity.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toQueueDefinition} from '../kinds/queues.js'
 import {type Change, vhostNameOf} from './plan.js'

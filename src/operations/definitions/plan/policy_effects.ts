@@ -1,16 +1,15 @@
-import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../../../client/api/effective_policy.js'
 import * as overview from '../../../client/api/overview.js'
-import type {Queue} from '../../../client/api/queue.js'
-import * as queues from '../../../client/api/queues.js'
+import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
+import type {Queue} from '../../../model/queue.js'
 import {isPolicyOverride} from '../../messages/move/temporary.js'
 import {operatorPolicy, policy, queue} from '../kinds/index.js'
 import {type Kind, keyOf} from '../kinds/kind.js'
 import {toPolicyRules} from '../kinds/policies.js'
 import type {Change} from './plan.js'
-import type {QueueWithPolicies} from './queue_losses.js'
-import {findQueueLoss, type QueueLoss} from './queue_losses.js'
+import {findQueueLoss, type QueueLoss, type QueueWithPolicies} from './queue_losses.js'
 
 /**
  * Evaluates the combined effect of the changes on the effective policies of the queues in a virtual host. Sets `queues`

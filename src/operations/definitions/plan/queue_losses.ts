@@ -1,10 +1,10 @@
-import type {EffectivePolicy} from '../../../client/api/effective_policy.js'
-import type {NamedPolicy} from '../../../client/api/policies.js'
-import type {Queue} from '../../../client/api/queue.js'
-import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
-import {hasStaleCounts} from '../../../client/api/queues.js'
-import {Retention, type RetentionLimit} from '../../../client/api/retention.js'
+import {hasStaleCounts} from '../../../client/api/queues/index.js'
 import {omitUndefined, toCanonicalJson} from '../../../lib/json.js'
+import type {EffectivePolicy} from '../../../model/effective_policy.js'
+import type {NamedPolicy} from '../../../model/policy.js'
+import type {Queue} from '../../../model/queue.js'
+import {type Count, countOf, describeOutage, isAvailable} from '../../../model/queue_counts.js'
+import {Retention, type RetentionLimit} from '../../../model/retention.js'
 import type {Difference} from '../kinds/values.js'
 
 /**

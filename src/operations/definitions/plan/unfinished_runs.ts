@@ -1,6 +1,6 @@
-import {compileBytePattern} from '../../../client/api/byte_pattern.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {formatList} from '../../../lib/text.js'
+import {compileBytePattern} from '../../../model/byte_pattern.js'
 import {type ItemRef, temporaryObjectName} from '../../recreate/item.js'
 import {describeJournal, isVerified, type Journal, quoteName, readJournals} from '../../recreate/journal.js'
 import {describeOrphans} from '../../recreate/lost_journal.js'

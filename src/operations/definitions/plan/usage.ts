@@ -1,11 +1,12 @@
 import {ignoreError, StatisticsDisabled} from '../../../lib/errors.js'
+
 /** Determines what would be lost by deleting a queue or a virtual host. */
 
 import * as consumers from '../../../client/api/consumers.js'
-import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
-import * as queues from '../../../client/api/queues.js'
+import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
+import {type Count, countOf, describeOutage, isAvailable} from '../../../model/queue_counts.js'
 
 export interface QueueUsage {
   /** Whether the message count may be seconds old. */

@@ -1,5 +1,5 @@
-import type {QueueSnapshot} from '../../../client/api/history.js'
 import {formatDuration, formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
+import type {QueueSnapshot} from '../../snapshot/history.js'
 import {hasBeenDrainedByPolling, hasHadConsumer, isConsumed} from '../activity.js'
 import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, queueFinding, type Severity} from '../finding.js'

@@ -1,6 +1,6 @@
-import type {QueueSnapshot} from '../../../client/api/history.js'
-import type {LimitUsage} from '../../../client/api/snapshot.js'
 import {formatQuantity, formatSize} from '../../../lib/numbers.js'
+import type {QueueSnapshot} from '../../snapshot/history.js'
+import type {LimitUsage} from '../../snapshot/snapshot.js'
 import {isConsumed} from '../activity.js'
 import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, queueFinding, type Severity, vhostSubject} from '../finding.js'

@@ -1,12 +1,12 @@
+import {groupBy} from '../../../lib/collections.js'
 import {
   findPolicyBlocker,
   findUnknownPolicy,
   type PolicyBlocker,
   resolveEffectivePolicy,
-} from '../../../client/api/effective_policy.js'
-import type {QueueSnapshot} from '../../../client/api/history.js'
-import type {NamedPolicy} from '../../../client/api/policies.js'
-import {groupBy} from '../../../lib/collections.js'
+} from '../../../model/effective_policy.js'
+import type {NamedPolicy} from '../../../model/policy.js'
+import type {QueueSnapshot} from '../../snapshot/history.js'
 import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, queueCommandArgs, type RuleFinding} from '../finding.js'
 

@@ -1,8 +1,8 @@
-import type {QueueSnapshot} from '../../../client/api/history.js'
-import {describeState, isAvailable} from '../../../client/api/queue_counts.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatCount, formatQuantity} from '../../../lib/numbers.js'
 import {selectPlural} from '../../../lib/text.js'
+import {describeState, isAvailable} from '../../../model/queue_counts.js'
+import type {QueueSnapshot} from '../../snapshot/history.js'
 import {
   hasBeenDrainedByPolling,
   hasHadConsumer,

@@ -1,6 +1,6 @@
-import {keyOf} from '../../../client/api/snapshot.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
+import {keyOf} from '../../snapshot/snapshot.js'
 import {gainsCapability, type UpgradeRule} from './rule.js'
 
 /** Definitions files omit these. */

@@ -1,4 +1,4 @@
-import {supports} from '../../../client/capabilities.js'
+import {supports} from '../../../model/capabilities.js'
 import type {UpgradeContext} from './rule.js'
 
 /**

@@ -1,6 +1,6 @@
 import * as versions from '../../../client/api/versions.js'
-import {isAtLeast} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {isAtLeast} from '../../../model/capabilities.js'
 import {type Finding, runRules} from '../finding.js'
 import * as bindings from './bindings.js'
 import * as clients from './clients.js'

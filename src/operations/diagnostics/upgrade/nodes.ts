@@ -1,6 +1,6 @@
 import {isKhepriEnabled} from '../../../client/api/features.js'
-import {isAtLeast, seriesOf} from '../../../client/capabilities.js'
 import {selectPlural} from '../../../lib/text.js'
+import {isAtLeast, seriesOf} from '../../../model/capabilities.js'
 import {listTransientQueues} from './queues.js'
 import {clusterFinding, crossesVersion, findingsByVhost, type UpgradeContext, type UpgradeRule} from './rule.js'
 import {minErlangVersion, oldestSeries} from './versions.js'

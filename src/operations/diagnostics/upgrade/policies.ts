@@ -1,10 +1,6 @@
-import {
-  findUnknownPolicy,
-  findUnsupportedSettings,
-  resolveEffectivePolicy,
-} from '../../../client/api/effective_policy.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
+import {findUnknownPolicy, findUnsupportedSettings, resolveEffectivePolicy} from '../../../model/effective_policy.js'
 import {listMirroredQueues} from './queues.js'
 import {crossesVersion, findingsByVhost, type UpgradeRule} from './rule.js'
 

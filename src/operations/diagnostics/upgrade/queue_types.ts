@@ -1,6 +1,6 @@
-import {hasUndefinedDefaultType, hasUndefinedQueueType} from '../../../client/api/undefined_queue_type.js'
-import {seriesOf} from '../../../client/capabilities.js'
 import {selectPlural} from '../../../lib/text.js'
+import {seriesOf} from '../../../model/capabilities.js'
+import {hasUndefinedDefaultType, hasUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import {vhostSubject} from '../finding.js'
 import {adviseConversion} from './conversion_advice.js'
 import {toQueueFindings} from './queues.js'

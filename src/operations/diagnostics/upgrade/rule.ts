@@ -1,9 +1,9 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
-import type {Grant} from '../../../client/api/permissions.js'
-import type {Queue} from '../../../client/api/queue.js'
-import {type Capability, isAtLeast, seriesOf, supports} from '../../../client/capabilities.js'
+import type {Grant} from '../../../client/api/permissions/index.js'
 import {groupValues} from '../../../lib/collections.js'
 import type {Term} from '../../../lib/erlang/term.js'
+import {type Capability, isAtLeast, seriesOf, supports} from '../../../model/capabilities.js'
+import type {Queue} from '../../../model/queue.js'
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule, FindingSubject, RuleFinding} from '../finding.js'
 

@@ -1,4 +1,4 @@
-import {isAtLeast, seriesOf, sortVersions} from '../../../client/capabilities.js'
+import {isAtLeast, seriesOf, sortVersions} from '../../../model/capabilities.js'
 
 interface SeriesRequirements {
   /** The minimum versions from which an in-place upgrade is supported. */

@@ -1,7 +1,7 @@
 import {closeSync, fsyncSync, ftruncateSync, lstatSync, openSync, rmSync, writeFileSync} from 'node:fs'
 import {dirname} from 'node:path'
 
-import type {ReceivedMessage} from '../../../client/api/messages.js'
+import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {ToolError} from '../../../lib/errors.js'
 import {stringify} from '../../../lib/json.js'
 

@@ -1,7 +1,7 @@
-import type {Message} from '../../../client/api/messages.js'
-import type {Count} from '../../../client/api/queue_counts.js'
+import type {Message} from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
+import type {Count} from '../../../model/queue_counts.js'
 import {fetchDeadLetterPredicate, fetchLimits, findDropReason, hasLimits} from '../move/capacity.js'
 import {fetchCountIfKnown, fetchMessageBytes, findQueue} from '../move/counts.js'
 

@@ -1,6 +1,6 @@
 import {createHash} from 'node:crypto'
-import {getProperties} from '../../../client/api/message_losses.js'
-import * as messages from '../../../client/api/messages.js'
+import * as messages from '../../../client/api/messages/index.js'
+import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../../lib/json.js'

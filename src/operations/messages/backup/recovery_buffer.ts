@@ -2,7 +2,7 @@ import {mkdtemp, writeFile} from 'node:fs/promises'
 import {homedir, tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import type {ReceivedMessage} from '../../../client/api/messages.js'
+import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {stringify} from '../../../lib/json.js'
 import {isStdoutPiped} from '../../../output/signals.js'
 

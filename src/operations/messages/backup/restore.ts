@@ -1,13 +1,14 @@
 import {createHash} from 'node:crypto'
-import * as bindings from '../../../client/api/bindings.js'
-import {ExchangeNotFound} from '../../../client/api/broker_errors.js'
-import * as exchanges from '../../../client/api/exchanges.js'
-import {getProperties} from '../../../client/api/message_losses.js'
-import * as messages from '../../../client/api/messages.js'
-import * as queues from '../../../client/api/queues.js'
-import {Routing} from '../../../client/api/routing.js'
+import * as bindings from '../../../client/api/bindings/index.js'
+import {fetchRouting} from '../../../client/api/bindings/topology.js'
+import * as exchanges from '../../../client/api/exchanges/index.js'
+import * as messages from '../../../client/api/messages/index.js'
+import {getProperties} from '../../../client/api/messages/losses.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {ExchangeNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
+import type {Routing} from '../../../model/routing.js'
 import {TemporaryRoute} from '../move/route.js'
 import {type CapacityCheck, createCapacityCheck} from './capacity_check.js'
 
@@ -58,7 +59,7 @@ export class MessageRestorer {
     const {exchange, routing_key: routingKey} = message
     if (exchange === '' || exchange === 'amq.default')
       return routingKey === '' ? undefined : this.#assertCapacity(routingKey, message)
-    this.#routing ??= Routing.fetch(this.#client, this.#vhost)
+    this.#routing ??= fetchRouting(this.#client, this.#vhost)
     for (const queue of (await this.#routing).findReachableQueues(exchange, {routingKey}))
       await this.#assertCapacity(queue, message)
   }

@@ -1,17 +1,18 @@
-import {findDeadLetterRoute} from '../../../client/api/dead_letters.js'
-import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
+import {fetchRouting} from '../../../client/api/bindings/topology.js'
 import * as overview from '../../../client/api/overview.js'
-import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
-import type {Queue} from '../../../client/api/queue.js'
-import {type Count, describeOutage, sumOf} from '../../../client/api/queue_counts.js'
-import * as queues from '../../../client/api/queues.js'
-import {backlogLimits, Retention} from '../../../client/api/retention.js'
-import {Routing} from '../../../client/api/routing.js'
-import {listUnavailable} from '../../../client/api/unavailable_queues.js'
-import {supports} from '../../../client/capabilities.js'
+import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {listUnavailable} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {formatDuration, formatSize} from '../../../lib/numbers.js'
+import {supports} from '../../../model/capabilities.js'
+import {findDeadLetterRoute} from '../../../model/dead_letters.js'
+import {resolveEffectivePolicy} from '../../../model/effective_policy.js'
+import type {Queue} from '../../../model/queue.js'
+import {type Count, describeOutage, sumOf} from '../../../model/queue_counts.js'
+import {backlogLimits, Retention} from '../../../model/retention.js'
+import type {Routing} from '../../../model/routing.js'
 import {fetchFreshDepth} from './counts.js'
 import {fetchPossibleDeliveryLimits} from './delivery_limit.js'
 
@@ -98,7 +99,7 @@ export async function assertDeadLettersArrive(
 ): Promise<void> {
   const unavailable = await listUnavailable(client, vhost)
   if (unavailable.length === 0) return
-  const [limits, routing] = await Promise.all([fetchLimits(client, vhost, queue), Routing.fetch(client, vhost)])
+  const [limits, routing] = await Promise.all([fetchLimits(client, vhost, queue), fetchRouting(client, vhost)])
   const route = findDeadLetterRoute(limits, routing)
   if (!route) return
   // Messages that were moved to the queue can have any routing key.
@@ -123,7 +124,7 @@ export async function fetchDeadLetterPredicate(
   vhost: string,
 ): Promise<(queue: QueueLimits) => boolean> {
   const [routing, allQueues, unavailable] = await Promise.all([
-    Routing.fetch(client, vhost),
+    fetchRouting(client, vhost),
     queues.list(client, vhost, ['name', 'type', 'arguments']),
     listUnavailable(client, vhost),
   ])

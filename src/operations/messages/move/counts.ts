@@ -1,15 +1,14 @@
-import {QueueNotFound} from '../../../client/api/broker_errors.js'
-import type {Queue} from '../../../client/api/queue.js'
-import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../../client/api/queue_counts.js'
-import * as queues from '../../../client/api/queues.js'
+import * as queues from '../../../client/api/queues/index.js'
 import {hasStatistics} from '../../../client/api/statistics.js'
 import {assertSupported} from '../../../client/api/versions.js'
+import {QueueNotFound} from '../../../client/broker_errors.js'
 import {statisticsDelayMs} from '../../../client/data_sources.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {countsFromStatistics} from '../../../client/old_responses.js'
 import {clock} from '../../../lib/clock.js'
 import {UnsupportedFeature} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
+import {countsFromStatistics, type Queue} from '../../../model/queue.js'
+import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../../model/queue_counts.js'
 
 /** Identifies a queue, an exchange or a shovel. */
 export interface ResourceRef {

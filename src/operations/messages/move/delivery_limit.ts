@@ -1,14 +1,15 @@
-import {ignoreNotFound} from '../../../client/api/broker_errors.js'
-import {toExactPattern} from '../../../client/api/byte_pattern.js'
-import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../../../client/api/effective_policy.js'
 import * as parameters from '../../../client/api/parameters.js'
-import * as policies from '../../../client/api/policies.js'
-import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
-import type {Queue} from '../../../client/api/queue.js'
-import * as queues from '../../../client/api/queues.js'
-import {Retention} from '../../../client/api/retention.js'
+import * as policies from '../../../client/api/policies/index.js'
+import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
+import * as queues from '../../../client/api/queues/index.js'
 import * as shovels from '../../../client/api/shovels.js'
+import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {toExactPattern} from '../../../model/byte_pattern.js'
+import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
+import type {NamedPolicy} from '../../../model/policy.js'
+import type {Queue} from '../../../model/queue.js'
+import {Retention} from '../../../model/retention.js'
 import {fetchFreshDepth, type ResourceRef} from './counts.js'
 import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} from './temporary.js'
 
@@ -23,7 +24,7 @@ type QueueDefinition = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
 /** How a move deals with the delivery limit of its source. Empty if there is no limit. */
 export interface DeliveryLimitPlan {
   /** A copy of the queue's policy that raises the limit, and applies to this queue only. */
-  temporaryPolicy?: policies.NamedPolicy
+  temporaryPolicy?: NamedPolicy
   /** Why the queue may drop requeued messages, as a clause, if no policy can raise its limit. */
   dropReason?: string
 }
@@ -56,8 +57,7 @@ export const planDeliveryLimit = async (client: HttpClient, queue: QueueDefiniti
 export function toDeliveryLimitPlan(queue: QueueDefinition, rules: PolicyRules): DeliveryLimitPlan {
   const {vhost, name, type} = queue
   const permanentPolicies = listPermanentPolicies(queue, rules)
-  const resolve = (policies: policies.NamedPolicy[]) =>
-    resolvePossiblePolicies({queue: name, type}, {...rules, policies})
+  const resolve = (policies: NamedPolicy[]) => resolvePossiblePolicies({queue: name, type}, {...rules, policies})
   const isLimited = (policy: EffectivePolicy) =>
     new Retention(queue, policy, rules.version).limit('delivery-limit') < raisedLimit
   const candidates = resolve(permanentPolicies)

@@ -1,5 +1,5 @@
-import * as queues from '../../../client/api/queues.js'
-import {treatsDownQueuesAsMissing} from '../../../client/api/unavailable_queues.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {treatsDownQueuesAsMissing} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {ResourceRef} from './counts.js'
 import {maxTemporaryAgeMs} from './temporary.js'

@@ -1,8 +1,8 @@
-import {QueueUnavailable} from '../../../client/api/queue_counts.js'
-import * as queues from '../../../client/api/queues.js'
-import {Routing} from '../../../client/api/routing.js'
-import {listUnavailable} from '../../../client/api/unavailable_queues.js'
+import {fetchRouting} from '../../../client/api/bindings/topology.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {listUnavailable} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {QueueUnavailable} from '../../../model/queue_counts.js'
 import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from './capacity.js'
 import type {ResourceRef} from './counts.js'
 
@@ -29,7 +29,7 @@ export async function fetchDeadLetterOrigins(client: HttpClient, sourceQueue: Re
   const {vhost, name: source} = sourceQueue
   const [allQueues, routing, unavailable] = await Promise.all([
     queues.list(client, vhost, fields),
-    Routing.fetch(client, vhost),
+    fetchRouting(client, vhost),
     listUnavailable(client, vhost),
   ])
   const candidates = allQueues.filter(({name, exclusive}) => name !== source && !exclusive)

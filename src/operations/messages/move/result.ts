@@ -1,7 +1,7 @@
-import {describeMessages} from '../../../client/api/queue_counts.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
+import {describeMessages} from '../../../model/queue_counts.js'
 import type {Cancellation} from './cancellation.js'
 import {fetchCountIfKnown, type ResourceRef} from './counts.js'
 import type {MoveResult} from './move.js'

@@ -1,6 +1,6 @@
-import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import * as shovels from '../../../client/api/shovels.js'
 import {clusterSupports} from '../../../client/api/versions.js'
+import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {HttpError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'

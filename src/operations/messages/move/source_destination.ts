@@ -1,14 +1,14 @@
-import * as bindings from '../../../client/api/bindings.js'
-import {ignoreNotFound, QueueNotFound} from '../../../client/api/broker_errors.js'
-import * as exchanges from '../../../client/api/exchanges.js'
-import type {Queue} from '../../../client/api/queue.js'
-import * as queues from '../../../client/api/queues.js'
-import {Routing} from '../../../client/api/routing.js'
-import * as session from '../../../client/api/session.js'
+import * as bindings from '../../../client/api/bindings/index.js'
+import {fetchRouting} from '../../../client/api/bindings/topology.js'
+import * as exchanges from '../../../client/api/exchanges/index.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {assertAvailable} from '../../../client/api/queues/unavailable.js'
+import * as session from '../../../client/api/session/index.js'
 import {hasStatistics} from '../../../client/api/statistics.js'
-import {assertAvailable} from '../../../client/api/unavailable_queues.js'
+import {ignoreNotFound, QueueNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
+import type {Queue} from '../../../model/queue.js'
 import * as capacity from './capacity.js'
 import {fetchCountIfKnown, fetchMessageBytes, type ResourceRef} from './counts.js'
 import {type DeliveryLimitPlan, planDeliveryLimit} from './delivery_limit.js'
@@ -157,7 +157,7 @@ export async function openExchangeDestination(
     await bindings.list(client, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments'])
   ).filter((binding) => binding.source === name)
   const alternate = await exchanges.findAlternateExchange(client, vhost, exchange)
-  const routing = await Routing.fetch(client, vhost)
+  const routing = await fetchRouting(client, vhost)
   const receiverNames = routing.findReachableQueues(name)
   await assertAvailable(client, vhost, [...receiverNames])
   if (outgoingBindings.length === 0 && alternate === undefined)

@@ -1,4 +1,4 @@
-import * as queues from '../../../client/api/queues.js'
+import * as queues from '../../../client/api/queues/index.js'
 import * as vhosts from '../../../client/api/vhosts.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'

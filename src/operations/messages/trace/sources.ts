@@ -1,6 +1,6 @@
-import * as bindings from '../../../client/api/bindings.js'
-import * as exchanges from '../../../client/api/exchanges.js'
-import * as queues from '../../../client/api/queues.js'
+import * as bindings from '../../../client/api/bindings/index.js'
+import * as exchanges from '../../../client/api/exchanges/index.js'
+import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 

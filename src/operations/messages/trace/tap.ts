@@ -1,8 +1,8 @@
 import {randomUUID} from 'node:crypto'
 
-import * as bindings from '../../../client/api/bindings.js'
-import * as messages from '../../../client/api/messages.js'
-import * as queues from '../../../client/api/queues.js'
+import * as bindings from '../../../client/api/bindings/index.js'
+import * as messages from '../../../client/api/messages/index.js'
+import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 

@@ -1,4 +1,4 @@
-import type {ReceivedMessage} from '../../../client/api/messages.js'
+import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 
 /** A publish or a delivery, as `trace_tail` prints it. */

@@ -1,4 +1,4 @@
-import * as queues from '../../../client/api/queues.js'
+import * as queues from '../../../client/api/queues/index.js'
 import {clock} from '../../../lib/clock.js'
 import {HttpError} from '../../../lib/errors.js'
 import type {QueueGroup, QueueReplacement} from './group.js'

@@ -1,7 +1,7 @@
-import type {Queue} from '../../../client/api/queue.js'
-import {assertAvailable} from '../../../client/api/unavailable_queues.js'
+import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {toCanonicalJson} from '../../../lib/json.js'
+import type {Queue} from '../../../model/queue.js'
 import type {ReplacementItem, ResourceDefinition} from '../item.js'
 import {createRedeclaredError} from '../rollback.js'
 

@@ -1,13 +1,14 @@
-import {type PolicyRules, resolvePossiblePolicies} from '../../../client/api/effective_policy.js'
-import * as policies from '../../../client/api/policies.js'
-import {fetchPolicyRules} from '../../../client/api/policy_rules.js'
-import type {Queue} from '../../../client/api/queue.js'
-import * as queues from '../../../client/api/queues.js'
-import {Retention} from '../../../client/api/retention.js'
+import * as policies from '../../../client/api/policies/index.js'
+import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
+import * as queues from '../../../client/api/queues/index.js'
 import {groupValues} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
+import {type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
+import type {NamedPolicy} from '../../../model/policy.js'
+import type {Queue} from '../../../model/queue.js'
+import {Retention} from '../../../model/retention.js'
 import {computeChecksum} from '../../checksums.js'
 import {fetchCountIfKnown} from '../../messages/move/counts.js'
 import {type DeliveryLimitPlan, toDeliveryLimitPlan} from '../../messages/move/delivery_limit.js'
@@ -54,7 +55,7 @@ export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: rea
   if (items.length === 0) return
   const rules = await fetchPolicyRules(client, vhost)
   const liveQueues = new Map((await queues.list(client, vhost, definitionFields)).map((queue) => [queue.name, queue]))
-  const copies: policies.NamedPolicy[] = []
+  const copies: NamedPolicy[] = []
   await consumeConcurrently(items, async (item) => {
     const queue = liveQueues.get(item.name)
     if (!queue) return

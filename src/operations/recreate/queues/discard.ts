@@ -1,5 +1,5 @@
-import {isAvailable, isElecting} from '../../../client/api/queue_counts.js'
-import * as queues from '../../../client/api/queues.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {isAvailable, isElecting} from '../../../model/queue_counts.js'
 import {listBindingCopies} from '../bindings.js'
 import {hasOldQueue} from './definition.js'
 import type {QueueGroup} from './group.js'

@@ -1,5 +1,5 @@
 import * as limits from '../../../client/api/limits.js'
-import * as queues from '../../../client/api/queues.js'
+import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupValues} from '../../../lib/collections.js'
 import {ignoreStatus} from '../../../lib/errors.js'

@@ -1,4 +1,4 @@
-import type {Queue} from '../../../client/api/queue.js'
+import type {Queue} from '../../../model/queue.js'
 import {
   emptyVolume,
   fetchDeadLetterPredicate,

@@ -1,5 +1,5 @@
-import * as nodes from '../../../client/api/nodes.js'
-import * as queues from '../../../client/api/queues.js'
+import * as nodes from '../../../client/api/nodes/index.js'
+import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {ResourceRef} from '../../messages/move/counts.js'

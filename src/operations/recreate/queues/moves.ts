@@ -1,4 +1,4 @@
-import * as messages from '../../../client/api/messages.js'
+import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {fetchDepth, type ResourceRef} from '../../messages/move/counts.js'
 import {TemporaryRoute, withRouteCleanup} from '../../messages/move/route.js'

@@ -1,6 +1,6 @@
-import {ignoreNotFound} from '../../../client/api/broker_errors.js'
-import * as policies from '../../../client/api/policies.js'
-import * as queues from '../../../client/api/queues.js'
+import * as policies from '../../../client/api/policies/index.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {temporaryObjectName} from '../item.js'
 import type {ReplacementRun} from '../run.js'
 

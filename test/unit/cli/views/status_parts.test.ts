@@ -1,9 +1,9 @@
 import Table from 'cli-table3'
 import {describe, expect, it, vi} from 'vitest'
 import {convertBytes, isUnit} from '../../../../src/cli/views/units.js'
-import {isCoreApplication} from '../../../../src/client/api/erlang_applications.js'
-import {isAtLeast} from '../../../../src/client/capabilities.js'
 import {Float} from '../../../../src/lib/float.js'
+import {isAtLeast} from '../../../../src/model/capabilities.js'
+import {isCoreApplication} from '../../../../src/model/erlang_applications.js'
 import {drawBoxTable} from '../../../../src/output/box.js'
 
 describe('a version', () => {

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import * as connections from '../../../../src/client/api/connections.js'
+import * as connections from '../../../../src/client/api/connections/index.js'
 import {brokerHeaders, useConnections as clients} from '../../../helpers/connections.js'
 
 const {servers, open} = clients()

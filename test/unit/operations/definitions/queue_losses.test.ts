@@ -1,7 +1,6 @@
 import {describe, expect, it} from 'vitest'
-
-import type {Queue} from '../../../../src/client/api/queue.js'
 import type {JsonObject} from '../../../../src/lib/json.js'
+import type {Queue} from '../../../../src/model/queue.js'
 import {findQueueLoss} from '../../../../src/operations/definitions/plan/queue_losses.js'
 
 /** What a queue of this type loses if its policy changes. */

@@ -1,14 +1,13 @@
 import {describe, expect, it} from 'vitest'
-
-import type {Connection} from '../../../../src/client/api/connections.js'
-import type {Exchange} from '../../../../src/client/api/exchanges.js'
-import type {ChannelSnapshot, QueueSnapshot} from '../../../../src/client/api/history.js'
-import type {NamedPolicy} from '../../../../src/client/api/policies.js'
-import type {Snapshot} from '../../../../src/client/api/snapshot.js'
+import type {Connection} from '../../../../src/client/api/connections/index.js'
+import type {NamedPolicy} from '../../../../src/model/policy.js'
+import type {Exchange} from '../../../../src/model/topology.js'
 import {ClusterView} from '../../../../src/operations/diagnostics/cluster_view.js'
 import {runRules} from '../../../../src/operations/diagnostics/finding.js'
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
 import {formatFindingSentence, formatFindings} from '../../../../src/operations/diagnostics/text.js'
+import type {ChannelSnapshot, QueueSnapshot} from '../../../../src/operations/snapshot/history.js'
+import type {Snapshot} from '../../../../src/operations/snapshot/snapshot.js'
 import {emptySnapshot} from '../../../helpers/unstaged_findings.js'
 
 const find = (facts: Partial<Snapshot>) => runRules(healthRules, new ClusterView({...emptySnapshot, ...facts}))

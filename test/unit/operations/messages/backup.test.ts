@@ -3,7 +3,7 @@ import {syncBuiltinESMExports} from 'node:module'
 
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
-import type {Message} from '../../../../src/client/api/messages.js'
+import type {Message} from '../../../../src/client/api/messages/index.js'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import {backUpMessages} from '../../../../src/operations/messages/backup/backup.js'
 import {MessageRestorer} from '../../../../src/operations/messages/backup/restore.js'

@@ -3,7 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterEach, describe, expect, it, vi} from 'vitest'
-import type {ReceivedMessage} from '../../../../src/client/api/messages.js'
+import type {ReceivedMessage} from '../../../../src/client/api/messages/index.js'
 import {RecoveryBuffer} from '../../../../src/operations/messages/backup/recovery_buffer.js'
 
 const message = {payload: 'ä "1"', queue: 'q'} as ReceivedMessage

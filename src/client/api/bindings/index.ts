@@ -1,0 +1,186 @@
+import {InvalidName, ignoreStatus, NoSuchObject} from '../../../lib/errors.js'
+import {toCanonicalJson} from '../../../lib/json.js'
+import {listBindingFeatures} from '../../../model/required_features.js'
+import type {Binding} from '../../../model/topology.js'
+import {ignoreNotFound} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import type {ResponseShape} from '../../http/validate.js'
+import {assertWritable} from '../../table_values.js'
+import * as exchanges from '../exchanges/index.js'
+import * as queues from '../queues/index.js'
+import * as session from '../session/index.js'
+import {assertSupported} from '../versions.js'
+import * as vhosts from '../vhosts.js'
+
+/**
+ * Lists the bindings of a virtual host: `GET /api/bindings/{vhost}`. Like rabbitmqctl, returns an empty array for an
+ * unknown virtual host.
+ *
+ * @param fields the response fields to request
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export const list = (client: HttpClient, vhost: string, fields: string[]) =>
+  vhosts.listContentsOrEmpty(client, vhost, 'bindings', (requestPath, ...extraFields) =>
+    fetchBindings<Binding>(client, requestPath, [...fields, ...extraFields]),
+  )
+
+function fetchBindings<T extends Binding>(client: HttpClient, requestPath: string, fields: string[]): Promise<T[]> {
+  const shape = {source: 'string', destination: 'string'} as ResponseShape<T>
+  return client.list<T>(requestPath, {columns: fields.join()}, shape)
+}
+
+/** Above this number of exchanges, one request for all bindings is cheaper than one request per exchange. */
+const maxPerExchangeRequests = 50
+
+/**
+ * Lists the explicit bindings of a virtual host, omitting the implicit ones of the default exchange:
+ * `GET /api/exchanges/{vhost}`, then `GET /api/exchanges/{vhost}/{name}/bindings/source` for each, or
+ * `GET /api/bindings/{vhost}` if there are many.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function listDeclared(client: HttpClient, vhost: string, fields: string[]): Promise<Binding[]> {
+  const sources = (await exchanges.list(client, vhost, ['name'])).map(({name}) => ({vhost, name}))
+  return listDeclaredFrom(client, sources, fields, () => list(client, vhost, fields))
+}
+
+/**
+ * Lists the explicit bindings of the given source exchanges: `GET /api/exchanges/{vhost}/{name}/bindings/source` for
+ * each. With few exchanges and many bindings, this takes the broker a third of the time of a full listing.
+ *
+ * @param listAll lists the bindings of all these exchanges at once; used if there are many, or if a name is not a valid
+ *   path segment
+ */
+export async function listDeclaredFrom<T extends Binding>(
+  client: HttpClient,
+  exchanges: readonly {vhost: string; name: string}[],
+  fields: string[],
+  listAll: () => Promise<T[]>,
+): Promise<T[]> {
+  const sources = exchanges.filter(({name}) => name !== '')
+  const paths = sources.length > maxPerExchangeRequests ? undefined : toSourcePaths(sources)
+  if (!paths) return (await listAll()).filter(({source}) => source !== '')
+  return (await Promise.all(paths.map((requestPath) => fetchSourceBindings<T>(client, requestPath, fields)))).flat()
+}
+
+/** Returns `undefined` if a name, such as `..`, is not a valid path segment. */
+function toSourcePaths(sources: readonly {vhost: string; name: string}[]): string[] | undefined {
+  try {
+    return sources.map(({vhost, name}) => path`/exchanges/${vhost}/${name}/bindings/source`)
+  } catch (error) {
+    if (error instanceof InvalidName) return undefined
+    throw error
+  }
+}
+
+/** Returns an empty array if the exchange has been deleted. */
+const fetchSourceBindings = async <T extends Binding>(client: HttpClient, requestPath: string, fields: string[]) =>
+  (await ignoreNotFound(fetchBindings<T>(client, requestPath, fields))) ?? []
+
+/**
+ * Lists the bindings whose source is an exchange: `GET /api/exchanges/{vhost}/{name}/bindings/source`. Only the source,
+ * destination and destination type are requested. Returns an empty array if the exchange does not exist.
+ */
+export function listBySource(client: HttpClient, vhost: string, exchange: string): Promise<Binding[]> {
+  const fields = ['source', 'destination', 'destination_type']
+  return fetchSourceBindings(client, path`/exchanges/${vhost}/${exchange}/bindings/source`, fields)
+}
+
+/** The fields that identify a binding. */
+export type BindingIdentity = Omit<Binding, 'properties_key'> & {vhost: string}
+
+type SourceAndDestination = Pick<BindingIdentity, 'vhost' | 'source' | 'destination_type' | 'destination'>
+
+const toBindingPath = ({vhost, source, destination_type: type, destination}: SourceAndDestination) =>
+  type === 'queue'
+    ? path`/bindings/${vhost}/e/${source || 'amq.default'}/q/${destination}`
+    : path`/bindings/${vhost}/e/${source || 'amq.default'}/e/${destination}`
+
+/**
+ * Lists the explicit bindings of a queue (`GET /api/queues/{vhost}/{name}/bindings`), or of an exchange in both
+ * directions (`GET /api/exchanges/{vhost}/{name}/bindings/source` and `…/destination`).
+ *
+ * @throws HttpError (404) if the queue or exchange does not exist
+ */
+export async function listAttached(
+  client: HttpClient,
+  {vhost, name, kind}: {vhost: string; name: string; kind: 'queue' | 'exchange'},
+): Promise<BindingIdentity[]> {
+  const paths =
+    kind === 'queue'
+      ? [path`/queues/${vhost}/${name}/bindings`]
+      : [path`/exchanges/${vhost}/${name}/bindings/source`, path`/exchanges/${vhost}/${name}/bindings/destination`]
+  const responses = await Promise.all(
+    paths.map((requestPath) => client.list<BindingIdentity>(requestPath, {}, {source: 'string'})),
+  )
+  return responses.flat().filter(({source}) => source !== '')
+}
+
+/**
+ * Lists the bindings between a source and a destination, which must both exist:
+ * `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`.
+ */
+export const listBetween = (client: HttpClient, binding: SourceAndDestination) =>
+  client.list<Binding>(toBindingPath(binding), {}, {routing_key: 'string', properties_key: 'string'})
+
+/**
+ * Checks that a binding's source and destination exist: `GET /api/exchanges/{vhost}/{name}` and
+ * `GET /api/queues/{vhost}/{name}`.
+ *
+ * @throws NoSuchObject (65) naming the exchange or queue that does not exist
+ */
+export async function assertSourceAndDestinationExist(
+  client: HttpClient,
+  {vhost, source, destination_type: type, destination}: SourceAndDestination,
+): Promise<void> {
+  const notFoundError = (kind: string, name: string) =>
+    new NoSuchObject(`there is no ${kind} '${name}' in vhost '${vhost}'.`, 'dataError')
+  if (!(await exchanges.find(client, vhost, source))) throw notFoundError('exchange', source)
+  const destinationExists =
+    type === 'queue'
+      ? await queues.exists(client, vhost, destination)
+      : await exchanges.find(client, vhost, destination)
+  if (!destinationExists) throw notFoundError(type, destination)
+}
+
+/**
+ * Binds a queue or an exchange to an exchange: `POST /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. Idempotent.
+ *
+ * @throws InvalidName (65) if a name contains a newline
+ * @throws ToolError (65) if an argument is null or binary
+ */
+export async function create(client: HttpClient, binding: BindingIdentity): Promise<void> {
+  for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
+  assertWritable(binding.arguments)
+  await assertSupported(client, listBindingFeatures(binding.arguments))
+  const body = {routing_key: binding.routing_key, arguments: binding.arguments}
+  await client.post(toBindingPath(binding), body, {outcomeIfLost: 'undone'})
+}
+
+/**
+ * Deletes a binding, if it exists: `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`, then
+ * `DELETE …/{properties_key}`.
+ *
+ * @throws InvalidName (65) if a name contains a newline
+ */
+export async function remove(client: HttpClient, binding: BindingIdentity): Promise<void> {
+  for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
+  const existing = (await listBetween(client, binding)).find((candidate) => isSame(candidate, binding))
+  if (!existing) return
+  // The broker derives `properties_key` from the routing key and a hash of the arguments.
+  const key = existing.properties_key
+  const deleteByKey = (text: string) =>
+    client.delete(`${toBindingPath(binding)}/${encodeURIComponent(text)}`).catch(ignoreStatus(404))
+  // It takes these two routing keys for missing ones, unless a letter is percent-encoded (rabbit_mgmt_wm_binding.erl).
+  if (!(await deleteByKey(key)) && /^(null|undefined)(~|$)/.test(key)) await deleteByKey(key.replace('n', '%6E'))
+}
+
+type BindingProperties = Pick<Binding, 'routing_key' | 'arguments'>
+
+/** Whether two bindings have equal arguments, regardless of key order. */
+export const hasSameArguments = (a: BindingProperties, b: BindingProperties) =>
+  toCanonicalJson(a.arguments) === toCanonicalJson(b.arguments)
+
+/** Whether two bindings with the same source and destination are identical. */
+export const isSame = (a: BindingProperties, b: BindingProperties) =>
+  a.routing_key === b.routing_key && hasSameArguments(a, b)

@@ -1,0 +1,302 @@
+import {clock} from '../../../lib/clock.js'
+import {HttpError, ToolError} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {poll} from '../../../lib/poll.js'
+import {supports} from '../../../model/capabilities.js'
+import {ConnectionNotFound, ignoreNotFound} from '../../broker_errors.js'
+import {collectionDelayMs, selectFields} from '../../data_sources.js'
+import {type HttpClient, path} from '../../http/client.js'
+import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
+import {nodeSupports} from '../versions.js'
+import {findOtherProtocolPorts, listTracked, type TrackedConnection} from './tracked.js'
+
+/** Some fields are absent without statistics, without TLS or for some protocols. */
+export interface Connection extends TrackedConnection {
+  /** `network`, or `direct` for a connection inside the broker. Stream connections have no type. */
+  type?: string
+  /** `AMQP 0-9-1`, `AMQP 1-0`, `Direct 0-9-1`, `MQTT 3.1.1`, `stream`, … */
+  protocol?: string
+  /** The client-provided name, from the client property `connection_name`. */
+  user_provided_name?: string
+  state?: string
+  auth_mechanism?: string
+  ssl?: boolean
+  ssl_protocol?: string | null
+  ssl_key_exchange?: string | null
+  ssl_cipher?: string | null
+  ssl_hash?: string | null
+  peer_cert_subject?: string | null
+  peer_cert_issuer?: string | null
+  peer_cert_validity?: string | null
+  peer_cert_serial_number?: string | null
+  container_id?: string | null
+  channels?: number
+  channel_max?: number
+  frame_max?: number
+  timeout?: number
+  client_properties?: JsonObject
+  /** In milliseconds since the Unix epoch. */
+  connected_at?: number
+  recv_oct?: number
+  recv_cnt?: number
+  send_oct?: number
+  send_cnt?: number
+  send_pend?: number
+  /** Whether another node has a connection of the same name. Added by `markDuplicateNames`. */
+  isShared?: boolean
+}
+
+const connectionShape = {protocol: 'string?'} as const
+
+/**
+ * Sets `isShared` on items whose connection name also exists on another node, which happens when clients connect to
+ * localhost. The API closes connections by name, so it might close the wrong one.
+ */
+export function markDuplicateNames<T extends {node: string}>(items: T[], nameOf: (item: T) => string | undefined): T[] {
+  const nodeByName = new Map<string | undefined, string>()
+  const duplicates = new Set<string | undefined>()
+  for (const item of items) {
+    const name = nameOf(item)
+    if ((nodeByName.get(name) ?? item.node) !== item.node) duplicates.add(name)
+    nodeByName.set(name, item.node)
+  }
+  return duplicates.size === 0 ? items : items.map((item) => ({...item, isShared: duplicates.has(nameOf(item))}))
+}
+
+/** Lists the connections of all protocols, including direct ones: `GET /api/connections`. */
+export const listAllProtocols = (client: HttpClient, fields: string[]): Promise<Connection[]> =>
+  client.list<Connection>('/connections', {columns: fields.join()}, {name: 'string'})
+
+const keyOf = ({node, name}: Connection) => JSON.stringify([node, name])
+const deduplicate = (connections: Connection[]) => [...new Map(connections.map((each) => [keyOf(each), each])).values()]
+
+/** Lists the connections in the statistics, and the client connections that are not there yet, which have no `protocol`. */
+async function listKnown(client: HttpClient, fields: string[]): Promise<Connection[]> {
+  const query = {columns: [...new Set([...fields, 'protocol', 'name', 'node'])].join()}
+  const [listed, tracked] = await Promise.all([
+    client.list<Connection>('/connections', query, connectionShape),
+    listTracked(client),
+  ])
+  if (!tracked && (await client.awaitStatistics())) return listKnown(client, fields)
+  const reported = listed.filter((connection) => !isUnreported(connection))
+  if (!tracked && reported.length === 0) await assertStatistics(client, 'connections')
+  const reportedKeys = new Set(reported.map(keyOf))
+  const isMissing = (connection: Connection) => connection.port !== undefined && !reportedKeys.has(keyOf(connection))
+  return [...reported, ...(tracked ?? []).filter(isMissing)]
+}
+
+const isUnreported = ({protocol}: Connection) => protocol === undefined
+
+/**
+ * Like `listKnown`, but waits for the first statistics of the connections that are already open, which takes up to five
+ * seconds. Only those reveal the protocol.
+ */
+async function fetchConnections(client: HttpClient, fields: string[]): Promise<Connection[]> {
+  let connections = await listKnown(client, fields)
+  const pendingKeys = new Set(connections.filter(isUnreported).map(keyOf))
+  if (pendingKeys.size > 0 && (await hasStatistics(client))) {
+    // Later connections are omitted, or the wait would never end on a busy broker.
+    const refetch = async () =>
+      (await listKnown(client, fields)).filter((each) => !isUnreported(each) || pendingKeys.has(keyOf(each)))
+    const until = (listed: Connection[]) => !listed.some(isUnreported)
+    // Part of a short --timeout is left for the last poll and the rest of the command.
+    const timeoutMs = Math.min(collectionDelayMs, client.remainingMs - 3000)
+    connections = await client.waitFor('the statistics of new connections', () =>
+      poll(refetch, {initial: connections, until, intervalMs: 1000, timeoutMs}),
+    )
+    if (!until(connections)) client.warn('some connections have no statistics yet, so the result is incomplete.')
+  }
+  return markDuplicateNames(connections, ({name}) => name)
+}
+
+/**
+ * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`, and the requests of `listTracked`. Stream,
+ * MQTT and direct connections are omitted.
+ *
+ * @param fields the response fields to request
+ * @throws StatisticsDisabled (69) if only the statistics have one of the fields
+ */
+export async function list(client: HttpClient, fields: string[]): Promise<Connection[]> {
+  const connections = await fetchConnections(client, [...fields, 'protocol', 'type'])
+  const [statisticsField] = selectFields('connections', fields, 'firstStatistics', 'statistics')
+  if (statisticsField && connections.every(isUnreported))
+    await assertStatistics(client, `the field ${statisticsField} of connections`)
+  const otherPorts = connections.some(isUnreported) ? await findOtherProtocolPorts(client) : []
+  if (!otherPorts) client.warn('without statistics, the list may include connections of other protocols than AMQP.')
+  return connections.filter((each) => (isUnreported(each) ? !otherPorts?.includes(each.port ?? 0) : isAmqpClient(each)))
+}
+
+/** 3.10.8 reports AMQP 1.0 connections as `direct`, and its rabbitmqctl does not list them. */
+const isAmqpClient = ({protocol, type}: Connection) => type === 'network' && protocol?.startsWith('AMQP')
+
+/**
+ * Lists the names of all open connections in a virtual host or on a node, of any protocol and including direct ones.
+ * Where `listTracked` cannot find them, waits until `GET /api/connections` has them.
+ *
+ * @throws StatisticsDisabled (69) if it never will
+ */
+export async function listOpen(client: HttpClient, scope: {vhost: string} | {node: string}): Promise<string[]> {
+  const tracked = await listTracked(client)
+  if (!tracked) {
+    await assertStatistics(client, 'connections')
+    await client.pause('the statistics of new connections', collectionDelayMs)
+  }
+  const isComplete = await nodeSupports(client, 'trackedConnections')
+  const reported = isComplete ? [] : await listAllProtocols(client, ['name', 'vhost', 'node'])
+  const connections = deduplicate([...(tracked ?? []), ...reported])
+  const isInScope = ({vhost, node}: Connection) => ('node' in scope ? node === scope.node : vhost === scope.vhost)
+  return connections.filter(isInScope).map(({name}) => name)
+}
+
+/** Adds the client-provided name of each item's connection, which only `GET /api/connections` reports. */
+export async function withClientNames<T extends {user_provided_name?: string}>(
+  client: HttpClient,
+  items: readonly T[],
+  connectionOf: (item: T) => string | undefined,
+): Promise<T[]> {
+  const connections = await listAllProtocols(client, ['name', 'user_provided_name'])
+  const clientNames = new Map(connections.map(({name, user_provided_name: clientName}) => [name, clientName]))
+  return items.map((item) => {
+    const clientName = clientNames.get(connectionOf(item) ?? '')
+    return clientName === undefined ? item : {...item, user_provided_name: clientName}
+  })
+}
+
+/** The reason for closing a connection, as the value of the `X-Reason` header and as the text that clients receive. */
+export interface CloseReason {
+  header: string
+  text: string
+}
+
+/**
+ * Encodes an explanation for the `X-Reason` header, which cannot contain control characters, exceed 4096 bytes, or
+ * begin or end with a space. The broker decodes it as UTF-8 up to 3.11 and as Latin-1 from 3.12 on, so non-ASCII text
+ * needs the version from `GET /api/overview`.
+ */
+export async function toCloseReason(client: HttpClient, explanation: string): Promise<CloseReason> {
+  const line = [...explanation.replace(/[^\P{Cc}\t]+/gu, ' ')].slice(0, 1000).join('').trim()
+  const isLatin1 = /[^\0-\x7f]/.test(line) && (await nodeSupports(client, 'latin1CloseReason'))
+  if (!isLatin1) return {header: Buffer.from(line).toString('latin1'), text: line}
+  const text = line.replace(/[^\0-\xff]/gu, '?')
+  return {header: text, text}
+}
+
+/**
+ * Returns the names of the connections with a client address, such as `10.0.0.5:50123`, or a client-provided name:
+ * `GET /api/connections`.
+ */
+export async function findByClient(client: HttpClient, addressOrName: string): Promise<string[]> {
+  const connections = await fetchConnections(client, ['name', 'user_provided_name'])
+  return connections
+    .filter(
+      ({name, user_provided_name}) => user_provided_name === addressOrName || name.startsWith(`${addressOrName} -> `),
+    )
+    .map(({name}) => name)
+}
+
+/**
+ * Closes a connection: `DELETE /api/connections/{name}`.
+ *
+ * @throws ConnectionNotFound (65)
+ * @throws StatisticsDisabled (69) if the broker can find it only in the statistics
+ */
+export async function close(client: HttpClient, name: string, {header}: CloseReason): Promise<void> {
+  const send = (query = '') => client.delete(path`/connections/${name}` + query, {headers: {'x-reason': header}})
+  try {
+    // The statistics do not have a connection in its first seconds.
+    await send('?disable_stats=true')
+    return
+  } catch (error) {
+    if (HttpError.is(error, 404)) throw new ConnectionNotFound(name)
+    // That lookup crashes in a cluster with a node of 3.13.7 or older, and on 4.2.5 for some unknown names.
+    if (!HttpError.is(error, 500)) throw error
+  }
+  const closeByStatistics = async () => {
+    const connections = await client.list<Connection>('/connections', {...noStatistics, columns: 'name'})
+    if (!connections.some((each) => each.name === name)) throw new ConnectionNotFound(name)
+    await assertStatistics(client, 'the connection to close')
+    return ignoreNotFound(send().then(() => true))
+  }
+  if (await poll(closeByStatistics, {until: Boolean, intervalMs: 500, timeoutMs: 15_000})) return
+  throw new ToolError(`connection '${name}' is not in the statistics yet: try again.`, 'unavailable')
+}
+
+/**
+ * Closes connections sequentially: `DELETE /api/connections/{name}` for each. One that no longer exists counts as
+ * closed.
+ *
+ * @throws ToolError (3) if only some were closed
+ */
+export async function closeAll(
+  client: HttpClient,
+  names: string[],
+  reason: CloseReason,
+  delayMs: number,
+): Promise<void> {
+  client.changes.expectedCount = names.length
+  const failures: ToolError[] = []
+  for (const [i, name] of names.entries()) {
+    if (i > 0 && delayMs > 0) await clock.sleep(delayMs)
+    try {
+      await close(client, name, reason)
+    } catch (error) {
+      if (error instanceof ConnectionNotFound) continue
+      if (!(error instanceof ToolError)) throw error
+      failures.push(error)
+      if (!(error instanceof HttpError)) return throwPartialFailure(i - failures.length + 1, names.length, error)
+    }
+  }
+  if (failures[0]) throwPartialFailure(names.length - failures.length, names.length, failures[0])
+}
+
+function throwPartialFailure(closedCount: number, total: number, firstError: ToolError): never {
+  if (closedCount === 0) throw firstError
+  throw new ToolError(`closed ${closedCount} of ${total} connections. ${firstError.message}`, 'partial', {
+    cause: firstError,
+  })
+}
+
+/**
+ * Closes all connections of a user: `DELETE /api/connections/username/{username}`.
+ *
+ * @throws ToolError (69) if the RabbitMQ version lacks the endpoint
+ */
+export async function closeForUser(client: HttpClient, username: string, {header}: CloseReason): Promise<void> {
+  // A retry would also close clients that have since reconnected.
+  await client.delete(path`/connections/username/${username}`, {
+    headers: {'x-reason': header},
+    outcomeIfLost: 'unknown',
+  })
+}
+
+/**
+ * Lists the connections of a protocol: `GET /api/connections`.
+ *
+ * @param protocol tested against the protocol name and version, such as `MQTT 3.1.1`
+ */
+export async function listByProtocol(client: HttpClient, protocol: RegExp, fields: string[]): Promise<Connection[]> {
+  const connections = await fetchConnections(client, fields)
+  if (connections.every(isUnreported)) await assertStatistics(client, 'the protocols of connections')
+  return connections.filter((connection) => connection.protocol !== undefined && protocol.test(connection.protocol))
+}
+
+/**
+ * Counts the client connections of a node as rabbitmqctl does: `GET /api/connections`. AMQP connections count on all
+ * versions, stream and MQTT connections from 3.12 on.
+ */
+export async function countOnNode(client: HttpClient, node: string, version: string): Promise<number> {
+  const isCounted = (connection: Connection) =>
+    supports(version, 'nativeMqtt')
+      ? connection.type !== 'direct'
+      : isUnreported(connection) || isAmqpClient(connection)
+  const connections = await listKnown(client, ['node', 'protocol', 'type'])
+  return connections.filter((connection) => connection.node === node && isCounted(connection)).length
+}
+
+/**
+ * Lists AMQP 1.0 connections: `GET /api/connections`. Before 4.0 the API returns one item per session, each with the
+ * name of the connection, so the items are deduplicated.
+ */
+export async function listAmqp10(client: HttpClient, fields: string[]): Promise<Connection[]> {
+  return deduplicate(await listByProtocol(client, /^AMQP 1[.-]0$/, fields))
+}

@@ -1,0 +1,80 @@
+import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
+import {Atom, type Term, Tuple} from '../../../lib/erlang/term.js'
+import {InvalidName, ignoreError} from '../../../lib/errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import * as health from '../health.js'
+import * as environment from '../nodes/environment.js'
+import * as session from '../session/index.js'
+import {noStatistics} from '../statistics.js'
+import {nodeSupports} from '../versions.js'
+
+/** A connection of any protocol, which the broker records as soon as it is open. The addresses are from its name. */
+export interface TrackedConnection {
+  name: string
+  node: string
+  user: string
+  vhost: string
+  host?: string
+  port?: number
+  peer_host?: string
+  peer_port?: number
+}
+
+/** With more users, a request for each costs more than waiting for the statistics. */
+const maxUserCount = 24
+
+/**
+ * Lists the open connections that the user may see: `GET /api/connections?disable_stats=true`. From 4.3 on that reads
+ * the statistics, so it sends `GET /api/connections/username/{username}` for each user instead, which omits the broker's
+ * own connections.
+ *
+ * @returns `undefined` from 4.3 on, if the users are unknown or too many
+ */
+export async function listTracked(client: HttpClient): Promise<TrackedConnection[] | undefined> {
+  const query = {...noStatistics, columns: 'name,vhost,user,node'}
+  const request = (requestPath: string) => client.list<TrackedConnection>(requestPath, query, {name: 'string'})
+  if (await nodeSupports(client, 'trackedConnections')) return (await request('/connections')).map(withAddresses)
+  const requests = (await listUsernames(client))?.map(async (name) => request(path`/connections/username/${name}`))
+  const lists = requests && (await Promise.all(requests).catch(ignoreError(InvalidName)))
+  return lists?.flat().map(withAddresses)
+}
+
+/** Lists the owners of all connections that the user may see, if that is possible. */
+async function listUsernames(client: HttpClient): Promise<string[] | undefined> {
+  const caller = await session.whoami(client)
+  if (!session.canMonitor(caller)) return [caller.name]
+  if (!session.isAdministrator(caller)) return undefined
+  const query = {columns: 'name', page: '1', page_size: `${maxUserCount + 1}`}
+  const [{items: users}, backends] = await Promise.all([
+    client.get<{items: {name: string}[]}>('/users', query, {items: 'list'}),
+    environment.findSetting(client, 'auth_backends'),
+  ])
+  const isInternal = (backend: Term) => backend instanceof Atom && backend.name === 'rabbit_auth_backend_internal'
+  if (users.length > maxUserCount || !Array.isArray(backends) || !backends.every(isInternal)) return undefined
+  return users.map(({name}) => name)
+}
+
+/** A connection inside the broker is named after its process, and has no addresses. */
+function withAddresses(connection: TrackedConnection): TrackedConnection {
+  const [, peerHost, peerPort, host, port] =
+    /^\[?([^\s\]]+)\]?:(\d+) -> \[?([^\s\]]+)\]?:(\d+)$/.exec(connection.name) ?? []
+  if (peerHost === undefined || host === undefined) return connection
+  return {...connection, peer_host: peerHost, peer_port: Number(peerPort), host, port: Number(port)}
+}
+
+/**
+ * Lists the ports on which the serving node accepts other protocols than AMQP: `GET /api/config/effective`, and
+ * `GET /api/health/checks/port-listener/0`, whose failure names all ports.
+ *
+ * @returns `undefined` if the user or the RabbitMQ version does not permit it
+ */
+export async function findOtherProtocolPorts(client: HttpClient): Promise<number[] | undefined> {
+  const text = await environment.findText(client)
+  if (text === undefined) return undefined
+  const settings = parseTerm(text)
+  const amqpPorts = ['tcp_listeners', 'ssl_listeners']
+    .flatMap((key) => getProplistValue(settings, 'rabbit', key) ?? [])
+    .map((listener) => (listener instanceof Tuple ? listener.elements[1] : listener))
+  const {ports} = await health.runCheck(client, '/port-listener/0')
+  return ports?.filter((port) => !amqpPorts.includes(port))
+}

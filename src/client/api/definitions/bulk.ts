@@ -1,0 +1,68 @@
+import {HttpError, InvalidName, ToolError} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {type HttpClient, path} from '../../http/client.js'
+import * as bindings from '../bindings/index.js'
+import * as deletionMarks from '../exchanges/deletion_marks.js'
+import {noStatistics} from '../statistics.js'
+
+/**
+ * Creates many objects of one category in a single request: `POST /api/definitions`. Existing objects are unchanged,
+ * except parameters, which are replaced. The broker responds with 204 even if it skips objects; see `assertCreated`.
+ *
+ * @throws HttpError (400) if the broker rejects an object; others may have been created
+ */
+export const create = (client: HttpClient, category: string, items: readonly JsonObject[]) =>
+  createAll(client, {[category]: items})
+
+/**
+ * Like `create`, for several categories in one `POST /api/definitions`, so that objects that depend on an exchange are
+ * created immediately after it.
+ */
+export async function createAll(client: HttpClient, definitions: Record<string, readonly JsonObject[]>): Promise<void> {
+  await deletionMarks.clearBeforeImport(client, definitions.exchanges ?? [])
+  await client.post('/definitions', definitions, {outcomeIfLost: 'undone'})
+}
+
+/** The broker has accepted an import and skipped its queues or bindings. */
+export class ImportSkippedError extends ToolError {}
+
+/**
+ * Whether an import may have failed because another client has just created the virtual host and it is still starting.
+ * The broker already lists such a virtual host, but skips or rejects its queues (3.10.8).
+ */
+export const isVhostPossiblyStarting = (error: unknown): boolean =>
+  error instanceof ImportSkippedError ||
+  (HttpError.is(error, 400) && error.reason.includes('queue_supervisor_not_found'))
+
+/**
+ * Verifies that an import created its queues or bindings, by reading the first: `GET /api/queues/{vhost}/{name}` or
+ * `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. While fewer nodes are running than
+ * `cluster_formation.target_cluster_size_hint`, the broker skips all of them and responds with 204 (3.10.8 to 4.3.6).
+ *
+ * @throws ToolError (69) if they were skipped
+ */
+export async function assertCreated(client: HttpClient, category: string, items: readonly JsonObject[]): Promise<void> {
+  const [item] = items
+  if (!item || (category !== 'queues' && category !== 'bindings')) return
+  const isCreated =
+    category === 'queues'
+      ? await queueExists(client, item)
+      : (await bindings.listBetween(client, item as bindings.BindingIdentity)).length > 0
+  if (!isCreated)
+    throw new ImportSkippedError(
+      `the broker did not create any of the ${category}: it defers them until the cluster reaches cluster_formation.target_cluster_size_hint nodes.`,
+      'unavailable',
+    )
+}
+
+async function queueExists(client: HttpClient, {vhost, name}: JsonObject): Promise<boolean> {
+  try {
+    await client.get(path`/queues/${String(vhost)}/${String(name)}`, {columns: 'name', ...noStatistics})
+    return true
+  } catch (error) {
+    // A name such as `..` is not a valid path segment, so the queue cannot be checked.
+    if (error instanceof InvalidName) return true
+    if (HttpError.is(error, 404)) return false
+    throw error
+  }
+}

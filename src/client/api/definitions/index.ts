@@ -1,0 +1,357 @@
+import {compareBytes, sortEntries} from '../../../lib/byte_order.js'
+import {HttpError, NothingChanged, ToolError} from '../../../lib/errors.js'
+import {isObject, type Json, type JsonObject, stringify, toCanonicalJson} from '../../../lib/json.js'
+import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.js'
+import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
+import {rejectionError, VhostNotFound} from '../../broker_errors.js'
+import type {HttpClient} from '../../http/client.js'
+import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} from '../../table_values.js'
+import * as deletionMarks from '../exchanges/deletion_marks.js'
+import {PermissionCleanupError, withoutCreatorPermissions} from '../permissions/creators.js'
+import {assertAllBindingsListed} from '../queues/unavailable.js'
+import * as session from '../session/index.js'
+import {checkRequest} from '../users/lockout.js'
+import {assertSupported, clusterSupports, nodeSupports} from '../versions.js'
+import * as vhosts from '../vhosts.js'
+
+/** All definitions by category, such as `users` and `queues`, and the RabbitMQ version. */
+export type Definitions = Record<string, Json>
+
+/** The fields that identify an item of each category, in sort order. */
+const identityFields: Record<string, string[]> = {
+  users: ['name'],
+  vhosts: ['name'],
+  permissions: ['vhost', 'user'],
+  topic_permissions: ['vhost', 'user', 'exchange'],
+  parameters: ['vhost', 'component', 'name'],
+  global_parameters: ['name'],
+  policies: ['vhost', 'name'],
+  queues: ['vhost', 'name'],
+  exchanges: ['vhost', 'name'],
+  bindings: ['vhost', 'source', 'destination_type', 'destination', 'routing_key', 'arguments'],
+}
+
+/** The categories that belong to a virtual host. Users do not, and permissions are imported with users. */
+const vhostCategories = ['parameters', 'policies', 'queues', 'exchanges', 'bindings'] as const
+
+const categoriesShape = Object.fromEntries(Object.keys(identityFields).map((category) => [category, 'list?' as const]))
+
+/**
+ * Exports definitions in the form that rabbitmqctl does: `GET /api/definitions` and `GET /api/vhosts`. The API's export
+ * lacks the metadata and limits of virtual hosts and the queue types up to 4.0, includes internal global parameters,
+ * and is ordered differently. See `all_definitions` in rabbit_definitions.erl.
+ *
+ * @param vhost limits the export to this virtual host
+ * @throws VhostNotFound (65)
+ */
+export async function exportAll(client: HttpClient, vhost?: string): Promise<Definitions> {
+  // On 4.x the export of a single virtual host is invalid JSON if its name is not ASCII, so everything is exported.
+  const [response, existingVhosts] = await Promise.all([
+    client.get<Record<string, JsonObject[]>>('/definitions', {}, categoriesShape),
+    vhosts.list(client, ['name', 'metadata']),
+  ])
+  if (vhost !== undefined && !existingVhosts.some(({name}) => name === vhost)) throw new VhostNotFound(vhost)
+  await assertAllBindingsListed(client, vhost === undefined ? existingVhosts.map(({name}) => name) : [vhost])
+  const selected = vhost === undefined ? response : selectVhost(response, vhost)
+  const metadata = new Map(existingVhosts.map((vhost) => [vhost.name, vhost.metadata as JsonObject | undefined]))
+  const limits = new Map(
+    (selected.parameters ?? []).flatMap(({component, vhost, value}) =>
+      component === 'vhost-limits' ? [[String(vhost), value as JsonObject] as const] : [],
+    ),
+  )
+  const normalizers: Record<string, (item: JsonObject) => JsonObject | undefined> = {
+    vhosts: ({name, ...vhost}) =>
+      withoutUndefinedDefaultType({
+        name: String(name),
+        limits: vhost.limits ?? limits.get(String(name)) ?? {},
+        metadata: metadata.get(String(name)) ?? vhost.metadata ?? {},
+      }),
+    queues: (queue) => ({
+      type: (withoutUndefinedQueueType(queue).arguments as JsonObject)['x-queue-type'] ?? 'classic',
+      ...queue,
+    }),
+    global_parameters: (parameter) => (String(parameter.name).startsWith('internal') ? undefined : parameter),
+  }
+  const categories = Object.keys(identityFields).map((category): [string, Json] => {
+    const normalize = normalizers[category] ?? ((item: JsonObject) => item)
+    const items = (selected[category] ?? []).map(normalize).filter((item) => item !== undefined)
+    return [category, sortBy(items, (item) => getKey(category, item))]
+  })
+  const {rabbit_version = '', rabbitmq_version = rabbit_version} = response as Definitions
+  return sortKeys({...Object.fromEntries(categories), rabbit_version, rabbitmq_version}) as Definitions
+}
+
+const listArgumentOwners = (definitions: Record<string, unknown>) =>
+  ['queues', 'exchanges', 'bindings'].flatMap((category) => getItems(definitions, category))
+
+const describeOwner = ({name, source, destination, vhost}: JsonObject) =>
+  `${name === undefined ? `the binding of '${source}' to '${destination}'` : `'${name}'`}${vhost ? ` in vhost '${vhost}'` : ''}`
+
+/** Warns of each object in a file that is about to be written whose arguments the API could not restore. */
+export function warnOfUnwritable(client: HttpClient, definitions: Record<string, unknown>): void {
+  for (const item of listArgumentOwners(definitions)) {
+    const reason = describeUnwritable(item.arguments)
+    if (reason) client.warn(`these definitions cannot restore ${describeOwner(item)}: ${reason}.`)
+  }
+}
+
+/** Serializes an export. As in RabbitMQ's own, a null argument becomes text, because null would fail the whole import. */
+export function serializeExport(client: HttpClient, definitions: JsonObject): Promise<string> {
+  warnOfUnwritable(client, definitions)
+  return stringify(withNullsAsText(definitions))
+}
+
+/**
+ * Selects the definitions of one virtual host. A file that was exported from a single virtual host has no `vhosts`
+ * list, and its items name no virtual host or the one they were exported from, so all of them are assigned to `vhost`.
+ */
+export function selectVhost(definitions: JsonObject, vhost: string): Record<string, JsonObject[]> {
+  const selected: Record<string, JsonObject[]> = {
+    vhosts: getItems(definitions, 'vhosts').filter(({name}) => name === vhost),
+  }
+  const isClusterExport = 'vhosts' in definitions
+  for (const category of vhostCategories) {
+    const items = getItems(definitions, category)
+    selected[category] = isClusterExport
+      ? items.filter((item) => item.vhost === vhost)
+      : items.map((item) => ({...item, vhost}))
+  }
+  return selected
+}
+
+/**
+ * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back.
+ * The import may change the caller's password or tags, so it is the last request: new virtual hosts, in which the
+ * caller's permissions have to be reset, are imported first.
+ *
+ * @throws VhostNotFound (65) on 3.x
+ * @throws UnsupportedFeature (69) before any change, for definitions that the RabbitMQ version would ignore
+ * @throws ToolError (69) with the broker's message if it rejects the definitions
+ * @throws NothingChanged (2) if it would lock out the last administrator
+ * @throws PermissionCleanupError (3)
+ */
+export async function importAll(client: HttpClient, file: JsonObject): Promise<void> {
+  const definitions = withoutUndefinedTypes(file)
+  const existing = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
+  const newVhosts = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
+  await assertImportable(client, definitions, newVhosts)
+  const body = {...repairOperatorPolicies(definitions)}
+  if (Array.isArray(body.users) && !(await nodeSupports(client, 'userTagLists')))
+    body.users = getItems(body, 'users').map((user) => ({...user, tags: [user.tags ?? []].flat().join()}))
+  // The client checks each request, but this one is not the first change.
+  await checkRequest(client, {method: 'POST', path: '/definitions', body})
+  await deletionMarks.clearBeforeImport(client, getItems(definitions, 'exchanges'))
+  let cleanupError: PermissionCleanupError | undefined
+  try {
+    if (newVhosts.length > 0) {
+      cleanupError = await importNewVhosts(client, newVhosts, getItems(definitions, 'permissions'))
+      body.vhosts = (definitions.vhosts as JsonObject[]).filter((item) => !newVhosts.includes(item))
+    }
+    await client.post('/definitions', body)
+  } catch (error) {
+    if (HttpError.is(error, 400)) throw toImportError(error.reason, newVhosts.length > 0)
+    if (HttpError.is(error, 500))
+      throw new ToolError(`${error.message} ${partialImportNotice}`, 'unavailable', {cause: error})
+    throw error
+  }
+  if (cleanupError) throw cleanupError
+}
+
+/**
+ * Checks that the RabbitMQ version can import the definitions: `GET /api/overview`, `GET /api/nodes` and
+ * `GET /api/vhosts`, as far as needed.
+ *
+ * @param newVhosts the virtual hosts of the definitions that do not exist yet
+ * @throws UnsupportedFeature (69) if the broker would reject or ignore a part of the definitions
+ * @throws NothingChanged (65) for a null argument
+ */
+export async function assertImportable(
+  client: HttpClient,
+  definitions: JsonObject,
+  newVhosts = getItems(definitions, 'vhosts'),
+): Promise<void> {
+  for (const item of listArgumentOwners(definitions)) {
+    const reason = describeUnwritable(item.arguments)
+    const name = findAmbiguousEntry(item.arguments)
+    if (findNullEntry(item.arguments) !== undefined)
+      throw new NothingChanged(`in ${describeOwner(item)}, ${reason}.`, 'dataError')
+    if (reason || name !== undefined)
+      client.warn(
+        `${describeOwner(item)} is imported with text, although ${reason ?? `the argument '${name}' may stand for null`}.`,
+      )
+  }
+  const newItems = (category: string) => (category === 'vhosts' ? newVhosts : getItems(definitions, category))
+  const names = Object.keys(identityFields).flatMap((category) =>
+    newItems(category).flatMap((item) => listItemFeatures(category, item)),
+  )
+  // Only an import has this gap; `apply` sets the limits with requests of their own.
+  if (names.includes('userLimits')) names.push('userLimitsImport')
+  await assertSupported(client, [...new Set(names)])
+  const existingItems = getItems(definitions, 'vhosts').filter(
+    (item) => !newVhosts.includes(item) && Object.keys(item).length > 1,
+  )
+  if (existingItems.length === 0 || (await clusterSupports(client, 'defaultQueueTypeUpdate'))) return
+  const liveVhosts = await vhosts.list(client, ['name', 'description', 'tags', 'default_queue_type'])
+  const updates = existingItems.flatMap((item) => {
+    const live = Object.fromEntries(listFields({...liveVhosts.find(({name}) => name === item.name)} as JsonObject))
+    const isChanged = ([field, value]: [string, Json]) => toMetadataText(value) !== toMetadataText(live[field])
+    return listVhostFeatures(Object.fromEntries(listFields(item).filter(isChanged)), 'update')
+  })
+  await assertSupported(client, updates)
+}
+
+/** Versions differ in how they export metadata that was never set. */
+const toMetadataText = (value: Json | undefined) => String(value ?? '').replace(/^(undefined|classic)$/, '')
+
+/** @returns the error to report at the end, if the caller keeps permissions that the definitions do not overwrite */
+async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {
+  const names = items.map(({name}) => String(name))
+  try {
+    // An import into 3.8.19 would lose the descriptions.
+    if (!(await nodeSupports(client, 'vhostMetadataUpdate')))
+      for (const item of items) await vhosts.create(client, String(item.name), toVhostMetadata(item))
+    else
+      await withoutCreatorPermissions(client, names, (outcomeIfLost) =>
+        client.post('/definitions', {vhosts: items}, {outcomeIfLost}),
+      )
+    return undefined
+  } catch (error) {
+    if (!(error instanceof PermissionCleanupError)) throw error
+    const {name: caller} = await session.whoami(client)
+    const isOverwritten = (name: string) => permissions.some(({user, vhost}) => user === caller && vhost === name)
+    return error.vhosts.every(isOverwritten) ? undefined : error
+  }
+}
+
+function toVhostMetadata(item: JsonObject) {
+  const {description = '', tags = []} = Object.fromEntries(listFields(item))
+  return {description: String(description), tags: session.parseTags(tags as string[] | string)}
+}
+
+/**
+ * Returns the objects in one category of definitions, such as `queues`. Other values are skipped; the broker rejects
+ * them.
+ */
+export const getItems = (definitions: Record<string, unknown>, category: string): JsonObject[] => {
+  const items = definitions[category]
+  return Array.isArray(items) ? items.filter((item) => item !== null && typeof item === 'object') : []
+}
+
+/**
+ * Whether importing the definitions is known to be a no-op, by comparison with `GET /api/definitions`. A field or
+ * category that is absent from the export counts as changed.
+ */
+export async function isAlreadyImported(client: HttpClient, definitions: JsonObject): Promise<boolean> {
+  const exported = withNullsAsText(await exportAll(client))
+  return Object.entries(repairOperatorPolicies(definitions)).every(([category, items]) => {
+    // Other fields describe the export, such as `rabbit_version`.
+    if (!Object.hasOwn(identityFields, category)) return !Array.isArray(items) || items.length === 0
+    if (!Array.isArray(items)) return false
+    const stored = new Map(getItems(exported, category).map((item) => [getKey(category, item), item]))
+    return items.every((item) => {
+      const current = isObject(item) && stored.get(getKey(category, item))
+      return current && matchesStored(category, item, current)
+    })
+  })
+}
+
+/** The values to which an import resets the fields that an item omits. */
+const importDefaults: Record<string, JsonObject> = {
+  users: {password_hash: '', hashing_algorithm: 'rabbit_password_hashing_sha256'},
+  vhosts: {description: '', tags: [], default_queue_type: 'classic'},
+  policies: {priority: 0, 'apply-to': 'all'},
+}
+
+function matchesStored(category: string, item: JsonObject, stored: JsonObject): boolean {
+  // Some versions export `internal` only if it is true.
+  const current = Object.fromEntries([['internal', false], ...listFields(stored)])
+  const fields = listFields(item)
+  const defaultedFields = Object.entries(importDefaults[category] ?? {}).filter(
+    // Up to 4.0, a default queue type that was never set is the string `undefined`.
+    ([name]) => !fields.some(([field]) => field === name) && (current[name] ?? 'undefined') !== 'undefined',
+  )
+  return [...fields, ...defaultedFields].every(
+    ([name, value]) => name in current && toCanonicalJson(value) === toCanonicalJson(current[name]),
+  )
+}
+
+/** Lists the fields of an item with those of its `metadata`. rabbitmqctl exports limits as a list of pairs. */
+function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
+  const entries = [...Object.entries(item), ...Object.entries(isObject(metadata) ? metadata : {metadata})]
+  const isPairs = (value: Json) => Array.isArray(value) && value.every(Array.isArray)
+  return entries.map(([name, value]) => [
+    name,
+    name === 'limits' && isPairs(value) ? Object.fromEntries(value as [string, Json][]) : value,
+  ])
+}
+
+/**
+ * Up to 4.0 rabbitmqctl exports the definition of an operator policy as a list of pairs, such as `[["max-length",3]]`,
+ * which no version can import.
+ */
+function repairOperatorPolicies(definitions: JsonObject): JsonObject {
+  const {parameters} = definitions
+  if (!Array.isArray(parameters)) return definitions
+  return {...definitions, parameters: parameters.map((item) => (isOperatorPolicy(item) ? repairParameter(item) : item))}
+}
+
+/** Returns definitions without the queue types and default queue types that are `undefined`. */
+function withoutUndefinedTypes(definitions: JsonObject): JsonObject {
+  const repair = (category: string, repairItem: (item: JsonObject) => JsonObject) => {
+    const items = definitions[category]
+    return Array.isArray(items) && {[category]: items.map((item) => (isObject(item) ? repairItem(item) : item))}
+  }
+  return {
+    ...definitions,
+    ...repair('vhosts', withoutUndefinedDefaultType),
+    ...repair('queues', withoutUndefinedQueueType),
+  }
+}
+
+const isOperatorPolicy = (parameter: JsonObject) =>
+  parameter?.component === 'operator_policy' && Array.isArray((parameter.value as JsonObject | null)?.definition)
+
+const repairParameter = ({value, ...parameter}: JsonObject): JsonObject => {
+  const {definition, ...policy} = value as JsonObject
+  return {...parameter, value: {...policy, definition: Object.fromEntries(definition as [string, Json][])}}
+}
+
+function toImportError(reason: string, hasNewVhosts: boolean): ToolError {
+  const [, vhost] = /^no_such_vhost: (".*")$/s.exec(reason) ?? []
+  if (vhost !== undefined) return new VhostNotFound(JSON.parse(vhost) as string)
+  const isNothingImported = !hasNewVhosts && /body size limit|parse_json/i.test(reason)
+  return rejectionError(isNothingImported ? reason : `${unquoteBinary(reason).trimEnd()}\n${partialImportNotice}`)
+}
+
+const partialImportNotice = 'Some of the definitions may have been imported.'
+
+/** 4.0.5 prints some reasons as Erlang terms, such as `<<"Validation failed\n">>`. */
+function unquoteBinary(reason: string): string {
+  const [, quoted] = /^<<(".*")>>$/s.exec(reason) ?? []
+  try {
+    return quoted ? (JSON.parse(quoted) as string) : reason
+  } catch {
+    return reason
+  }
+}
+
+const getKey = (category: string, item: JsonObject) =>
+  (identityFields[category] ?? [])
+    .map((name) => (typeof item[name] === 'string' ? item[name] : stringifyField(sortKeys(item[name] ?? ''))))
+    .join('\0')
+
+const sortBy = <T>(items: T[], key: (item: T) => string): T[] =>
+  items
+    .map((item) => ({item, key: key(item)}))
+    .sort((a, b) => compareBytes(a.key, b.key))
+    .map(({item}) => item)
+
+/** Sorts the keys of every object recursively, like small maps in Erlang. */
+function sortKeys(value: Json): Json {
+  if (Array.isArray(value)) return value.map(sortKeys)
+  if (!isObject(value) || Object.getPrototypeOf(value) !== Object.prototype) return value
+  return Object.fromEntries(sortEntries(value).map(([name, field]) => [name, sortKeys(field)]))
+}
+
+const stringifyField = (value: Json) =>
+  JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? `${item}n` : item)) as string

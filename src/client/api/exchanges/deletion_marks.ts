@@ -1,0 +1,50 @@
+import {ignoreStatus} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {ignoreNotFound} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import * as parameters from '../parameters.js'
+
+/**
+ * The component of the runtime parameter with which the broker marks an exchange while deleting it. If the HTTP client
+ * disconnects at that moment, the mark remains, and every later declaration of the exchange succeeds without creating
+ * it (3.10.8 to 4.3.6).
+ */
+export const component = 'exchange-delete-in-progress'
+
+/** A mark has the same name as its exchange. */
+export interface DeletionMark {
+  vhost: string
+  name: string
+}
+
+/**
+ * Lists the deletion marks in all virtual hosts visible to the user: `GET /api/parameters/exchange-delete-in-progress`.
+ * Requires the policymaker tag.
+ */
+export const list = (client: HttpClient) =>
+  client.list<DeletionMark>(path`/parameters/${component}`, {}, {name: 'string'})
+
+/**
+ * Clears the matching marks, so that their exchanges can be declared again:
+ * `GET /api/parameters/exchange-delete-in-progress`, then `DELETE …/{vhost}/{name}` for each.
+ */
+export async function clear(client: HttpClient, predicate: (mark: DeletionMark) => boolean): Promise<void> {
+  for (const {vhost, name} of (await list(client)).filter(predicate))
+    await ignoreNotFound(parameters.clear(client, {vhost, component, name}))
+}
+
+/**
+ * Clears the marks of the exchanges that an import is about to create, with the requests of `clear`. Does nothing if
+ * the user may not list marks, since the broker rejects that user's import too.
+ */
+export async function clearBeforeImport(client: HttpClient, exchanges: readonly JsonObject[]): Promise<void> {
+  if (exchanges.length === 0) return
+  const isImported = (mark: DeletionMark) =>
+    exchanges.some(({vhost, name}) => vhost === mark.vhost && name === mark.name)
+  await clear(client, isImported).catch(ignoreStatus(401, 403))
+}
+
+/** Returns the arguments of the `clear_parameter` command that clears a mark. */
+export function toClearCommandArgs({vhost, name}: DeletionMark): string[] {
+  return ['clear_parameter', '-p', vhost, '--', component, name]
+}

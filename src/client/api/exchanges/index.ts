@@ -1,0 +1,159 @@
+import {HttpError, ToolError} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {shellJoin} from '../../../lib/shell_quote.js'
+import type {Exchange} from '../../../model/topology.js'
+import {ExchangeNotFound, ignoreNotFound} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import {assertWritable} from '../../table_values.js'
+import * as session from '../session/index.js'
+import {noStatistics} from '../statistics.js'
+import * as vhosts from '../vhosts.js'
+import * as deletionMarks from './deletion_marks.js'
+
+/**
+ * Lists the exchanges of a virtual host: `GET /api/exchanges/{vhost}`. Like rabbitmqctl, returns an empty array for an
+ * unknown virtual host.
+ *
+ * @param fields the response fields to request
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export function list(client: HttpClient, vhost: string, fields: string[]): Promise<Exchange[]> {
+  const fetchExchanges = (path: string, ...extraFields: string[]) =>
+    client.list<Exchange>(path, {columns: [...fields, ...extraFields].join(), ...noStatistics}, {name: 'string'})
+  return vhosts.listContentsOrEmpty(client, vhost, 'exchanges', fetchExchanges)
+}
+
+/** Lists the virtual host and name of every exchange: `GET /api/exchanges`. */
+export const listAll = (client: HttpClient) =>
+  client.list<{vhost: string; name: string}>('/exchanges', {columns: 'vhost,name'}, {name: 'string', vhost: 'string'})
+
+/** Lists the exchange types that the broker supports, including those of plugins: `GET /api/overview`. */
+export async function listTypes(client: HttpClient): Promise<string[]> {
+  const query = {columns: 'exchange_types.name', ...noStatistics}
+  const overview = await client.get<{exchange_types: {name: string}[]}>('/overview', query, {exchange_types: 'list'})
+  return overview.exchange_types.map(({name}) => name)
+}
+
+/**
+ * Fetches an exchange: `GET /api/exchanges/{vhost}/{name}`, and `GET /api/vhosts/{vhost}` after a 404. The default
+ * exchange is addressed as `amq.default`.
+ *
+ * @returns `undefined` if the exchange does not exist
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function find(client: HttpClient, vhost: string, name: string): Promise<Exchange | undefined> {
+  const exchangePath = path`/exchanges/${vhost}/${name || 'amq.default'}`
+  const exchange = await ignoreNotFound(client.get<Exchange>(exchangePath, {}, {name: 'string'}))
+  if (!exchange) await vhosts.assertExists(client, vhost)
+  return exchange
+}
+
+/**
+ * Like `find`, for an exchange that must exist. Otherwise it suggests a similar name: `GET /api/exchanges/{vhost}`.
+ *
+ * @throws ToolError (65) if the exchange does not exist
+ */
+export async function get(client: HttpClient, vhost: string, name: string): Promise<Exchange> {
+  const exchange = await find(client, vhost, name)
+  if (exchange) return exchange
+  const {findClosestMatch} = await import('../../../lib/suggestion.js')
+  const names = (await list(client, vhost, ['name'])).map((each) => each.name)
+  const similarName = findClosestMatch(name, names)
+  const advice = similarName ? `: did you mean '${similarName}'?` : '.'
+  throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'${advice}`, 'dataError')
+}
+
+/**
+ * Returns the name of an exchange's alternate exchange, from its arguments or else its policy:
+ * `GET /api/policies/{vhost}/{name}`. Returns `undefined` if it has none.
+ *
+ * @see https://www.rabbitmq.com/docs/ae
+ */
+export async function findAlternateExchange(
+  client: HttpClient,
+  vhost: string,
+  exchange: Exchange,
+): Promise<string | undefined> {
+  const argument = exchange.arguments['alternate-exchange']
+  if (argument !== undefined) return String(argument)
+  if (!exchange.policy) return undefined
+  const policy = await client.get<{definition: JsonObject}>(path`/policies/${vhost}/${exchange.policy}`)
+  const alternate = policy.definition['alternate-exchange']
+  return alternate === undefined ? undefined : String(alternate)
+}
+
+/** The properties of a new exchange. The API would create a transient exchange if `durable` were omitted. */
+export type ExchangeDeclaration = Pick<Exchange, 'type' | 'durable' | 'auto_delete' | 'internal' | 'arguments'>
+
+/**
+ * Declares an exchange: `PUT /api/exchanges/{vhost}/{name}`. An existing exchange is unchanged, and the API reports a
+ * mismatch only for some properties.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the user lacks permissions, or may not clear the mark left by an interrupted deletion
+ */
+export async function declare(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  exchange: ExchangeDeclaration,
+): Promise<void> {
+  session.assertNoNewline(name)
+  assertWritable(exchange.arguments)
+  const explainError = async (error: unknown) => {
+    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
+    throw await session.withPermissionHint(client, vhost, error)
+  }
+  const exchangePath = path`/exchanges/${vhost}/${name}`
+  await declareWith(client, vhost, name, () => client.put(exchangePath, exchange).catch(explainError))
+}
+
+/**
+ * Like `declare`, for a caller that builds the request itself. Verifies a creation with
+ * `GET /api/exchanges/{vhost}/{name}`.
+ *
+ * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again after a deletion mark is
+ *   cleared
+ */
+export async function declareWith(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  send: () => Promise<number>,
+): Promise<void> {
+  const isReportedCreated = (await send()) === 201
+  // A failed verification does not mean that the declaration failed.
+  if (!isReportedCreated || (await find(client, vhost, name).catch(() => true))) return
+  try {
+    await deletionMarks.clear(client, (mark) => mark.vhost === vhost && mark.name === name)
+  } catch (error) {
+    if (!HttpError.is(error, 401, 403)) throw error
+    throw new ToolError(
+      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${shellJoin(deletionMarks.toClearCommandArgs({vhost, name}))}`,
+      'noPermission',
+    )
+  }
+  await send()
+}
+
+/**
+ * Deletes an exchange and its bindings: `DELETE /api/exchanges/{vhost}/{name}`.
+ *
+ * @throws ExchangeNotFound (69)
+ * @throws ToolError (65) if `ifUnused` is set and the exchange is the source of a binding
+ */
+export async function remove(client: HttpClient, vhost: string, name: string, ifUnused = false): Promise<void> {
+  session.assertNoNewline(name)
+  if (!(await find(client, vhost, name))) throw new ExchangeNotFound(name)
+  // Checked here because 4.x responds with 500 instead of this reason if the name of the virtual host is not ASCII.
+  const bindings = ifUnused ? await client.list(path`/exchanges/${vhost}/${name}/bindings/source`) : []
+  if (bindings.length > 0) throw new ToolError(`exchange '${name}' in vhost '${vhost}' has bindings.`, 'dataError')
+  try {
+    await client.delete(`${path`/exchanges/${vhost}/${name}`}${ifUnused ? '?if-unused=true' : ''}`)
+  } catch (error) {
+    if (HttpError.is(error, 404)) throw new ExchangeNotFound(name)
+    if (HttpError.is(error, 400)) throw new ToolError(`${error.reason}.`, 'dataError')
+    throw await session.withPermissionHint(client, vhost, error)
+  }
+}

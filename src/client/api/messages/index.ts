@@ -1,0 +1,178 @@
+import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
+import type {Json, JsonObject} from '../../../lib/json.js'
+import {describeOutage} from '../../../model/queue_counts.js'
+import {ExchangeNotFound} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import {validateList, validateObject} from '../../http/validate.js'
+import {assertWritable} from '../../table_values.js'
+import {fetchRouting} from '../bindings/topology.js'
+import * as nodes from '../nodes/index.js'
+import * as queues from '../queues/index.js'
+import {assertAvailable, listUnavailable} from '../queues/unavailable.js'
+import * as session from '../session/index.js'
+import {assertSupported} from '../versions.js'
+import * as vhosts from '../vhosts.js'
+
+/** The properties of a message by their AMQP names, including its headers. */
+export type MessageProperties = JsonObject & {headers?: JsonObject}
+
+export type Message = {
+  /** The exchange that it was published to; empty for the default exchange. */
+  exchange: string
+  routing_key: string
+  /** An empty array if the message has no properties. */
+  properties: MessageProperties | []
+  /** Text in UTF-8, or bytes in Base64. */
+  payload: string
+  payload_encoding: 'string' | 'base64'
+}
+
+/** A message fetched from a queue. */
+export type ReceivedMessage = Message & {
+  /** The size of the whole payload, even if `payload` is truncated. */
+  payload_bytes: number
+  redelivered: boolean
+  /** The number of messages that remained in the queue. */
+  message_count: number
+  /** The queue that it was fetched from. */
+  queue: string
+}
+
+/**
+ * Publishes a message and waits for the broker's confirmation: `POST /api/exchanges/{vhost}/{name}/publish`. Never
+ * retried.
+ *
+ * @returns whether the message was routed to a queue
+ * @throws ToolError (65) if the exchange or virtual host does not exist, (69) if a queue rejects the message, (75) if
+ *   it was not confirmed and may have been published, (77) if the user lacks permissions
+ */
+export async function publish(client: HttpClient, vhost: string, {exchange, ...message}: Message): Promise<boolean> {
+  assertWritable((message.properties as MessageProperties).headers, 'header')
+  try {
+    const requestPath = path`/exchanges/${vhost}/${exchange || 'amq.default'}/publish`
+    const {value, source} = await client.postAndRead(requestPath, message)
+    return value === undefined || validateObject<{routed: boolean}>(value, {routed: 'boolean'}, source).routed
+  } catch (error) {
+    throw await toPublishError(client, vhost, {exchange, routingKey: message.routing_key}, error)
+  }
+}
+
+async function toPublishError(
+  client: HttpClient,
+  vhost: string,
+  {exchange, routingKey}: {exchange: string; routingKey: string},
+  error: unknown,
+): Promise<unknown> {
+  const reason = error instanceof HttpError ? error.reason : ''
+  const isBadRequest = HttpError.is(error, 400)
+  if (error instanceof UnknownOutcome || (isBadRequest && /confirm|time[d_ -]*out/i.test(reason)))
+    return new ToolError('the broker did not confirm the message: it may have been published.', 'temporary', {
+      cause: error,
+    })
+  // 3.10.8 responds with 401 if the virtual host does not exist, and with 400 and AMQP reply code 404 if the exchange
+  // does not.
+  if (HttpError.is(error, 401, 404) && !(await vhosts.exists(client, vhost)))
+    return vhosts.explainNotFound(client, vhost)
+  if (HttpError.is(error, 404) || (isBadRequest && /^404 /.test(reason)))
+    return new ToolError(`there is no exchange '${exchange}' in vhost '${vhost}'.`, 'dataError', {
+      cause: new ExchangeNotFound(exchange),
+    })
+  if (!isBadRequest) return session.withPermissionHint(client, vhost, error)
+  // A queue that is down rejects messages, and the broker does not say which queue it was.
+  const isNodeDown = (await nodes.listStates(client))?.some(({running}) => !running)
+  const unavailable = isNodeDown ? await listUnavailable(client, vhost) : []
+  const routing = unavailable.length > 0 ? await fetchRouting(client, vhost) : undefined
+  const receivers = routing?.findReachableQueues(exchange === 'amq.default' ? '' : exchange, {routingKey})
+  const downQueue = unavailable.find(({name}) => receivers?.has(name))
+  return new ToolError(
+    `the broker rejected the message: ${reason.replace(/^rejected /, '')}${downQueue ? ` (${describeOutage(downQueue)})` : ''}`,
+    /^403 /.test(reason) ? 'noPermission' : 'unavailable',
+  )
+}
+
+/**
+ * What happens to fetched messages: `keep` requeues them, `remove` acknowledges them, and `reject` dead-letters them.
+ */
+export type AckMode = 'keep' | 'remove' | 'reject'
+
+/** `reject_requeue_true` is never used, because each requeue would count as a failed delivery. */
+const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
+
+/**
+ * Fetches messages from the head of a queue: `POST /api/queues/{vhost}/{name}/get`.
+ *
+ * @param truncate the maximum number of bytes of each payload; unlimited by default
+ * @throws ToolError (65) if the queue does not exist, (69) for a stream
+ * @throws QueueUnavailable (69)
+ * @throws TooLarge (69) if the response is too large to read
+ */
+export async function get(
+  client: HttpClient,
+  {vhost, name}: {vhost: string; name: string},
+  {count, ackMode, truncate}: {count: number; ackMode: AckMode; truncate?: number | undefined},
+): Promise<ReceivedMessage[]> {
+  session.assertNoNewline(name)
+  if (ackMode === 'reject') await assertSupported(client, ['messageRejection'])
+  // 3.6 reads `requeue`, and later versions `ackmode`.
+  const disposition = {ackmode: apiAckModes[ackMode], requeue: ackMode === 'keep'}
+  const body = {count, ...disposition, encoding: 'auto', ...(truncate !== undefined && {truncate})}
+  const requestPath = path`/queues/${vhost}/${name}/get`
+  try {
+    const {value, source} = await (ackMode === 'keep'
+      ? client.postReadOnly(requestPath, body)
+      : client.postAndRead(requestPath, body))
+    if (value === undefined) return []
+    const messages = validateList<ReceivedMessage>(value, {payload: 'string', payload_encoding: 'string'}, source)
+    return messages.map((message) => ({...message, queue: name}))
+  } catch (error) {
+    if (HttpError.is(error, 404)) {
+      await assertAvailable(client, vhost, [name])
+      throw queues.notFoundError(vhost, name)
+    }
+    if (error instanceof TooLarge)
+      throw new TooLarge(`${count} messages of '${name}' are too large for one response: use a lower --count.`)
+    throw HttpError.is(error, 400)
+      ? new ToolError(`'${name}' does not allow basic.get: ${error.reason}`, 'unavailable', {cause: error})
+      : error
+  }
+}
+
+const deliveryCountHeaders = new Set(['x-delivery-count', 'x-acquired-count'])
+
+/** Returns headers without the delivery counters that the broker adds. */
+export const omitDeliveryCounts = (headers: JsonObject = {}): JsonObject =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !deliveryCountHeaders.has(name)))
+
+/** The AMQP types of the message properties other than `headers`. */
+const propertyTypes: Readonly<Record<string, 'text' | 'number'>> = {
+  content_type: 'text',
+  content_encoding: 'text',
+  delivery_mode: 'number',
+  priority: 'number',
+  correlation_id: 'text',
+  reply_to: 'text',
+  expiration: 'text',
+  message_id: 'text',
+  timestamp: 'number',
+  type: 'text',
+  user_id: 'text',
+  app_id: 'text',
+  cluster_id: 'text',
+}
+
+const propertyNames = Object.keys(propertyTypes)
+
+/**
+ * Converts a property value from the command line to its AMQP type. `expiration` is a string, even though it is
+ * numeric.
+ *
+ * @throws ToolError (64) for an invalid number, or an unknown property, which the broker would silently drop
+ */
+export function parseProperty(name: string, text: string): Json {
+  const type = propertyTypes[name]
+  if (!type)
+    throw new ToolError(`unknown property '${name}': use one of ${propertyNames.join(', ')}, or --header.`, 'usage')
+  if (type === 'text') return text
+  if (!/^\d+$/.test(text)) throw new ToolError(`the property ${name} must be an integer, got '${text}'.`, 'usage')
+  return Number(text)
+}

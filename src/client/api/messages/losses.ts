@@ -1,0 +1,94 @@
+import {Float} from '../../../lib/float.js'
+import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import {findAmbiguousEntry, isBinary} from '../../table_values.js'
+import type {Message, MessageProperties, ReceivedMessage} from './index.js'
+
+/**
+ * Returns why the management API cannot publish a value, or `undefined` if it can. The API rejects null, which it
+ * renders as the string `undefined`, and it renders bytes that are not UTF-8 as a description.
+ */
+const describeUnpublishable = (value: Json): string | undefined => {
+  if (value === null || value === 'undefined') return 'is null, or the text undefined'
+  return isBinary(value) ? 'contains binary data' : undefined
+}
+
+/**
+ * Returns a reason if a number may stand for another AMQP type. The management API renders timestamps and decimals as
+ * numbers: the decimal 3.14 becomes `2.314`, with its scale before the point.
+ */
+function describeAmbiguousNumber(value: Json): string | undefined {
+  const text = value instanceof Float ? `${value.value}.0` : typeof value === 'number' ? String(value) : ''
+  if (/^\d{10}$/.test(text)) return 'may be a timestamp, which would be restored as an integer'
+  return /^\d{1,3}\.(0|[1-9]\d*)$/.test(text)
+    ? 'may be a decimal, which would be restored with a different value'
+    : undefined
+}
+
+type ValueCheck = (value: Json) => string | undefined
+
+/** Applies a check recursively to arrays and tables, and returns the first problem. */
+function findProblem(value: Json, check: ValueCheck): string | undefined {
+  const children = Array.isArray(value) ? value : isObject(value) ? Object.values(value) : []
+  for (const item of children) {
+    const problem = findProblem(item, check)
+    if (problem) return problem
+  }
+  return check(value)
+}
+
+/** Returns the headers that the management API cannot publish, as a map from header name to reason. */
+export const findUnpublishableHeaders = (headers: JsonObject): Map<string, string> =>
+  new Map(
+    Object.entries(headers).flatMap(([name, value]) => {
+      const reason = findProblem(value, describeUnpublishable)
+      return reason ? [[name, reason] as const] : []
+    }),
+  )
+
+/** The largest request body that every RabbitMQ version accepts. */
+const maxRequestBytes = 8_000_000
+
+/**
+ * Returns why a message could not be republished unchanged over the management API, or `undefined` if it could.
+ *
+ * @param findUser returns the name of the user that would publish it; called only if the message has a `user_id`
+ */
+export async function findRestoreBlocker(
+  message: ReceivedMessage,
+  findUser: () => Promise<string>,
+): Promise<string | undefined> {
+  const {headers = {}, ...properties} = getProperties(message)
+  const {exchange, routing_key, payload} = message
+  for (const [name, value] of Object.entries({...properties, exchange, routing_key})) {
+    const reason = describeUnpublishable(value as Json)
+    if (reason) return `its ${name} ${reason}`
+  }
+  for (const [name, value] of Object.entries(headers)) {
+    // The broker wrote the timestamps in x-death itself, and does not read them.
+    const reason =
+      findProblem(value, describeUnpublishable) ??
+      (name === 'x-death' ? undefined : findProblem(value, describeAmbiguousNumber))
+    if (reason) return `its header '${name}' ${reason}`
+  }
+  if (Buffer.byteLength(JSON.stringify(payload)) + 100_000 > maxRequestBytes)
+    return 'it is larger than the 8 MB that the management API can publish'
+  const {user_id: user} = properties
+  return user === undefined || user === (await findUser())
+    ? undefined
+    : `its user_id is '${user}', and only this user can publish it again`
+}
+
+/** Returns the properties of a message as an object. The API returns an empty array if there are none. */
+export const getProperties = ({properties}: Pick<Message, 'properties'>): MessageProperties =>
+  Array.isArray(properties) ? {} : (properties as MessageProperties)
+
+/** Returns a function that warns once of a header that may be null. A message cannot be read twice to find out. */
+export function createNullHeaderWarner(warn: (warning: string) => void): (messages: readonly Message[]) => void {
+  let name: string | undefined
+  return (messages) => {
+    if (name !== undefined) return
+    for (const message of messages) name ??= findAmbiguousEntry(getProperties(message).headers)
+    if (name !== undefined)
+      warn(`a value in the header '${name}' is null, or the text undefined: both are shown as undefined.`)
+  }
+}

@@ -1,0 +1,203 @@
+import {isDeepStrictEqual} from 'node:util'
+import {ignoreStatus, ToolError} from '../../../lib/errors.js'
+import {poll} from '../../../lib/poll.js'
+import {NodeNotRunning} from '../../broker_errors.js'
+import {findSource} from '../../data_sources.js'
+import {type HttpClient, path} from '../../http/client.js'
+import * as overview from '../overview.js'
+import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
+import * as vhosts from '../vhosts.js'
+
+/** A node that is stopped or has just started has only a name, a type and `running`. */
+export interface ClusterNode {
+  name: string
+  type: 'disc' | 'ram'
+  running: boolean
+  /** From 3.11.19 and 3.12.1 on. */
+  being_drained?: boolean
+  /** The nodes from which this one is partitioned. */
+  partitions?: string[]
+  mem_alarm?: boolean
+  disk_free_alarm?: boolean
+  processors?: number
+  os_pid?: string
+  /** In milliseconds. */
+  uptime?: number
+  log_files?: string[]
+  applications?: ErlangApplication[]
+  enabled_plugins?: string[]
+}
+
+export interface NodeAlarm {
+  node: string
+  resource: 'disk' | 'memory'
+}
+
+/** Returns the resource alarms in a node's statistics. */
+export const toAlarms = ({name, disk_free_alarm, mem_alarm}: Omit<ClusterNode, 'type' | 'running'>): NodeAlarm[] => [
+  ...(disk_free_alarm ? [{node: name, resource: 'disk'} as const] : []),
+  ...(mem_alarm ? [{node: name, resource: 'memory'} as const] : []),
+]
+
+interface ErlangApplication {
+  name: string
+  version: string
+  description?: string
+}
+
+const isMetadata = (field: string) => findSource('nodes', field) === 'metadata'
+
+const shape = {partitions: 'list?', applications: 'list?', enabled_plugins: 'list?'} as const
+
+/** A node reports its first statistics 5 to 10 seconds after it has booted (seen on 4.2.5). */
+const statisticsTimeoutMs = 15_000
+const pollIntervalMs = 500
+
+/** Whether a node is running but has none of the requested fields that come from its statistics. */
+export const lacksStatistics = (node: Partial<ClusterNode>): boolean =>
+  node.running === true && Object.entries(node).every(([field, value]) => value === undefined || isMetadata(field))
+
+/** Repeats a request until the nodes have reported. Returns the last response even if they have not. */
+async function awaitStatistics<T>(client: HttpClient, request: () => Promise<T>, until: (response: T) => boolean) {
+  const initial = await request()
+  if (until(initial) || !(await hasStatistics(client))) return initial
+  return client.waitFor('the first statistics of a node', () =>
+    poll(request, {initial, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs}),
+  )
+}
+
+/**
+ * Lists the cluster members: `GET /api/nodes`. Statistics are skipped if none of the fields needs them. Otherwise it
+ * waits up to 15 seconds for those of nodes that have just started; `lacksStatistics` tells which have not reported.
+ *
+ * @param fields the response fields to request, including `running` if any needs statistics
+ */
+export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpClient, fields: string[]): Promise<T[]> {
+  const isLive = fields.every(isMetadata)
+  const query = {columns: fields.join(), ...(isLive && noStatistics)}
+  const request = () => client.list<ClusterNode>('/nodes', query, {name: 'string', ...shape}) as Promise<T[]>
+  return isLive ? request() : awaitStatistics(client, request, (members) => !members.some(lacksStatistics))
+}
+
+/** After this uptime, an enabled plugin that is not running is taken to have been enabled offline. */
+const maxBootMs = 120_000
+
+/** The first statistics of a node are from the start of the management agent. Other plugins may start much later. */
+function isBooting({applications, enabled_plugins: plugins = [], uptime = maxBootMs}: ClusterNode): boolean {
+  const expected = ['rabbitmq_management_agent', ...(uptime < maxBootMs ? plugins : [])]
+  return applications !== undefined && expected.some((plugin) => applications.every(({name}) => name !== plugin))
+}
+
+/**
+ * Fetches one cluster member: `GET /api/nodes/{name}`. If it has just started, waits up to 15 seconds for its
+ * statistics.
+ *
+ * @param query its `columns` must include `running`
+ * @param requiredFields the fields to wait for. Several collectors supply them, so they need not appear together.
+ * @param runningApplications if known, it also waits until the statistics have exactly these `applications`
+ */
+export function get<T extends ClusterNode = ClusterNode>(
+  client: HttpClient,
+  name: string,
+  query: Record<string, string>,
+  requiredFields: readonly (keyof T)[],
+  runningApplications?: readonly string[],
+): Promise<T> {
+  const request = () => client.get<ClusterNode>(path`/nodes/${name}`, query, shape) as Promise<T>
+  const hasReported = (node: T) => requiredFields.every((field) => node[field] !== undefined) && !isBooting(node)
+  const isCurrent = ({applications = []}: T) =>
+    !runningApplications || isDeepStrictEqual(new Set(runningApplications), new Set(applications.map(({name}) => name)))
+  return awaitStatistics(client, request, (node) => !node.running || (hasReported(node) && isCurrent(node)))
+}
+
+/** Lists whether each node is running or drained: `GET /api/nodes`. `undefined` if the user lacks the monitoring tag. */
+export const listStates = (client: HttpClient): Promise<ClusterNode[] | undefined> =>
+  list(client, ['name', 'running', 'being_drained']).catch(ignoreStatus(401, 403))
+
+/** Whether all nodes are known to be running and not drained: `GET /api/nodes`. A cheap test before a costly one. */
+export const areAllInService = async (client: HttpClient): Promise<boolean> =>
+  (await listStates(client))?.every(({running, being_drained: isDrained}) => running && !isDrained) ?? false
+
+/**
+ * Checks that a node is the serving node or is running in its cluster: `GET /api/overview`, then `GET /api/nodes`, or
+ * `GET /api/vhosts` if the user may not list nodes.
+ *
+ * @throws NodeNotRunning (69)
+ * @throws ToolError (77) if the user can see neither nodes nor virtual hosts
+ */
+export async function assertRunning(client: HttpClient, name: string): Promise<void> {
+  const {node} = await overview.get(client)
+  if (node === name || (await listRunning(client)).includes(name)) return
+  throw new NodeNotRunning(name, client.url, node)
+}
+
+/**
+ * Adds the host to a node name that has none: that of the serving node if its name matches, or else that of the only
+ * member that matches. Any other name is returned unchanged. The requests are those of `assertRunning`.
+ *
+ * @throws ToolError (77) if the user can see neither nodes nor virtual hosts
+ */
+export async function qualifyName(client: HttpClient, name: string): Promise<string> {
+  if (name.includes('@')) return name
+  const isMatch = (member = '') => member.startsWith(`${name}@`)
+  const {node} = await overview.get(client)
+  if (isMatch(node)) return node
+  const members = (await listStates(client))?.map((member) => member.name) ?? (await listRunning(client))
+  const [match = name, ...otherMatches] = new Set(members.filter(isMatch))
+  return otherMatches.length === 0 ? match : name
+}
+
+/** Users who may not list nodes can still read the running ones from the `cluster_state` of each virtual host. */
+async function listRunning(client: HttpClient): Promise<string[]> {
+  const members = await list(client, ['name', 'running']).catch(ignoreStatus(401, 403))
+  if (members) return members.flatMap(({name, running}) => (running ? [name] : []))
+  const visibleVhosts = await vhosts.list(client, ['name', 'cluster_state'])
+  if (visibleVhosts.length > 0) return visibleVhosts.flatMap(({cluster_state}) => Object.keys(cluster_state ?? {}))
+  throw new ToolError(
+    'the management API hides the names of its nodes from this user: omit -n, or give the user the monitoring tag.',
+    'noPermission',
+  )
+}
+
+/**
+ * Checks that a node is a cluster member, running or not: `GET /api/nodes`.
+ *
+ * @throws NodeNotRunning (69) if it is not a member
+ */
+export async function assertMember(client: HttpClient, name: string): Promise<void> {
+  const nodes = await list(client, ['name'])
+  if (nodes.some((node) => node.name === name)) return
+  throw new NodeNotRunning(name, client.url, (await overview.get(client)).node)
+}
+
+/**
+ * Lists the log destinations of a node, which are file paths or names such as `<stdout>`: `GET /api/nodes/{name}`.
+ *
+ * @throws StatisticsDisabled (69)
+ * @throws ToolError (69) if the node does not report them
+ */
+export async function listLogFiles(client: HttpClient, name: string): Promise<string[]> {
+  const {log_files: files} = await get(client, name, {columns: 'running,log_files,log_file'}, ['log_files'])
+  if (files) return files
+  await assertStatistics(client, 'log files')
+  throw new ToolError(`node ${name} does not report its log files: check that it is running.`, 'unavailable')
+}
+
+/** Memory in bytes by category. Use the largest of the totals, not their sum. */
+export interface MemoryBreakdown {
+  strategy: string
+  total: Record<string, number>
+  [category: string]: number | string | Record<string, number>
+}
+
+/**
+ * Fetches the memory breakdown of a node: `GET /api/nodes/{name}/memory`.
+ *
+ * @throws ToolError (69) if the node does not respond in time
+ */
+export async function getMemory(client: HttpClient, name: string): Promise<MemoryBreakdown> {
+  const {memory} = await client.get<{memory: MemoryBreakdown | 'not_available'}>(path`/nodes/${name}/memory`)
+  if (memory === 'not_available')
+    throw new ToolError(`node ${name} did not report its memory use in time: try again.`, 'unavailable')
+  return memory
+}

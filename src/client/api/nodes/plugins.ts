@@ -1,0 +1,89 @@
+import {compareBytes} from '../../../lib/byte_order.js'
+import {ignoreStatus, ToolError} from '../../../lib/errors.js'
+import {isCoreApplication} from '../../../model/erlang_applications.js'
+import type {HttpClient} from '../../http/client.js'
+import * as overview from '../overview.js'
+import {assertStatistics} from '../statistics.js'
+import * as environment from './environment.js'
+import * as nodes from './index.js'
+
+export interface Plugin {
+  name: string
+  /** Whether the plugin is in the node's enabled plugins file, which `rabbitmq-plugins enable` writes. */
+  isExplicit: boolean
+  /** Absent if the plugin is not running. */
+  version?: string
+  description?: string
+}
+
+/** Libraries whose names look like plugins. */
+const libraries = new Set(['rabbitmq_amqp_client', 'rabbitmq_aws', 'rabbitmq_stream_common'])
+
+/**
+ * Lists the plugins that are enabled on a node and their dependencies, sorted by name: `GET /api/nodes/{name}`. The API
+ * returns the explicitly enabled plugins and all running applications, but not which applications are plugins.
+ *
+ * @throws ToolError (69) if the node does not report its plugins
+ */
+export async function listActive(client: HttpClient, node: string): Promise<Plugin[]> {
+  const {rabbitmq_version: version} = await overview.get(client)
+  const {enabled_plugins: explicitlyEnabled, applications} = await getStatistics(client, node)
+  const runningPlugins = applications.filter(({name}) => !isCoreApplication(name, version))
+  const names = new Set([...explicitlyEnabled, ...runningPlugins.map(({name}) => name)])
+  return [...names].sort(compareBytes).map((name) => ({
+    ...runningPlugins.find((application) => application.name === name),
+    name,
+    isExplicit: explicitlyEnabled.includes(name),
+  }))
+}
+
+/**
+ * Lists the names of the running plugins and their dependencies: `GET /api/nodes/{name}`.
+ *
+ * @throws ToolError (69) if the node does not report its plugins
+ */
+export const listRunning = async (client: HttpClient, node: string): Promise<string[]> =>
+  (await listActive(client, node)).filter(({version}) => version !== undefined).map(({name}) => name)
+
+async function getStatistics(client: HttpClient, node: string) {
+  const query = {columns: 'running,uptime,enabled_plugins,applications'}
+  const settings = (await overview.get(client)).node === node ? await environment.findText(client) : undefined
+  const {enabled_plugins, applications} = await nodes.get(
+    client,
+    node,
+    query,
+    ['enabled_plugins', 'applications'],
+    environment.listApplications(settings),
+  )
+  if (enabled_plugins && applications) return {enabled_plugins, applications}
+  await assertStatistics(client, 'plugins')
+  throw new ToolError(`node ${node} does not report its plugins: check that it is running.`, 'unavailable')
+}
+
+/** Whether an application is a plugin rather than a library that a plugin depends on. */
+export const isPlugin = ({name, isExplicit}: Plugin) =>
+  isExplicit || (name.startsWith('rabbitmq_') && !libraries.has(name))
+
+/** The plugins that rmqctl's operations need. */
+export type RequiredPlugin = 'rabbitmq_federation' | 'rabbitmq_shovel' | 'rabbitmq_shovel_management'
+
+/**
+ * Whether a plugin runs on the serving node: `GET /api/extensions`, which lists the management plugins for any user.
+ * If that does not decide, `GET /api/config/effective` or, a few seconds old, `GET /api/nodes/{name}`.
+ *
+ * @returns `undefined` if the user may see neither
+ */
+export async function isRunning(client: HttpClient, plugin: RequiredPlugin): Promise<boolean | undefined> {
+  const extensions = await client.list<{javascript?: string}>('/extensions')
+  // A management plugin depends on the plugin that it manages.
+  const script = plugin === 'rabbitmq_federation' ? 'federation.js' : 'shovel.js'
+  if (extensions.some(({javascript}) => javascript === script)) return true
+  if (plugin === 'rabbitmq_shovel_management') return false
+  const settings = await environment.findText(client)
+  if (settings !== undefined) return settings.includes(`{${plugin},`)
+  const {node} = await overview.get(client)
+  if (!node) return undefined
+  const query = {columns: 'running,uptime,enabled_plugins,applications.name'}
+  const response = await nodes.get(client, node, query, ['applications']).catch(ignoreStatus(401, 403))
+  return response?.applications?.some(({name}) => name === plugin)
+}

@@ -1,0 +1,124 @@
+import {ignoreError, StatisticsDisabled} from '../../../lib/errors.js'
+import type {HttpClient} from '../../http/client.js'
+import type {Listener} from '../cluster.js'
+import * as connections from '../connections/index.js'
+import * as health from '../health.js'
+import * as vhosts from '../vhosts.js'
+import * as environment from './environment.js'
+import * as nodes from './index.js'
+
+/** Some fields describe the cluster, others the serving node. */
+interface StatusOverview {
+  node: string
+  rabbitmq_version: string
+  product_name: string
+  product_version: string
+  erlang_full_version: string
+  /** On 4.3.6, but not on 4.0.5. */
+  crypto_lib_version?: string
+  /** Only up to 3.x. */
+  release_series_support_status?: string
+  /** Only on 4.x. */
+  node_tags?: Record<string, string>
+  object_totals?: {queues?: number}
+  listeners?: Listener[]
+  disable_stats?: boolean
+}
+
+/** All fields but `memory` come from the statistics of the node. */
+export interface NodeDetails extends nodes.ClusterNode {
+  memory?: nodes.MemoryBreakdown
+  run_queue?: number
+  proc_used?: number
+  proc_total?: number
+  net_ticktime?: number
+  config_files?: string[]
+  db_dir?: string
+  /** A string if the value is unknown. */
+  disk_free?: number | string
+  disk_free_limit?: number | string
+  mem_limit?: number | string
+  mem_calculation_strategy?: string
+  fd_used?: number
+  fd_total?: number
+  sockets_used?: number
+  sockets_total?: number
+}
+
+export interface NodeStatus {
+  overview: StatusOverview
+  node: NodeDetails
+  /** The number of client connections to the node; `undefined` if only disabled statistics would have it. */
+  connections: number | undefined
+  vhosts: number
+  /**
+   * The application environment as printed Erlang terms. Only for the serving node, and only if the user and the
+   * RabbitMQ version permit it.
+   */
+  environment: string | undefined
+}
+
+const overviewFields = [
+  'node',
+  'rabbitmq_version',
+  'product_name',
+  'product_version',
+  'erlang_full_version',
+  'crypto_lib_version',
+  'release_series_support_status',
+  'node_tags',
+  'disable_stats',
+  'object_totals.queues',
+  ...['node', 'protocol', 'ip_address', 'port'].map((field) => `listeners.${field}`),
+]
+const nodeFields = [
+  'name',
+  'type',
+  'running',
+  'being_drained',
+  'memory',
+  'os_pid',
+  'uptime',
+  'run_queue',
+  'proc_used',
+  'proc_total',
+  'net_ticktime',
+  'config_files',
+  'log_files',
+  'log_file',
+  'db_dir',
+  'disk_free',
+  'disk_free_limit',
+  'mem_limit',
+  'mem_calculation_strategy',
+  'mem_alarm',
+  'disk_free_alarm',
+  'fd_used',
+  'fd_total',
+  'sockets_used',
+  'sockets_total',
+  'enabled_plugins',
+  'applications.name',
+  'applications.version',
+  'applications.description',
+]
+
+/**
+ * Fetches the status of a node: `GET /api/overview`, `GET /api/nodes/{name}?memory=true`, `GET /api/connections`,
+ * `GET /api/vhosts` and, for the serving node, `GET /api/config/effective`.
+ */
+export async function get(client: HttpClient, name: string): Promise<NodeStatus> {
+  const overview = await client.get<StatusOverview>('/overview', {columns: overviewFields.join()})
+  const query = {memory: 'true', columns: nodeFields.join()}
+  const node = await nodes.get<NodeDetails>(client, name, query, ['uptime', 'proc_used'])
+  const [nodeWithAlarms = node] = await health.withAlarms(client, [node])
+  return {
+    overview,
+    node: nodeWithAlarms,
+    connections: await connections
+      .countOnNode(client, name, overview.rabbitmq_version)
+      .catch(ignoreError(StatisticsDisabled)),
+    vhosts: (await vhosts.list(client, ['name'])).length,
+    environment: overview.node === name ? await environment.findText(client) : undefined,
+  }
+}

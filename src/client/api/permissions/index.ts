@@ -1,0 +1,266 @@
+import {compareBytes} from '../../../lib/byte_order.js'
+import {
+  type BrokerError,
+  HttpError,
+  InvalidName,
+  ignoreError,
+  onStatus,
+  ToolError,
+  UnsupportedFeature,
+} from '../../../lib/errors.js'
+import {ExchangeNotFound, emptyIfUnsupported, InvalidRegexp, UserNotFound, VhostNotFound} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import * as session from '../session/index.js'
+import * as users from '../users/index.js'
+import {nodeSupports} from '../versions.js'
+import * as vhosts from '../vhosts.js'
+
+export type Permissions = {
+  configure: string
+  write: string
+  read: string
+}
+
+/** The user that permissions are granted to, and the virtual host in which they apply. */
+type Grantee = {
+  user: string
+  vhost: string
+}
+
+export type Grant = Permissions & Grantee
+
+/** The routing key patterns for one topic exchange. */
+export type TopicPermissions = {
+  exchange: string
+  write: string
+  read: string
+}
+
+export type TopicGrant = TopicPermissions & Grantee
+
+type Resource = 'permissions' | 'topic-permissions'
+
+/** Lists the permissions of all users in all virtual hosts: `GET /api/permissions` (administrators only). */
+export const list = (client: HttpClient) => client.list<Grant>('/permissions')
+
+/**
+ * Lists the permissions in a virtual host: `GET /api/vhosts/{vhost}/permissions`.
+ *
+ * @throws VhostNotFound (65)
+ */
+export const listInVhost = (client: HttpClient, vhost: string) =>
+  listGrants<Grant>(client, 'permissions', 'vhost', vhost)
+
+/**
+ * Lists the permissions of a user: `GET /api/users/{user}/permissions`.
+ *
+ * @throws UserNotFound (69)
+ */
+export const listForUser = (client: HttpClient, username: string) =>
+  listGrants<Grant>(client, 'permissions', 'user', username)
+
+/**
+ * Lists the permissions of the authenticated user, who must be an administrator: `GET /api/users/{user}/permissions`.
+ *
+ * @returns `undefined` if OAuth 2, LDAP or another backend authenticates the user, since the API does not know them
+ */
+export async function findOwn(client: HttpClient): Promise<Grant[] | undefined> {
+  const {name, is_internal_user: isInternal = true} = await session.whoami(client)
+  return isInternal ? listForUser(client, name).catch(ignoreError(UserNotFound)) : undefined
+}
+
+/**
+ * Lists the topic permissions in a virtual host: `GET /api/vhosts/{vhost}/topic-permissions`.
+ *
+ * @throws VhostNotFound (65)
+ */
+export const listTopicsInVhost = (client: HttpClient, vhost: string) =>
+  listGrants<TopicGrant>(client, 'topic-permissions', 'vhost', vhost)
+
+/**
+ * Lists the topic permissions of a user: `GET /api/users/{user}/topic-permissions`.
+ *
+ * @throws UserNotFound (69)
+ */
+export const listTopicsForUser = (client: HttpClient, username: string) =>
+  listGrants<TopicGrant>(client, 'topic-permissions', 'user', username)
+
+/** If the name is not a valid path segment, filters the grants from `GET /api/{resource}`. 3.6 has no topic permissions. */
+async function listGrants<G extends Grantee>(
+  client: HttpClient,
+  resource: Resource,
+  owner: keyof Grantee,
+  name: string,
+): Promise<G[]> {
+  const isUser = owner === 'user'
+  try {
+    return await client.list<G>(path`/${isUser ? 'users' : 'vhosts'}/${name}/${resource}`)
+  } catch (error) {
+    if (HttpError.is(error, 404)) throw isUser ? new UserNotFound(name) : await vhosts.explainNotFound(client, name)
+    if (!(error instanceof InvalidName || error instanceof UnsupportedFeature)) throw error
+    if (isUser && !(await users.exists(client, name))) throw new UserNotFound(name)
+    if (!isUser && !(await vhosts.exists(client, name))) throw new VhostNotFound(name)
+    return (await emptyIfUnsupported(client.list<G>(`/${resource}`))).filter((grant) => grant[owner] === name)
+  }
+}
+
+/**
+ * Sets the permissions of a user in a virtual host: `PUT /api/permissions/{vhost}/{user}`.
+ *
+ * @throws UserNotFound (69), VhostNotFound (65), InvalidRegexp (69)
+ */
+export async function set(client: HttpClient, vhost: string, username: string, patterns: Permissions): Promise<void> {
+  const parseRejection = ({body: {reason}}: HttpError) => toInvalidRegexp(client, reason)
+  await grant(client, 'permissions', vhost, username, patterns, parseRejection)
+}
+
+/**
+ * Sets the topic permissions of a user for one exchange: `PUT /api/topic-permissions/{vhost}/{user}`.
+ *
+ * @throws UserNotFound (69), VhostNotFound (65), InvalidRegexp (69)
+ * @throws ExchangeNotFound (69) on 4.3.6; 4.0.5 accepts any name
+ */
+export async function setTopic(
+  client: HttpClient,
+  vhost: string,
+  username: string,
+  permissions: TopicPermissions,
+): Promise<void> {
+  const parseRejection = async ({body: {reason}}: HttpError) =>
+    Array.isArray(reason) && reason[0] === 'no_such_exchange'
+      ? new ExchangeNotFound(reason[1])
+      : toInvalidRegexp(client, reason, (pattern) => quote(pattern, '"'))
+  await grant(client, 'topic-permissions', vhost, username, permissions, parseRejection)
+}
+
+async function grant(
+  client: HttpClient,
+  resource: Resource,
+  vhost: string,
+  username: string,
+  permissions: object,
+  parseRejection: (error: HttpError) => Promise<BrokerError | undefined>,
+): Promise<void> {
+  try {
+    await client.put(path`/${resource}/${vhost}/${username}`, permissions)
+  } catch (error) {
+    if (!HttpError.is(error, 400, 404)) throw error
+    throw (await parseRejection(error)) ?? (await findNotFoundError(client, vhost, username)) ?? error
+  }
+}
+
+/** Parses a reason such as `["invalid_regexp", pattern, [problem, position]]`. Returns `undefined` for any other. */
+async function toInvalidRegexp(
+  client: HttpClient,
+  reason: unknown,
+  quote?: (pattern: string) => string,
+): Promise<InvalidRegexp | undefined> {
+  const [kind, pattern, [problem, position] = []] = Array.isArray(reason) ? reason : []
+  if (kind !== 'invalid_regexp') return undefined
+  const formatCharlist = (await nodeSupports(client, 'cliSigils')) ? formatSigilCharlist : formatLegacyCharlist
+  const formatPattern = quote ?? createPatternFormatter(formatCharlist)
+  return new InvalidRegexp(formatPattern(pattern), formatCharlist(problem), position)
+}
+
+/** Elixir prints a charlist as `~c"text"` in the CLI tools from 3.12 on, and as `'text'` before. */
+const formatSigilCharlist = (text: string) => `~c${quote(text, '"')}`
+const formatLegacyCharlist = (text: string) => quote(text, "'")
+
+const escapes: Readonly<Record<string, string>> = {'\t': '\\t', '\n': '\\n', '\r': '\\r', '\\': '\\\\', '#{': '\\#{'}
+
+function quote(text: string, quoteChar: '"' | "'"): string {
+  const escaped = text.replace(
+    /#\{|[\\\t\n\r"']/g,
+    (part) => escapes[part] ?? (part === quoteChar ? `\\${part}` : part),
+  )
+  return quoteChar + escaped + quoteChar
+}
+
+/** Elixir prints non-ASCII text as a list of bytes, truncated to 48 in this error. */
+const createPatternFormatter = (formatCharlist: (text: string) => string) => (text: string) => {
+  if (/^[\x20-\x7e\t\n\r]*$/.test(text)) return formatCharlist(text)
+  const bytes = [...Buffer.from(text)]
+  const byteList = bytes.slice(0, 48).join(', ')
+  return bytes.length > 48 ? `[${byteList}, ...]` : `[${byteList}]`
+}
+
+/**
+ * Sets the permissions of a user in every virtual host. The API has no bulk endpoint: `GET /api/vhosts`, then
+ * `PUT /api/permissions/{vhost}/{user}` for each.
+ *
+ * @throws ToolError (3) if only some were set; the error of `set` if none were
+ */
+export async function setGlobally(client: HttpClient, username: string, permissions: Permissions): Promise<void> {
+  const names = (await vhosts.list(client, ['name'])).map(({name}) => name).sort(compareBytes)
+  client.changes.expectedCount = names.length
+  const updatedVhosts: string[] = []
+  const remainingVhosts: string[] = []
+  let failure: unknown
+  for (const [i, name] of names.entries()) {
+    try {
+      await set(client, name, username, permissions)
+      updatedVhosts.push(name)
+    } catch (error) {
+      // The virtual host was deleted in the meantime.
+      if (error instanceof VhostNotFound) continue
+      failure = error
+      // A name that is not a valid path segment must not block the other virtual hosts.
+      remainingVhosts.push(...(error instanceof InvalidName ? [name] : names.slice(i)))
+      if (!(error instanceof InvalidName)) break
+    }
+  }
+  if (names.length === 0) await users.get(client, username)
+  if (failure === undefined) return
+  if (updatedVhosts.length === 0 || !(failure instanceof ToolError)) throw failure
+  throw new ToolError(
+    `the permissions of user '${username}' were set in ${joinQuoted(updatedVhosts)}, but not in ${joinQuoted(remainingVhosts)}: ${failure.message}`,
+    'partial',
+    {cause: failure},
+  )
+}
+
+const joinQuoted = (names: string[]) => names.map((name) => `'${name}'`).join(', ')
+
+/**
+ * Clears the permissions of a user in a virtual host: `DELETE /api/permissions/{vhost}/{user}`.
+ *
+ * @throws UserNotFound (69) or VhostNotFound (65) up to 3.12; from 3.13 on, an unknown user or virtual host is not an
+ *   error
+ */
+export const clear = (client: HttpClient, vhost: string, username: string) =>
+  revoke(client, path`/permissions/${vhost}/${username}`, vhost, username)
+
+/**
+ * Clears the topic permissions of a user, for one exchange or for all:
+ * `DELETE /api/topic-permissions/{vhost}/{user}[/{exchange}]`.
+ *
+ * @throws UserNotFound (69) or VhostNotFound (65) up to 3.12
+ * @throws InvalidName (65) for permissions on the default exchange, whose path would clear those of all exchanges
+ */
+export async function clearTopics(client: HttpClient, vhost: string, user: string, exchange?: string): Promise<void> {
+  if (exchange !== '') {
+    const basePath = path`/topic-permissions/${vhost}/${user}`
+    return revoke(client, exchange === undefined ? basePath : basePath + path`/${exchange}`, vhost, user)
+  }
+  const isDefaultExchangeGrant = (grant: TopicGrant) =>
+    grant.user === user && grant.vhost === vhost && grant.exchange === ''
+  if ((await client.list<TopicGrant>('/topic-permissions')).some(isDefaultExchangeGrant)) throw new InvalidName('')
+  await assertExistsIfRequired(client, vhost, user)
+}
+
+async function revoke(client: HttpClient, path: string, vhost: string, username: string): Promise<void> {
+  await client.delete(path).catch(onStatus([404], () => assertExistsIfRequired(client, vhost, username)))
+}
+
+/** Up to 3.11 it is an error if the user or the virtual host does not exist. */
+async function assertExistsIfRequired(client: HttpClient, vhost: string, username: string): Promise<void> {
+  if (await nodeSupports(client, 'cliIgnoresMissingUsers')) return
+  const error = await findNotFoundError(client, vhost, username)
+  if (error) throw error
+}
+
+/** Returns the error for a missing user or virtual host, or `undefined`. Like rabbitmqctl, checks the user first. */
+async function findNotFoundError(client: HttpClient, vhost: string, username: string) {
+  if (!(await users.exists(client, username))) return new UserNotFound(username)
+  return (await vhosts.exists(client, vhost)) ? undefined : vhosts.explainNotFound(client, vhost)
+}

@@ -1,0 +1,107 @@
+import {HttpError, ignoreError, ToolError} from '../../../lib/errors.js'
+import {type NamedPolicy, type Policy, withoutMirroring} from '../../../model/policy.js'
+import {listPolicyFeatures} from '../../../model/required_features.js'
+import {emptyIfUnsupported, ParameterNotFound, rejectionError, VhostNotFound} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import * as session from '../session/index.js'
+import {assertSupported} from '../versions.js'
+import * as vhosts from '../vhosts.js'
+
+/** Policies and operator policies have the same endpoints under different paths. */
+export type PolicyKind = 'policies' | 'operator-policies'
+
+const policyShape = {name: 'string', pattern: 'string', definition: 'object'} as const
+
+/** Lists the policies of all virtual hosts visible to the user: `GET /api/policies` or `GET /api/operator-policies`. */
+export const list = (client: HttpClient, kind: PolicyKind) =>
+  emptyIfUnsupported(client.list<NamedPolicy>(`/${kind}`, {}, policyShape))
+
+/**
+ * Lists the policies that mirror classic queues, in all virtual hosts: `GET /api/{kind}`. They exist only before 4.0.
+ *
+ * @throws ToolError (77) unless the user is an administrator
+ */
+export async function listMirroring(client: HttpClient, kind: PolicyKind): Promise<NamedPolicy[]> {
+  const policies = await list(client, kind)
+  await session.assertAdministrator(client, 'policies')
+  return policies.filter(({definition}) => 'ha-mode' in definition)
+}
+
+/**
+ * Removes the mirroring keys from every policy: `PUT /api/{kind}/{vhost}/{name}` for each, or `DELETE` if it has no
+ * other keys.
+ *
+ * @throws ToolError (77) unless the user is an administrator
+ */
+export async function removeMirroring(client: HttpClient, kind: PolicyKind): Promise<void> {
+  for (const {vhost, name, definition, ...policy} of await listMirroring(client, kind)) {
+    const newDefinition = withoutMirroring(definition)
+    if (newDefinition === undefined) await clear(client, kind, vhost, name)
+    else await set(client, kind, vhost, name, {...policy, definition: newDefinition})
+  }
+}
+
+/**
+ * Lists the policies of a virtual host: `GET /api/policies/{vhost}` or `GET /api/operator-policies/{vhost}`.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export const listInVhost = (client: HttpClient, kind: PolicyKind, vhost: string) =>
+  vhosts.listContents(client, vhost, kind, (path) => client.list<NamedPolicy>(path, {}, policyShape))
+
+/**
+ * Creates or replaces a policy: `PUT /api/policies/{vhost}/{name}` or `PUT /api/operator-policies/{vhost}/{name}`.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (69) with the broker's message if it rejects the policy, or if operator policy changes are disabled
+ */
+export async function set(
+  client: HttpClient,
+  kind: PolicyKind,
+  vhost: string,
+  name: string,
+  policy: Policy,
+): Promise<void> {
+  await assertSupported(client, listPolicyFeatures(policy['apply-to'], policy.definition))
+  try {
+    await client.put(path`/${kind}/${vhost}/${name}`, policy)
+  } catch (error) {
+    if (HttpError.is(error, 400)) throw rejectionError(error.reason)
+    if (HttpError.is(error, 405)) throw changesForbiddenError()
+    if (HttpError.is(error, ...unknownVhostStatuses)) await listInVhost(client, kind, vhost)
+    throw error
+  }
+}
+
+/**
+ * Deletes a policy: `DELETE /api/policies/{vhost}/{name}` or `DELETE /api/operator-policies/{vhost}/{name}`.
+ *
+ * @throws ParameterNotFound (69), also for an unknown virtual host
+ * @throws ToolError (69) if operator policy changes are disabled, (77) if the virtual host may exist but the user has
+ *   no access to it
+ */
+export async function clear(client: HttpClient, kind: PolicyKind, vhost: string, name: string): Promise<void> {
+  try {
+    await client.delete(path`/${kind}/${vhost}/${name}`)
+  } catch (error) {
+    if (HttpError.is(error, 405)) throw changesForbiddenError()
+    if (!HttpError.is(error, ...unknownVhostStatuses)) throw error
+    const vhostPolicies = await listInVhost(client, kind, vhost).catch(ignoreError(VhostNotFound))
+    throw vhostPolicies && error.status !== 404 ? error : new ParameterNotFound(name)
+  }
+}
+
+/** 4.0.5 responds with 500 when an operator policy is set or cleared in an unknown virtual host. */
+const unknownVhostStatuses = [404, 500]
+
+/**
+ * The restriction exists from 3.13 on.
+ *
+ * @see https://www.rabbitmq.com/docs/management#restrictions
+ */
+const changesForbiddenError = () =>
+  new ToolError(
+    'the broker configuration forbids changes to operator policies over the management API: see management.restrictions.operator_policy_changes.disabled.',
+    'unavailable',
+  )

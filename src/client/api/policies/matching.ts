@@ -1,0 +1,47 @@
+import {ignoreError} from '../../../lib/errors.js'
+import {listMatching} from '../../../model/effective_policy.js'
+import type {NamedPolicy} from '../../../model/policy.js'
+import {ignoreNotFound, QueueNotFound, VhostNotFound} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import * as overview from '../overview.js'
+import * as queues from '../queues/index.js'
+import {assertSupported} from '../versions.js'
+import * as policies from './index.js'
+
+/**
+ * Lists the policies that match a queue by pattern, type and settings, the effective one first:
+ * `GET /api/queues/{vhost}` and `GET /api/policies/{vhost}`.
+ *
+ * @throws QueueNotFound (64)
+ * @throws ToolError (65) if a pattern cannot be evaluated, (69) before 3.10, which had other matching rules
+ */
+export async function listForQueue(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
+  const {rabbitmq_version: version} = await overview.get(client)
+  await assertSupported(client, ['policyMatching'])
+  const queue = await queues.findWithFields(client, vhost, name, ['name', 'type', 'policy'])
+  if (!queue) throw new QueueNotFound(name)
+  const {type, policy} = queue
+  const vhostPolicies = await policies.listInVhost(client, 'policies', vhost)
+  return sortEffectiveFirst(listMatching(vhostPolicies, {queue: name, type}, version), policy)
+}
+
+/**
+ * Like `listForQueue`, for an exchange: `GET /api/policies/{vhost}` and `GET /api/exchanges/{vhost}/{name}`. The
+ * exchange need not exist. Returns an empty array for an unknown virtual host.
+ */
+export async function listForExchange(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
+  const vhostPolicies = await policies.listInVhost(client, 'policies', vhost).catch(ignoreError(VhostNotFound))
+  if (!vhostPolicies) return []
+  const matching = listMatching(vhostPolicies, {exchange: name}, '')
+  const exchange = await ignoreNotFound(
+    client.get<{policy?: string}>(path`/exchanges/${vhost}/${name || 'amq.default'}`),
+  )
+  return sortEffectiveFirst(matching, exchange?.policy)
+}
+
+/** Among policies of equal priority, the API reveals only which one is in effect. */
+const sortEffectiveFirst = (matching: NamedPolicy[], effectiveName: string | null | undefined) =>
+  matching.toSorted(
+    (a, b) =>
+      Number(b.priority) - Number(a.priority) || Number(b.name === effectiveName) - Number(a.name === effectiveName),
+  )

@@ -1,0 +1,62 @@
+import {ignoreError, ignoreStatus, ToolError} from '../../../lib/errors.js'
+import {consumeConcurrently} from '../../../lib/parallel.js'
+import {supports} from '../../../model/capabilities.js'
+import {listMatching, mergeDefinitions, type PolicyRules} from '../../../model/effective_policy.js'
+import type {Queue} from '../../../model/queue.js'
+import type {HttpClient} from '../../http/client.js'
+import * as overview from '../overview.js'
+import {listInVhost} from './index.js'
+
+/** Fetches the policies of a virtual host: `GET /api/policies/{vhost}` and `GET /api/operator-policies/{vhost}`. */
+export async function fetchPolicyRules(client: HttpClient, vhost: string): Promise<PolicyRules> {
+  const [{rabbitmq_version: version}, policies, operatorPolicies] = await Promise.all([
+    overview.get(client),
+    listInVhost(client, 'policies', vhost),
+    listInVhost(client, 'operator-policies', vhost),
+  ])
+  return {policies, operatorPolicies, version}
+}
+
+/**
+ * Adds `operator_policy` and `effective_policy_definition`, which before 4.2.5 only the statistics have, from
+ * `GET /api/policies/{vhost}` and `GET /api/operator-policies/{vhost}`. A queue is returned unchanged if the result
+ * would be uncertain.
+ *
+ * @param queues with `vhost`, `name`, `type` and `policy`
+ */
+export async function withEffectivePolicies(client: HttpClient, queues: Queue[]): Promise<Queue[]> {
+  const isUnresolved = (queue: Queue) => queue.effective_policy_definition === undefined
+  const rulesByVhost = new Map<string, PolicyRules | undefined>()
+  await consumeConcurrently([...new Set(queues.filter(isUnresolved).map(({vhost}) => vhost))], async (vhost) =>
+    rulesByVhost.set(vhost, await fetchPolicyRules(client, vhost).catch(ignoreStatus(401, 403))),
+  )
+  return queues.map((queue) => {
+    const rules = isUnresolved(queue) && rulesByVhost.get(queue.vhost)
+    return rules ? withEffectivePolicy(queue, rules) : queue
+  })
+}
+
+function withEffectivePolicy(queue: Queue, {policies, operatorPolicies, version}: PolicyRules): Queue {
+  const policy = policies.find(({name}) => name === queue.policy)
+  if (queue.policy && !policy) return queue
+  if (operatorPolicies.length > 0 && !supports(version, 'policyMatching')) return queue
+  const target = {queue: queue.name, type: queue.type}
+  const matching = findMatching(operatorPolicies, target, version)
+  const [operatorPolicy, runnerUp] = matching ?? []
+  // The broker chooses arbitrarily among policies of equal priority.
+  if (!matching || (runnerUp && runnerUp.priority === operatorPolicy?.priority)) return queue
+  return {
+    ...queue,
+    operator_policy: operatorPolicy?.name ?? null,
+    effective_policy_definition: mergeDefinitions(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),
+  }
+}
+
+/** Like `listMatching`, but returns `undefined` if a pattern cannot be evaluated. */
+function findMatching(...args: Parameters<typeof listMatching>) {
+  try {
+    return listMatching(...args)
+  } catch (error) {
+    return ignoreError(ToolError)(error)
+  }
+}

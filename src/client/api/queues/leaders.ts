@@ -1,0 +1,84 @@
+import {compareBytes} from '../../../lib/byte_order.js'
+import {MissingFromApi} from '../../../lib/errors.js'
+import {poll} from '../../../lib/poll.js'
+import type {Queue} from '../../../model/queue.js'
+import type {HttpClient} from '../../http/client.js'
+import * as nodes from '../nodes/index.js'
+import {noStatistics} from '../statistics.js'
+import {nodeSupports} from '../versions.js'
+
+/** The number of leaders on a node, by queue type. */
+export interface LeaderCounts {
+  node: string
+  counts: Record<string, number>
+}
+
+const pollIntervalMs = 300
+/** Rebalancing is considered finished when no leader has moved for this long. */
+const settleTimeMs = 2000
+
+/**
+ * Rebalances the leaders of replicated queues across the nodes: `POST /api/rebalance/queues`. The API does not report
+ * completion, so this polls `GET /api/queues` until the leaders are balanced or stop moving.
+ *
+ * @param type `all`, or a single queue type
+ * @returns the nodes that host leaders, with a count for each type
+ * @throws MissingFromApi (69) if queues of other types are replicated, because the API would move them too
+ */
+export async function rebalance(client: HttpClient, type: string): Promise<LeaderCounts[]> {
+  const types = await listTypes(client)
+  let queues = await listReplicated(client, types)
+  const otherTypeQueues = type === 'all' ? [] : queues.filter((queue) => queue.type !== type)
+  if (otherTypeQueues.length > 0) {
+    throw new MissingFromApi(
+      `the management API can only rebalance all replicated queues at once, and not all of them are of type ${type}`,
+      'use all',
+    )
+  }
+  await client.post('/rebalance/queues', {})
+  const runningNodeCount = (await nodes.list(client, ['name', 'running'])).filter((node) => node.running).length
+  const refresh = async (resetTimeout: () => void) => {
+    const latest = await listReplicated(client, types)
+    if (latest.map(getLeader).join() !== queues.map(getLeader).join()) resetTimeout()
+    queues = latest
+    return latest
+  }
+  const until = () => isBalanced(queues, runningNodeCount)
+  const settled = await poll(refresh, {initial: queues, until, intervalMs: pollIntervalMs, timeoutMs: settleTimeMs})
+  return countLeaders(settled, types)
+}
+
+/** Lists the queue types that the broker can rebalance, based on its version: `GET /api/overview`. */
+export const listTypes = async (client: HttpClient): Promise<string[]> =>
+  (await nodeSupports(client, 'mirroring')) ? ['quorum', 'classic'] : ['quorum', 'stream']
+
+/** Lists the replicated queues that have a leader, in a stable order. */
+async function listReplicated(client: HttpClient, types: string[]): Promise<Queue[]> {
+  const columns = 'vhost,name,type,node,leader,slave_nodes'
+  const queues = await client.list<Queue>('/queues', {columns, ...noStatistics}, {type: 'string', slave_nodes: 'list?'})
+  return queues.filter(
+    (queue) =>
+      types.includes(queue.type) && (queue.type !== 'classic' || queue.slave_nodes) && getLeader(queue) !== undefined,
+  )
+}
+
+const getLeader = ({leader, node}: Queue) => leader ?? node
+
+const isBalanced = (queues: Queue[], nodeCount: number) =>
+  listLeaderNodes(queues).every((node) => countOnNode(queues, node) <= Math.ceil(queues.length / nodeCount))
+
+const listLeaderNodes = (queues: Queue[]) =>
+  [...new Set(queues.map((queue) => getLeader(queue) ?? ''))].sort(compareBytes)
+
+const countOnNode = (queues: Queue[], node: string) => queues.filter((queue) => getLeader(queue) === node).length
+
+function countLeaders(queues: Queue[], types: string[]): LeaderCounts[] {
+  return listLeaderNodes(queues).map((node) => {
+    const counts: Record<string, number> = {}
+    for (const type of types) {
+      const queuesOfType = queues.filter((queue) => queue.type === type)
+      counts[type] = countOnNode(queuesOfType, node)
+    }
+    return {node, counts}
+  })
+}

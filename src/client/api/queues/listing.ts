@@ -1,0 +1,179 @@
+import {ignoreError, TimedOut} from '../../../lib/errors.js'
+import {poll} from '../../../lib/poll.js'
+import type {Queue} from '../../../model/queue.js'
+import {
+  availabilityFields,
+  hasStaleCounts,
+  isAvailable,
+  totalFields,
+  withOutageState,
+} from '../../../model/queue_counts.js'
+import {selectFields, statisticsDelayMs} from '../../data_sources.js'
+import type {HttpClient} from '../../http/client.js'
+import {assertStatistics, hasStatistics, noStatistics, queueTotalsOnly} from '../statistics.js'
+
+/** Sends one `GET /api/queues[/{vhost}]` for a fixed set of queues. */
+export type QueueRequest = (columns: readonly string[], query: Record<string, string>) => Promise<Queue[]>
+
+/** Creates the request for all queues under a path: `GET /api/queues` or `GET /api/queues/{vhost}`. */
+export const createRequest =
+  (client: HttpClient, path: string): QueueRequest =>
+  (columns, query) =>
+    // The rows are sorted later, and sorting takes 3.10.8 up to half of the request's time.
+    client.list<Queue>(path, {columns: [...new Set(columns)].join(), ...query, sort: ''}, queueShape)
+
+const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
+const policyFields = ['operator_policy', 'effective_policy_definition']
+const mirrorFields = ['slave_nodes', 'synchronised_slave_nodes']
+const lifetimeFields = ['exclusive', 'auto_delete']
+const pollIntervalMs = 500
+
+const keyOf = ({vhost, name}: Queue) => `${vhost}\0${name}`
+const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
+const isTemporary = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
+
+/**
+ * Lists queues, and takes each field from its most current source: up to three `GET /api/queues[/{vhost}]` in parallel.
+ * If a field needs the statistics of a new queue, waits about ten seconds for them.
+ *
+ * @param requestedFields including `name`, and `vhost` if the queues are in several virtual hosts
+ * @param optionalFields fields that need no statistics and may be absent
+ * @throws StatisticsDisabled (69) if only the statistics have one of the fields
+ */
+export async function listQueues(
+  client: HttpClient,
+  request: QueueRequest,
+  requestedFields: readonly string[],
+  optionalFields: readonly string[] = [],
+): Promise<Queue[]> {
+  const hasPolicies = requestedFields.some((field) => policyFields.includes(field))
+  const fields = hasPolicies ? [...requestedFields, ...policyFields, 'policy', 'vhost', 'type'] : requestedFields
+  const statisticsFields = selectFields('queues', fields, 'statistics')
+  const currentFields = [...selectFields('queues', fields, 'metadata', 'queue'), ...optionalFields]
+  const fetchCurrent = async () => {
+    const queues = await listCurrent(client, request, currentFields)
+    return hasPolicies ? (await import('../policies/rules.js')).withEffectivePolicies(client, queues) : queues
+  }
+  // A queue has a consumer count as soon as it has statistics.
+  const fetchStatistics = async () =>
+    indexByKey(await request([...fields, 'consumers', ...availabilityFields, ...lifetimeFields], {}))
+  const isIncomplete = createCompletenessTest(fields)
+
+  const [current, prefetched] = await Promise.all([fetchCurrent(), statisticsFields[0] && fetchStatistics()])
+  if (current.some(isIncomplete) && (await client.awaitStatistics()))
+    return listQueues(client, request, requestedFields, optionalFields)
+  if (!prefetched && !current.some(isIncomplete)) return current
+  const initial = prefetched || (await fetchStatistics())
+
+  // Temporary queues are not waited for: if clients create them continuously, every listing would be delayed.
+  const isPending = (queue: Queue) =>
+    queue.consumers === undefined ? isAvailable(queue) && !isTemporary(queue) : isIncomplete(queue)
+  const dependent = prefetched ? current : current.filter(isIncomplete)
+  const until = (statistics: Map<string, Queue>) =>
+    !merge(dependent, statistics).some((queue) => statistics.has(keyOf(queue)) && isPending(queue))
+  const merged = merge(current, initial)
+  if (prefetched && merged.length > 0 && merged.every(({consumers}) => consumers === undefined))
+    await assertStatistics(client, `the field ${statisticsFields[0]} of queues`)
+  if (until(initial) || !(await hasStatistics(client))) return merged
+  const refetch = async () => {
+    const options = {initial, until, intervalMs: pollIntervalMs, timeoutMs: statisticsDelayMs}
+    const statistics = await poll(fetchStatistics, options)
+    // Queues that were declared during the wait would have no statistics either.
+    const known = indexByKey(current)
+    return merge(
+      (await fetchCurrent()).filter((queue) => known.has(keyOf(queue))),
+      statistics,
+    )
+  }
+  // When --timeout expires, an incomplete list is better than none.
+  return (await client.waitFor('the statistics of new queues', refetch).catch(ignoreError(TimedOut))) ?? merged
+}
+
+/**
+ * Creates a test for the queues that have a requested field only in their statistics, unlike other queues: the counts of
+ * a stream, its members before 3.13, and policies that could not be resolved.
+ */
+function createCompletenessTest(fields: readonly string[]): (queue: Queue) => boolean {
+  const expected = [...totalFields, 'effective_policy_definition' as const].filter((field) => fields.includes(field))
+  const expectedOfStreams = fields.includes('members') ? [...expected, 'members' as const] : expected
+  return (queue) =>
+    (queue.type === 'stream' ? expectedOfStreams : expected).some((field) => queue[field] === undefined) &&
+    isAvailable(queue)
+}
+
+/** Adds statistics to queues, except to those that are unavailable, whose statistics are from before the outage. */
+function merge(queues: readonly Queue[], statisticsByKey: Map<string, Queue>): Queue[] {
+  return queues.map((queue) => {
+    const reported = statisticsByKey.get(keyOf(queue))
+    if (!reported) return queue
+    // If these are absent from the queue, it no longer has them.
+    const {policy: _policy, slave_nodes: _mirrors, synchronised_slave_nodes: _synchronised, ...statistics} = reported
+    const merged = {...statistics, ...queue}
+    if (isAvailable(merged)) return merged
+    const availability = Object.fromEntries(availabilityFields.map((field) => [field, merged[field]]))
+    return withOutageState({...availability, ...queue})
+  })
+}
+
+/** Reading the metadata store alone is about four times faster than querying the queues (3.10.8 to 4.3.6). */
+const listCurrent = (client: HttpClient, request: QueueRequest, fields: readonly string[]): Promise<Queue[]> =>
+  selectFields('queues', fields, 'queue').length > 0
+    ? listWithTotals(client, request, fields)
+    : request(fields, noStatistics)
+
+/**
+ * Lists queues with the counts that they report themselves:
+ * `GET /api/queues?disable_stats=true&enable_queue_totals=true`. Streams have no counts.
+ *
+ * That response omits some fields, and unresponsive queues, such as those of a killed node (3.13.7 to 4.3.6). They are
+ * added from a parallel request without totals, so these queues have no counts.
+ *
+ * @param fields including `name`, and `vhost` if the queues are in several virtual hosts
+ */
+export async function listWithTotals(
+  client: HttpClient,
+  request: QueueRequest,
+  fields: readonly string[],
+): Promise<Queue[]> {
+  const [responding, declared] = await listWithAndWithoutTotals(request, fields)
+  if (await awaitCounts(client, declared, fields)) return listWithTotals(client, request, fields)
+  const remaining = indexByKey(declared)
+  const queues = responding.map((queue) => {
+    const key = keyOf(queue)
+    const record = remaining.get(key)
+    remaining.delete(key)
+    if (!record) return queue
+    return isAvailable(record) ? Object.assign(record, queue) : withOutageState(record)
+  })
+  for (const record of remaining.values()) {
+    if (!isAvailable(record)) queues.push(withOutageState(record))
+    // Clients create and delete temporary queues all the time, so the two responses often differ in those.
+    else if (!isTemporary(record)) queues.push(record)
+  }
+  return queues
+}
+
+/**
+ * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`.
+ *
+ * @returns what the queues report themselves, and their records in the metadata store
+ */
+export function listWithAndWithoutTotals(
+  request: QueueRequest,
+  fields: readonly string[],
+): Promise<[Queue[], Queue[]]> {
+  // A queue reports the mirrors that it once had (seen on 3.13.7).
+  const reportedFields = fields.filter((field) => !mirrorFields.includes(field))
+  return Promise.all([
+    request(reportedFields, queueTotalsOnly),
+    request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics),
+  ])
+}
+
+/**
+ * Applies `wait_for_statistics` to the counts in a response to `GET /api/queues`, whose age depends on the queue type.
+ *
+ * @returns whether it has waited, so that the request must be repeated
+ */
+export const awaitCounts = async (client: HttpClient, queues: readonly Queue[], fields: readonly string[]) =>
+  totalFields.some((field) => fields.includes(field)) && queues.some(hasStaleCounts) && client.awaitStatistics()

@@ -1,0 +1,115 @@
+import {
+  HttpError,
+  ignoreError,
+  MissingFromApi,
+  NoSuchObject,
+  type ToolError,
+  UnsupportedFeature,
+} from '../../../lib/errors.js'
+import {consumeConcurrently} from '../../../lib/parallel.js'
+import type {Queue} from '../../../model/queue.js'
+import {ignoreNotFound, objectNotFoundError, QueueNotFound, rejectionError} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import {queueTotalsOnly} from '../statistics.js'
+import {assertSupported, nodeSupports} from '../versions.js'
+import {find as findQueue} from './index.js'
+import {describeWrongType, listQuorumQueues, queueNotFoundError} from './replicas.js'
+
+/**
+ * The state of one replica. The keys are the column headings of `rabbitmq-queues quorum_status`, which depend on the
+ * version.
+ */
+type ReplicaStatus = Readonly<Record<string, string | number | bigint | null>>
+
+export interface QuorumStatus {
+  replicas: ReplicaStatus[]
+  /** Whether the broker reports only the leader and which replicas are online. */
+  isPartial: boolean
+}
+
+/**
+ * Fetches the state of a quorum queue's replicas: `GET /api/queues/quorum/{vhost}/{name}/status` (since 3.13.7). On
+ * earlier versions, derives a partial status from `GET /api/queues/{vhost}/{name}`.
+ *
+ * @throws ToolError (65; 69 up to 3.x) if the queue does not exist, (77) if the user may lack access to it, (69) if it
+ *   is not a quorum queue
+ */
+export async function get(client: HttpClient, vhost: string, queue: string): Promise<QuorumStatus> {
+  try {
+    const replicas = await client.list<ReplicaStatus>(path`/queues/quorum/${vhost}/${queue}/status`)
+    return {replicas, isPartial: false}
+  } catch (error) {
+    if (HttpError.is(error, 503) && error.body.status === 'failed')
+      throw await toWrongTypeError(client, vhost, queue, error.reason)
+    // 4.2.5 responds with 500 while the node of a member is dead.
+    if (!(error instanceof UnsupportedFeature || HttpError.is(error, 404, 500))) throw error
+    await assertSupported(client, ['quorumQueues'])
+    return {replicas: await fetchPartialStatus(client, vhost, queue), isPartial: true}
+  }
+}
+
+/**
+ * Lists the quorum queues whose replica on a node is still catching up: `GET /api/queues`, then the request of `get` for
+ * each queue on the node.
+ *
+ * @throws MissingFromApi (69) if the membership of a replica is unknown, as it is before 4.0.3
+ * @throws ToolError (77) unless the user is an administrator
+ */
+export async function listPromotable(client: HttpClient, node: string): Promise<Pick<Queue, 'vhost' | 'name'>[]> {
+  await assertSupported(client, ['reportedMembership'])
+  // A queue that is down may be listed without its members.
+  const queues = (await listQuorumQueues(client)).filter(({members}) => members.length === 0 || members.includes(node))
+  const promotable = new Set<object>()
+  await consumeConcurrently([...queues], async (queue) => {
+    const status = await get(client, queue.vhost, queue.name).catch(ignoreError(NoSuchObject))
+    const replica = status?.replicas.find((each) => each['Node Name'] === node)
+    // The queue or the replica has just been deleted.
+    if (!replica && !status?.isPartial) return
+    if (replica?.Membership === 'promotable') promotable.add(queue)
+    else if (replica?.Membership !== 'voter' && replica?.Membership !== 'non_voter') {
+      const offline = status?.replicas.find((each) => each['Raft State'] === null)?.['Node Name']
+      const cause = offline === undefined ? '' : ` while node ${offline} is down`
+      throw new MissingFromApi(
+        `the management API does not report whether queue '${queue.name}' in vhost '${queue.vhost}' has caught up on ${node}${cause}`,
+      )
+    }
+  })
+  return queues.filter((queue) => promotable.has(queue))
+}
+
+async function fetchPartialStatus(client: HttpClient, vhost: string, name: string): Promise<ReplicaStatus[]> {
+  const {type, leader, members = [], online = []} = await fetchQueue(client, vhost, name)
+  if (type !== 'quorum') throw await toWrongTypeError(client, vhost, name, `${type}_queue_not_supported`)
+  const getState = (node: string) => {
+    // The broker keeps reporting the last leader of a queue that is down.
+    if (!online.includes(node)) return null
+    return node === leader ? 'leader' : 'follower'
+  }
+  return members.map((node) => ({
+    'Node Name': node,
+    'Raft State': getState(node),
+    'Log Index': null,
+    'Commit Index': null,
+    'Snapshot Index': null,
+    Term: null,
+    'Machine Version': null,
+  }))
+}
+
+async function fetchQueue(client: HttpClient, vhost: string, name: string): Promise<Queue> {
+  const query = {columns: 'type,leader,members,online', ...queueTotalsOnly}
+  const shape = {type: 'string', members: 'list?', online: 'list?'} as const
+  const queue = await ignoreNotFound(client.get<Queue>(path`/queues/${vhost}/${name}`, query, shape))
+  if (queue) return queue
+  await findQueue(client, vhost, name).catch(ignoreError(QueueNotFound))
+  throw await toNotFoundError(client, vhost, name)
+}
+
+/** The error of rabbitmq-queues depends on the version. */
+async function toNotFoundError(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
+  if (!(await nodeSupports(client, 'cliObjectNotFound'))) return rejectionError('not_found')
+  return (await nodeSupports(client, 'raftQueueTypes')) ? queueNotFoundError(vhost, name) : objectNotFoundError()
+}
+
+const toWrongTypeError = async (client: HttpClient, vhost: string, name: string, reason: string) =>
+  rejectionError(await describeWrongType(client, {vhost, name}, reason, 'Cannot get quorum status of a classic queue'))

@@ -1,0 +1,27 @@
+import {ignoreStatus} from '../../../lib/errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import * as session from './index.js'
+
+/**
+ * Explains that a list is empty because the user has no permissions: `GET /api/whoami` and
+ * `GET /api/exchanges[/{vhost}]`.
+ *
+ * @param vhost defaults to all virtual hosts
+ * @returns the message, or `undefined` if the user has permissions or is an administrator
+ */
+export async function describeMissingAccess(client: HttpClient, vhost?: string): Promise<string | undefined> {
+  const user = await session.whoami(client)
+  if (session.isAdministrator(user) || (await hasAccess(client, vhost))) return undefined
+  const scope = vhost === undefined ? 'any virtual host' : `virtual host '${vhost}'`
+  return `User '${user.name}' has no permissions in ${scope}, so its objects are not visible. Grant them with set_permissions.`
+}
+
+/**
+ * Whether the user can see the contents of a virtual host, or of any: `GET /api/exchanges[/{vhost}]`. Every virtual host
+ * has built-in exchanges, so an empty list means that it cannot.
+ */
+export async function hasAccess(client: HttpClient, vhost: string | undefined): Promise<boolean> {
+  const requestPath = vhost === undefined ? '/exchanges' : path`/exchanges/${vhost}`
+  const exchanges = await client.list(requestPath, {columns: 'name'}).catch(ignoreStatus(401, 403, 404))
+  return exchanges !== undefined && exchanges.length > 0
+}

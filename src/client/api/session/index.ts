@@ -1,0 +1,87 @@
+import {HttpError, InvalidName, ToolError} from '../../../lib/errors.js'
+import {shellQuote} from '../../../lib/shell_quote.js'
+import type {HttpClient} from '../../http/client.js'
+
+export interface CurrentUser {
+  name: string
+  /** An array since 3.9, a comma-separated string before. */
+  tags: string[] | string
+  /** Whether the internal database has authenticated the user. Absent on 3.x. */
+  is_internal_user?: boolean
+}
+
+const cache = new WeakMap<HttpClient, Promise<CurrentUser>>()
+
+/** Fetches the name and tags of the authenticated user: `GET /api/whoami`. Cached per client. */
+export function whoami(client: HttpClient): Promise<CurrentUser> {
+  const response = cache.get(client) ?? client.get<CurrentUser>('/whoami', {}, {name: 'string'})
+  cache.set(client, response)
+  response.catch(() => cache.delete(client))
+  return response
+}
+
+/**
+ * Whether the user has the monitoring or administrator tag, and so can list all virtual hosts, nodes, connections and
+ * channels. The contents of virtual hosts may still be inaccessible.
+ */
+export const canMonitor = ({tags}: CurrentUser) =>
+  parseTags(tags).some((tag) => tag === 'administrator' || tag === 'monitoring')
+
+/**
+ * Whether the user has the administrator tag. Only administrators can list the contents of virtual hosts in which they
+ * have no permissions.
+ */
+export const isAdministrator = ({tags}: CurrentUser) => parseTags(tags).includes('administrator')
+
+/**
+ * Checks that the user can list the contents of all virtual hosts: `GET /api/whoami`. Other users would silently get an
+ * incomplete list.
+ *
+ * @param resource a plural noun for the message, such as `queues`
+ * @throws ToolError (77) unless the user is an administrator
+ */
+export async function assertAdministrator(client: HttpClient, resource: string): Promise<void> {
+  const user = await whoami(client)
+  if (isAdministrator(user)) return
+  throw new ToolError(
+    `user '${user.name}' can see only the ${resource} in the virtual hosts that it can access: give the user the administrator tag.`,
+    'noPermission',
+  )
+}
+
+/** Normalizes tags, which the API returns as an array or as a comma-separated string. */
+export function parseTags(tags: string[] | string): string[] {
+  if (typeof tags !== 'string') return tags
+  return tags.split(',').flatMap((tag) => tag.trim() || [])
+}
+
+/**
+ * Adds the `set_permissions` command that fixes an access error, with the user from `GET /api/whoami`. Other errors are
+ * returned unchanged. For some requests the API acts as an AMQP client, so even an administrator needs permissions,
+ * unlike with rabbitmqctl.
+ */
+export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
+  if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
+  const {name} = await whoami(client)
+  return new ToolError(
+    `${error.message} Even an administrator needs permissions in the virtual host for this: ${formatPermissionAdvice(vhost, name)}`,
+    'noPermission',
+    {cause: error},
+  )
+}
+
+/** Tells a user how to get permissions in a virtual host, as a clause. */
+export function formatPermissionAdvice(vhost: string, username: string): string {
+  const args = [vhost, username, '.*', '.*', '.*'].map(shellQuote).join(' ')
+  return `set keep_creator_permissions before you create one, or run set_permissions -p ${args}`
+}
+
+/**
+ * Rejects a name that contains a newline. For some requests the API acts as an AMQP client and strips newlines from the
+ * name, which may then refer to another object.
+ *
+ * @throws InvalidName (65)
+ */
+export function assertNoNewline(name: string): void {
+  if (/[\r\n]/.test(name)) throw new InvalidName(name, 'the broker would strip the newlines and act on another object')
+}

@@ -1,0 +1,145 @@
+import {countBy} from '../../../lib/collections.js'
+import {HttpError, ToolError, translateStatus} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {resolveEffectivePolicy} from '../../../model/effective_policy.js'
+import {ignoreNotFound, PluginDisabled, StreamUnavailable} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import type {ResponseShape} from '../../http/validate.js'
+import {type Connection, markDuplicateNames} from '../connections/index.js'
+import {fetchPolicyRules} from '../policies/rules.js'
+import * as queues from '../queues/index.js'
+import {assertStatistics} from '../statistics.js'
+import {assertSupported} from '../versions.js'
+import {parseMaxAgeMs} from './arguments.js'
+
+/** The fields that stream consumers and publishers share. */
+export interface StreamClient {
+  queue: {name: string; vhost: string}
+  connection_details: {name: string; node: string}
+}
+
+export interface StreamConsumer extends StreamClient {
+  subscription_id: number
+  consumed: number
+  offset: number
+  offset_lag: number
+  credits: number
+  /** Only from 3.11 on. */
+  active?: boolean
+  activity_status?: string
+  properties: JsonObject
+}
+
+export interface StreamPublisher extends StreamClient {
+  publisher_id: number
+  reference: string
+  published: number
+  confirmed: number
+  errored: number
+}
+
+/** The stored offsets of consumers and the last publishing IDs of publishers, keyed by reference. */
+export interface StreamTracking {
+  offsets?: Record<string, number>
+  writers?: Record<string, number>
+}
+
+/**
+ * Lists the stream protocol connections: `GET /api/stream/connections`.
+ *
+ * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
+ */
+export const listConnections = async (client: HttpClient, fields: string[]) =>
+  markDuplicateNames(
+    await list<Connection & Partial<StreamClient>>(client, '/stream/connections', fields),
+    ({name}) => name,
+  )
+
+/**
+ * Lists the stream consumers of a virtual host: `GET /api/stream/consumers`. Returns an empty array for an unknown
+ * virtual host.
+ *
+ * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
+ */
+export const listConsumers = (client: HttpClient, vhost: string, fields: string[]) =>
+  listInVhost<StreamConsumer>(client, '/stream/consumers', vhost, fields)
+
+/**
+ * Lists the stream publishers of a virtual host: `GET /api/stream/publishers`. Returns an empty array for an unknown
+ * virtual host.
+ *
+ * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
+ */
+export const listPublishers = (client: HttpClient, vhost: string, fields: string[]) =>
+  listInVhost<StreamPublisher>(client, '/stream/publishers', vhost, fields)
+
+/**
+ * Counts stream subscriptions, keyed by connection name: `GET /api/stream/consumers`.
+ *
+ * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
+ */
+export async function countSubscriptions(client: HttpClient): Promise<Map<string, number>> {
+  const consumers = await list<StreamConsumer>(client, '/stream/consumers', ['connection_details.name'])
+  return countBy(consumers, (consumer) => consumer.connection_details.name)
+}
+
+async function listInVhost<T extends StreamClient>(
+  client: HttpClient,
+  path: string,
+  vhost: string,
+  fields: string[],
+): Promise<T[]> {
+  const items = await list<T>(client, path, [...fields, 'queue.vhost'])
+  return items.filter(({queue}) => queue.vhost === vhost)
+}
+
+async function list<T extends Partial<StreamClient>>(client: HttpClient, path: string, fields: string[]): Promise<T[]> {
+  const shape: ResponseShape<Partial<StreamClient>> = {queue: 'object', connection_details: 'object'}
+  const items = await client
+    .list<T>(path, {columns: [...new Set(fields)].join()}, shape as ResponseShape<T>)
+    .catch(translateStatus({404: () => new PluginDisabled('stream clients', 'rabbitmq_stream_management')}))
+  if (items.length === 0) await assertStatistics(client, 'stream clients')
+  return items
+}
+
+/**
+ * Fetches the tracking information of a stream: `GET /api/stream/{vhost}/{name}/tracking` (since 3.13).
+ *
+ * @throws StreamUnavailable (69)
+ * @throws ToolError (69) before 3.13
+ */
+export async function getTracking(client: HttpClient, vhost: string, name: string, type: 'all' | 'offset' | 'writer') {
+  try {
+    const trackingPath = path`/stream/${vhost}/${name}/tracking`
+    return await client.get<StreamTracking>(trackingPath, {type}, {offsets: 'object?', writers: 'object?'})
+  } catch (error) {
+    if (!HttpError.is(error, 404, 503)) throw error
+    const queue = await ignoreNotFound(client.get<{type: string}>(path`/queues/${vhost}/${name}`, {columns: 'type'}))
+    throw new StreamUnavailable(name, queue?.type === 'stream')
+  }
+}
+
+/**
+ * Fetches the maximum age of a stream's segments: `GET /api/queues/{vhost}/{name}`. A policy takes precedence over the
+ * queue argument. `ageMs` is `undefined` if neither sets a valid age.
+ *
+ * @throws QueueNotFound (64)
+ * @throws ToolError (69) if the queue is not a stream
+ */
+export async function getRetention(client: HttpClient, vhost: string, name: string): Promise<StreamRetention> {
+  await assertSupported(client, ['streams'])
+  const queue = await queues.get(client, vhost, name, ['type', 'arguments'])
+  if (queue.type !== 'stream')
+    throw new ToolError(`queue '${name}' is not a stream: retention applies only to streams.`, 'unavailable')
+  // The stream's `effective_policy_definition` lags behind a policy change.
+  const rules = await fetchPolicyRules(client, vhost)
+  const {policy, definition} = resolveEffectivePolicy({queue: name, type: queue.type}, rules)
+  const age = definition['max-age'] ?? queue.arguments['x-max-age']
+  return {policy: policy?.name, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}
+}
+
+interface StreamRetention {
+  ageMs: bigint | undefined
+  /** The effective policy, whether or not it sets the retention. */
+  policy: string | undefined
+}

@@ -1,0 +1,26 @@
+/** @see https://www.rabbitmq.com/docs/passwords#credential-validation */
+
+import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
+import {Atom} from '../../../lib/erlang/term.js'
+import type {HttpClient} from '../../http/client.js'
+import * as environment from '../nodes/environment.js'
+
+/**
+ * Returns the message with which the node's validator rejects a password. The API says only that it did, so this reads
+ * the settings: `GET /api/config/effective`.
+ *
+ * @returns `undefined` if the settings cannot be read, or if the validator is not one of RabbitMQ's own
+ */
+export async function findRejectionMessage(client: HttpClient): Promise<string | undefined> {
+  const text = await environment.findText(client)
+  if (text === undefined) return undefined
+  const settings = getProplistValue(parseTerm(text), 'rabbit', 'credential_validator') ?? []
+  const backend = getProplistValue(settings, 'validation_backend')
+  const minLength = getProplistValue(settings, 'min_length')
+  const name = backend instanceof Atom && backend.name
+  if (name === 'rabbit_credential_validator_password_regexp')
+    return 'provided password does not match the validator regular expression'
+  if (name === 'rabbit_credential_validator_min_password_length' && minLength !== undefined)
+    return `minimum required password length is ${minLength}`
+  return undefined
+}

@@ -1,0 +1,205 @@
+import {HttpError, InvalidName, MissingFromApi, onStatus, ToolError, translateStatus} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {rejectionError, UserExists, UserNotFound} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import {readModifyWrite} from '../read_modify_write.js'
+import {type CurrentUser, parseTags} from '../session/index.js'
+import {assertStorableTags} from '../tags.js'
+
+/** A user without the password hash, which the API may omit. See `listWithHashes`. */
+export type User = CurrentUser
+
+/** The hash is in Base64, and empty if the user has no password. */
+export type UserWithHash = User & {password_hash: string; hashing_algorithm?: string}
+
+/** RabbitMQ 4.4 returns `has_password` instead of the hash, which only its exports have (rabbitmq-server#17316). */
+type UserResponse = User & {password_hash?: unknown; hashing_algorithm?: unknown; has_password?: boolean}
+
+/** A password in plain text, or its salted hash in Base64. An empty hash means no password. */
+export type Password = {password: string} | {password_hash: string; hashing_algorithm?: string}
+
+/**
+ * Lists the users: `GET /api/users`.
+ *
+ * @param fields the response fields to request
+ */
+export const list = (client: HttpClient, fields: string[]) =>
+  client.list<User>('/users', {columns: fields.join(',')}, {name: 'string'})
+
+/**
+ * Lists all users with their password hashes: `GET /api/users`, and `GET /api/definitions` if that omits a hash.
+ * @throws MissingFromApi (69) if the export omits it too
+ */
+export async function listWithHashes(client: HttpClient): Promise<UserWithHash[]> {
+  const users = await list(client, ['name', 'password_hash', 'hashing_algorithm', 'has_password', 'tags'])
+  const usersWithHashes = users.map((user) => withKnownHash(user, minHashBytes))
+  return usersWithHashes.every((user) => user !== undefined)
+    ? usersWithHashes
+    : (await listExported(client)).map(requireKnownHash)
+}
+
+/** Like `listWithHashes`, for one user. @throws UserNotFound */
+async function getWithHash(client: HttpClient, name: string): Promise<UserWithHash> {
+  const userWithHash = withKnownHash(await get(client, name), minHashBytes)
+  if (userWithHash) return userWithHash
+  const exported = (await listExported(client)).find((user) => user.name === name)
+  if (!exported) throw new UserNotFound(name)
+  return requireKnownHash(exported)
+}
+
+const listExported = async (client: HttpClient) =>
+  (await client.get<{users: UserResponse[]}>('/definitions', {}, {users: 'list'})).users
+
+/** Four bytes of salt and an MD5 digest. A shorter hash may be a placeholder such as `REDACTED`, so the export decides. */
+const minHashBytes = 20
+
+/** Returns `undefined` if the hash or its algorithm is absent, or if the hash is a placeholder such as `****`. */
+function withKnownHash(user: UserResponse, minBytes = 1): UserWithHash | undefined {
+  const {name, tags, password_hash: hash, hashing_algorithm: algorithm, has_password: hasPassword} = user
+  const base = {name, tags, ...(typeof algorithm === 'string' && {hashing_algorithm: algorithm})}
+  if (hasPassword === false || (hash === '' && !hasPassword)) return {...base, password_hash: ''}
+  const bytes = Buffer.from(typeof hash === 'string' ? hash : '', 'base64')
+  const isKnown = bytes.length >= minBytes && bytes.toString('base64') === hash && typeof algorithm === 'string'
+  return isKnown ? {...base, password_hash: hash} : undefined
+}
+
+function requireKnownHash(user: UserResponse): UserWithHash {
+  const userWithHash = withKnownHash(user)
+  if (userWithHash) return userWithHash
+  throw new MissingFromApi(`the management API does not return the password hash of user '${user.name}'`)
+}
+
+/**
+ * Fetches a user: `GET /api/users/{name}`.
+ *
+ * @throws UserNotFound (69)
+ */
+export async function get(client: HttpClient, name: string): Promise<User> {
+  return client.get<User>(path`/users/${name}`).catch(translateStatus({404: () => new UserNotFound(name)}))
+}
+
+/** Whether a user exists: `GET /api/users/{name}`, or `GET /api/users` if the name is not a valid path segment. */
+export async function exists(client: HttpClient, name: string): Promise<boolean> {
+  try {
+    await get(client, name)
+    return true
+  } catch (error) {
+    if (error instanceof UserNotFound) return false
+    if (error instanceof InvalidName) return (await list(client, ['name'])).some((user) => user.name === name)
+    throw error
+  }
+}
+
+/**
+ * Creates a user without tags: `PUT /api/users/{name}`. The PUT would overwrite an existing user, so
+ * `GET /api/users/{name}` is sent first.
+ *
+ * @throws UserExists (70)
+ * @throws ToolError (70) if the user was created concurrently
+ */
+export async function create(client: HttpClient, name: string, password: Password): Promise<void> {
+  const userPath = path`/users/${name}`
+  if (await exists(client, name)) throw new UserExists(name)
+  const outcomeIfLost = async () => {
+    if (!(await exists(client, name))) return 'undone'
+    return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
+  }
+  const status = await client
+    .put(userPath, {...password, tags: ''}, {outcomeIfLost})
+    .catch(explainRejectedPassword(client))
+  if (status !== 201) {
+    throw new ToolError(
+      `another client created user '${name}' at the same time: the user now has the password given here and no tags.`,
+      'software',
+    )
+  }
+}
+
+/**
+ * Creates a user, or replaces its password and tags: `PUT /api/users/{name}`. An empty password hash disables password
+ * authentication.
+ *
+ * @param tags comma-separated
+ * @throws ToolError (65) if the API would alter a tag
+ */
+export async function put(client: HttpClient, name: string, password: Password, tags: string): Promise<void> {
+  await assertStorableTags(client, 'user', parseTags(tags))
+  await client.put(path`/users/${name}`, {...password, tags}).catch(explainRejectedPassword(client))
+}
+
+/** Gives a password that `credential_validator` rejects the exit code (69) and, if possible, the text of rabbitmqctl. */
+const explainRejectedPassword =
+  (client: HttpClient) =>
+  async (error: unknown): Promise<never> => {
+    if (!HttpError.is(error, 400) || error.reason !== 'credential_validation_failed') throw error
+    // Most commands load this module, and few need the parser for Erlang terms.
+    const {findRejectionMessage} = await import('./credential_validator.js')
+    // A request that only improves the text must not hide the rejection.
+    const message = await findRejectionMessage(client).catch(() => undefined)
+    throw rejectionError(message ?? "the broker's credential_validator rejects the password")
+  }
+
+const hasSamePassword = async (client: HttpClient, name: string, password: Password) =>
+  'password' in password
+    ? verifyPassword(client, name, password.password)
+    : (await getWithHash(client, name)).password_hash === password.password_hash
+
+/**
+ * Changes the password of a user: `GET`, then `PUT /api/users/{name}`. The tags are sent back, since the PUT would
+ * replace them.
+ *
+ * @throws UserNotFound (69)
+ * @throws ToolError (65) if the API would alter a tag, (70) if the user was deleted concurrently
+ */
+export const setPassword = (client: HttpClient, name: string, password: Password): Promise<void> =>
+  update(client, name, async () => {
+    const {tags} = await get(client, name)
+    if (tags === undefined) throw new MissingFromApi(`the management API does not return the tags of user '${name}'`)
+    await assertStorableTags(client, 'user', tags)
+    return {...password, tags}
+  })
+
+/**
+ * Replaces the tags of a user: `GET`, then `PUT /api/users/{name}`. The password hash is sent back, since the PUT would
+ * otherwise clear the password.
+ *
+ * @throws UserNotFound (69)
+ * @throws ToolError (65) if the API would alter a tag, (70) if the user was deleted concurrently
+ * @throws MissingFromApi (69) if the API does not return the hash
+ */
+export async function setTags(client: HttpClient, name: string, tags: string[]): Promise<void> {
+  await assertStorableTags(client, 'user', tags)
+  await update(client, name, async () => {
+    const {name: _, tags: currentTags, ...hash} = await getWithHash(client, name)
+    // 3.8 responds with 500 to a list.
+    return {...hash, tags: typeof currentTags === 'string' ? tags.join(',') : tags}
+  })
+}
+
+async function update(client: HttpClient, name: string, buildBody: () => Promise<JsonObject>): Promise<void> {
+  if ((await readModifyWrite(client, path`/users/${name}`, buildBody).catch(explainRejectedPassword(client))) !== 201)
+    return
+  throw new ToolError(
+    `another client deleted user '${name}' at the same time: the user exists again, but has no permissions.`,
+    'software',
+  )
+}
+
+/**
+ * Deletes a user: `DELETE /api/users/{name}`.
+ *
+ * @throws UserNotFound (69)
+ */
+export async function remove(client: HttpClient, name: string): Promise<void> {
+  await client.delete(path`/users/${name}`).catch(translateStatus({404: () => new UserNotFound(name)}))
+}
+
+/**
+ * Whether a password is correct, by authenticating with it: `GET /api/whoami`. The broker checks the password first, so
+ * a rejection for a missing management tag or a loopback restriction means that it is correct.
+ */
+export async function verifyPassword(client: HttpClient, username: string, password: string): Promise<boolean> {
+  const isPasswordAccepted = ({reason}: HttpError) => /not management user|localhost/i.test(reason)
+  const request = client.withCredentials({username, password}).get('/whoami')
+  return request.then(() => true, onStatus([401], isPasswordAccepted))
+}

@@ -1,0 +1,73 @@
+// This module is loaded on demand. Importing `users` or `session` would split a file that every command loads.
+import {NothingChanged} from '../../../lib/errors.js'
+import {isObject, type JsonObject} from '../../../lib/json.js'
+import {isWellFormedHash, matchesStoredHash} from '../../../model/password_hashes.js'
+import type {HttpClient} from '../../http/client.js'
+import type {ChangeRequest} from '../../http/options.js'
+import type {CurrentUser} from '../session/index.js'
+
+/** The fields that change, such as `tags` and `password`, by user name. `undefined` stands for a deletion. */
+type UserChanges = ReadonlyMap<string, JsonObject | undefined>
+
+/**
+ * Checks what changes of users mean for the user that rmqctl logs in as. If it is among them: `GET /api/whoami` and
+ * `GET /api/users`.
+ *
+ * @returns a warning, if its credentials will no longer be those of an administrator
+ * @throws NothingChanged (2) if no internal administrator could log in afterwards, unless `allow_lockout` is set
+ */
+export async function checkLockout(client: HttpClient, changes: UserChanges): Promise<string | undefined> {
+  const login = await client.login.getCredentials()
+  // A token has its own tags.
+  if ('token' in login || !changes.has(login.username)) return undefined
+  if ((await client.get<CurrentUser>('/whoami')).is_internal_user === false) return undefined
+  const columns = 'name,tags,password_hash,hashing_algorithm,has_password'
+  const listed = await client.list<JsonObject>('/users', {columns}, {name: 'string'})
+  const state = new Map(listed.map((user) => [user.name, user]))
+  const before = state.get(login.username)
+  if (!before || !isAdministrator(before)) return undefined
+  for (const [name, fields] of changes) state.set(name, fields ? {...state.get(name), ...fields} : {})
+  const after = state.get(login.username) ?? {}
+  const subject = `rmqctl logs in as user '${login.username}'`
+  // If the caller has no password now, another backend authenticates it, such as LDAP.
+  if (isAdministrator(after) && !hasPassword(before)) return undefined
+  if (canAdminister(after))
+    return accepts(after, login.password) ? undefined : `${subject}: give later commands the new password.`
+  if (client.account.allowsLockout || [...state.values()].some(canAdminister))
+    return `${subject}, which has lost its administrator access: give later commands other credentials.`
+  throw new NothingChanged(
+    `${subject}, and no administrator could log in afterwards: first create another with add_user and set_user_tags, or set allow_lockout (RMQCTL_ALLOW_LOCKOUT=1).`,
+  )
+}
+
+/** Like `checkLockout`, for `PUT` or `DELETE /api/users/{name}`, or `POST /api/definitions`. */
+export async function checkRequest(client: HttpClient, {method, path, body}: ChangeRequest) {
+  const fields = isObject(body) ? body : {}
+  if (path === '/definitions') {
+    const items = [fields.users].flat().filter(isObject)
+    return checkLockout(client, new Map(items.map((item) => [String(item.name), withDefaults(item)])))
+  }
+  const name = decodeURIComponent(path.slice('/users/'.length))
+  return checkLockout(client, new Map([[name, method === 'DELETE' ? undefined : withDefaults(fields)]]))
+}
+
+/** The broker clears a password that a request omits (`put_user` in rabbit_auth_backend_internal.erl). */
+const withDefaults = (user: JsonObject): JsonObject => ({
+  ...user,
+  password_hash: user.password_hash ?? '',
+  tags: user.tags ?? (String(user.administrator) === 'true' ? 'administrator' : ''),
+})
+
+/** Tags are a list or a comma-separated string. In a list, `administrator,x` is one tag. */
+const isAdministrator = ({tags}: JsonObject) =>
+  Array.isArray(tags) ? tags.includes('administrator') : /(^|,) *administrator *(,|$)/.test(String(tags))
+
+const canAdminister = (user: JsonObject) => isAdministrator(user) && hasPassword(user)
+
+/** The broker refuses a login with an empty password. RabbitMQ 4.4 returns `has_password` instead of the hash. */
+const hasPassword = (user: JsonObject) =>
+  Boolean(user.password ?? (user.password_hash === undefined ? user.has_password : isWellFormedHash(user))) &&
+  !accepts(user, '')
+
+const accepts = (user: JsonObject, password: string) =>
+  user.password === undefined ? matchesStoredHash(password, user) : user.password === password

@@ -1,0 +1,178 @@
+import {
+  BrokerError,
+  type ErrorLayout,
+  type ExitName,
+  HttpError,
+  ignoreError,
+  NoSuchObject,
+  ToolError,
+  UnsupportedFeature,
+} from '../lib/errors.js'
+
+/** Defines a BrokerError that is constructed from its subject alone. `name` is its key in `errorTexts`. */
+const defineError = (
+  name: string,
+  exit: ExitName,
+  describe: (subject: string) => string,
+  layout: ErrorLayout = 'block',
+) =>
+  class extends BrokerError {
+    override name = name
+
+    constructor(subject: string) {
+      super(subject, describe(subject), exit, {layout})
+    }
+  }
+
+export const UserNotFound = defineError(
+  'UserNotFound',
+  'unavailable',
+  (user) => `{:no_such_user, ${JSON.stringify(user)}}`,
+)
+
+export const UserExists = defineError('UserExists', 'software', (user) => `User ${JSON.stringify(user)} already exists`)
+
+/** A permission pattern that is not a valid regular expression. */
+export class InvalidRegexp extends BrokerError {
+  override name = 'InvalidRegexp'
+
+  /**
+   * @param pattern already quoted, because rabbitmqctl prints either a charlist or a binary
+   * @param problem already quoted
+   * @param position zero-based character offset in the pattern
+   */
+  constructor(pattern: string, problem: string, position: number) {
+    super(pattern, `{:invalid_regexp, ${pattern}, {${problem}, ${position}}}`, 'unavailable')
+  }
+}
+
+export const VhostNotFound = defineError(
+  'VhostNotFound',
+  'dataError',
+  (vhost) => `Virtual host '${vhost}' does not exist`,
+  'bare',
+)
+
+export class NodeNotRunning extends BrokerError {
+  override name = 'NodeNotRunning'
+
+  /** @param servingNode the node that serves the URL; omitted if the user may not see its name */
+  constructor(node: string, url: string, servingNode = 'a node') {
+    const message = {
+      summary: `unable to perform an operation on node '${node}'`,
+      detail: `${servingNode} responds at ${url}, and its cluster has no running node of that name.`,
+    }
+    super(node, message, 'unavailable', {layout: 'inline'})
+  }
+}
+
+export const ExchangeNotFound = defineError(
+  'ExchangeNotFound',
+  'unavailable',
+  (name) => `Exchange ${name} does not exist`,
+)
+
+export const ConnectionNotFound = defineError(
+  'ConnectionNotFound',
+  'dataError',
+  (connection) => `there is no connection '${connection}'.`,
+  'inline',
+)
+
+export const QueueNotFound = defineError('QueueNotFound', 'usage', () => 'Queue not found')
+
+/** Also used for policies, which are stored as runtime parameters. */
+export const ParameterNotFound = defineError('ParameterNotFound', 'unavailable', () => 'Parameter does not exist')
+
+/** No plugin provides the component of a runtime parameter. The error's subject is the broker's reason. */
+export const UnknownComponent = defineError('UnknownComponent', 'unavailable', (reason) => reason)
+
+export const FeatureFlagUnsupported = defineError(
+  'FeatureFlagUnsupported',
+  'usage',
+  (flag) => `Feature flag ${JSON.stringify(flag)} is not supported`,
+)
+
+/** An AMQP error raised by the broker. The error's subject is the broker's reason. */
+export class AmqpError extends BrokerError {
+  override name = 'AmqpError'
+
+  constructor(code: 'precondition_failed' | 'not_implemented', reason: string) {
+    super(reason, `{:amqp_error, :${code}, ~c${JSON.stringify(reason)}, :none}`, 'unavailable')
+  }
+}
+
+/** A queue was not deleted, because it has messages or consumers. */
+export class DeleteConditionFailed extends AmqpError {
+  constructor(
+    readonly condition: 'if-empty' | 'if-unused',
+    reason: string,
+  ) {
+    super('precondition_failed', reason)
+  }
+}
+
+/** rmqctl refuses the conditional deletion of a stream, because the broker would ignore the condition. */
+export class DeleteConditionIgnored extends AmqpError {
+  constructor(reason: string) {
+    super('not_implemented', reason)
+  }
+}
+
+export const ShovelNotFound = defineError('ShovelNotFound', 'unavailable', (name) => `Shovel '${name}' was not found`)
+
+export const LinkNotFound = defineError('LinkNotFound', 'unavailable', () => 'Link with the given ID was not found')
+
+/** The stream plugin would reject the super stream. */
+export class SuperStreamRefused extends BrokerError {
+  override name = 'SuperStreamRefused'
+
+  /** @param useLegacyQuotes whether to quote charlists as Elixir did up to 1.14, like rabbitmqctl 3.10.8 */
+  constructor(reason: 'reference_already_exists' | 'validation_failed', detail: string, useLegacyQuotes = false) {
+    const quoted = useLegacyQuotes ? `'${detail.replace(/[\\']/g, '\\$&')}'` : `~c${JSON.stringify(detail)}`
+    super(detail, `{:${reason}, ${quoted}}`, 'software')
+  }
+}
+
+/** The stream does not exist or has no leader. */
+export class StreamUnavailable extends BrokerError {
+  override name = 'StreamUnavailable'
+
+  constructor(stream: string, exists: boolean) {
+    super(stream, exists ? 'The stream is not available.' : 'The stream does not exist.', 'unavailable')
+  }
+}
+
+/** The information is unavailable because the plugin that provides it is disabled. */
+export class PluginDisabled extends ToolError {
+  override name = 'PluginDisabled'
+
+  /** @param resource a plural noun, such as `shovels` */
+  constructor(resource: string, plugin: string) {
+    super({summary: `the broker does not list ${resource}`, detail: `enable its plugin ${plugin}.`}, 'unavailable')
+  }
+}
+
+/** Creates the error (69) for a rejected request. Like rabbitmqctl, it prints the reason below `Error:`. */
+export const rejectionError = (reason: string) => ToolError.block(reason, 'unavailable')
+
+/** Creates the error (65) for commands where RabbitMQ's CLI tools do not name the type of the missing object. */
+export const objectNotFoundError = () =>
+  new NoSuchObject('Object (queue, stream, exchange, etc) was not found', 'dataError', {layout: 'bare'})
+
+/** Whether an error means that the object does not exist: a 404 response or one of the `…NotFound` errors. */
+export const isNotFound = (error: unknown): boolean =>
+  HttpError.is(error, 404) || (error instanceof BrokerError && error.name.endsWith('NotFound'))
+
+/**
+ * Resolves to `undefined` instead of rejecting if the object does not exist, for example after a concurrent deletion.
+ */
+export const ignoreNotFound = <T>(request: Promise<T>): Promise<T | undefined> =>
+  request.catch((error) => {
+    if (!isNotFound(error)) throw error
+    return undefined
+  })
+
+/** Resolves to an empty list if the broker's version lacks this kind of object, so that there cannot be any. */
+export const emptyIfUnsupported = async <T>(request: Promise<T[]>): Promise<T[]> =>
+  (await request.catch(ignoreError(UnsupportedFeature))) ?? []

@@ -1,0 +1,159 @@
+import {groupValues} from '../../lib/collections.js'
+import {type Json, toCanonicalJson} from '../../lib/json.js'
+import {supports} from '../capabilities.js'
+import {retentionLimits} from '../retention.js'
+import type {BehaviourChange} from './change.js'
+import {compareConsumers, compareDeclarations, type DeclarationRules, type QueueActivity} from './clients.js'
+import {type EffectiveSettings, listChangedSettings, listPossibleSettings, type QueueState} from './settings.js'
+
+/**
+ * Compares the behaviour of a queue before and after it is replaced or migrated. `convert_queues`, `apply --replace`
+ * and `migrate` get all their rules from here, and `check_upgrade` those of `compareSettings`.
+ *
+ * @see https://www.rabbitmq.com/docs/quorum-queues#feature-matrix
+ */
+export const compareBehaviour = (
+  before: QueueState,
+  after: QueueState,
+  activity: QueueActivity,
+  declarations: DeclarationRules,
+): BehaviourChange[] => [
+  ...compareSettings(before, after),
+  ...compareTypes(before, after, activity.clients.length > 0),
+  ...compareConsumers(before, after, activity),
+  ...compareDeclarations(before.queue, after.queue, activity, declarations),
+  ...listMoveEffects(before, activity),
+]
+
+/** Compares the effective settings of a queue. If a policy is ambiguous, the worst case counts. */
+export function compareSettings(before: QueueState, after: QueueState): BehaviourChange[] {
+  const changes = listPossibleSettings(before).flatMap((from) =>
+    listPossibleSettings(after).flatMap((to) =>
+      listChangedSettings(from, to).flatMap((name) => describeSettingChange(name, from, to, after) ?? []),
+    ),
+  )
+  return groupValues(changes, ({feature}) => feature).map(
+    (group) => group.find(({impact}) => impact === 'loss') ?? group[0],
+  )
+}
+
+function describeSettingChange(
+  feature: string,
+  from: EffectiveSettings,
+  to: EffectiveSettings,
+  after: QueueState,
+): BehaviourChange | undefined {
+  if (feature === 'replication')
+    return from.replication ? {feature, impact: 'notice', message: 'messages are no longer replicated'} : undefined
+  // The overflow behaviour comes and goes with the length limit, which is reported itself.
+  if (feature === 'overflow' && (from.overflow === undefined || to.overflow === undefined)) return undefined
+  const format = (value: Json | undefined) => (value === undefined ? 'none' : toCanonicalJson(value))
+  const consequence = describeConsequence(feature, to, after)
+  const message = `${feature} changes from ${format(from[feature])} to ${format(to[feature])}${consequence ? `; ${consequence}` : ''}`
+  return {feature, impact: mayLoseMessages(feature, from, to) ? 'loss' : 'notice', message}
+}
+
+function mayLoseMessages(setting: string, from: EffectiveSettings, to: EffectiveSettings): boolean {
+  const isStricter = Number(to[setting] ?? Number.POSITIVE_INFINITY) < Number(from[setting] ?? Number.POSITIVE_INFINITY)
+  switch (setting) {
+    case 'max-length':
+    case 'max-length-bytes':
+      return isStricter && to.overflow === 'drop-head'
+    case 'message-ttl':
+    case 'max-age':
+    case 'expires':
+      return isStricter
+    case 'delivery-limit':
+      return isStricter && to['dead-letter-exchange'] === undefined
+    case 'overflow':
+      // Without reject-publish-dlx, the messages of publishers that ignore rejections are gone.
+      return to.overflow === 'drop-head' || from.overflow === 'reject-publish-dlx'
+    case 'dead-letter-exchange':
+    case 'dead-letter-routing-key':
+    case 'dead-letter-strategy':
+      return setting === 'dead-letter-strategy' ? setting in from : 'dead-letter-exchange' in from
+    default:
+      return false
+  }
+}
+
+function describeConsequence(setting: string, to: EffectiveSettings, after: QueueState): string | undefined {
+  if (setting === 'max-priority' && to[setting] === undefined) return describePriorities(after)
+  if (setting !== 'delivery-limit' || to[setting] === undefined) return undefined
+  return `a message that exceeds the limit is ${'dead-letter-exchange' in to ? 'dead-lettered' : 'dropped'}`
+}
+
+function describePriorities({queue, rules: {version}}: QueueState): string {
+  if (queue.type !== 'quorum' || !supports(version, 'quorumPriorities')) return 'message priorities are ignored'
+  return supports(version, 'strictQuorumPriorities')
+    ? 'quorum queues have 32 priorities'
+    : 'quorum queues have two priorities, normal (0 to 4) and high (5 and above)'
+}
+
+/** The settings that have a meaning in classic and in quorum queues, or whose end `compareSettings` reports. */
+const knownSettings = new Set<string>([
+  ...retentionLimits,
+  ...['overflow', 'dead-letter-exchange', 'dead-letter-routing-key', 'dead-letter-strategy', 'max-priority'],
+  ...['single-active-consumer', 'consumer-timeout', 'federation-upstream', 'federation-upstream-set', 'replication'],
+])
+
+/**
+ * Lists what two queue types do differently with the same settings.
+ *
+ * @param hasClients whether a client consumes from the queue or polls it
+ */
+export function compareTypes(before: QueueState, after: QueueState, hasClients: boolean): BehaviourChange[] {
+  const [from = {}] = listPossibleSettings(before)
+  const [to = {}] = listPossibleSettings(after)
+  const isTypeChanged = before.queue.type !== after.queue.type
+  const becomesQuorum = isTypeChanged && after.queue.type === 'quorum'
+  const changes: BehaviourChange[] = []
+  const add = (feature: string, message: string, impact: BehaviourChange['impact'] = 'notice') =>
+    changes.push({feature, impact, message})
+
+  // Seen on 3.13.7 and 4.2.5. Publishers keep a delay queue alive by declaring it before each message.
+  if (becomesQuorum && 'expires' in to)
+    add(
+      'expiry-renewal',
+      'a declaration no longer renews expires, so a queue without consumers is deleted with its messages',
+      hasClients ? 'notice' : 'loss',
+    )
+  if (becomesQuorum && to.overflow === 'reject-publish')
+    add('length-overshoot', 'some messages beyond the length limit are accepted before publishes are rejected')
+  if (!requeuesAtBack(before, from) && requeuesAtBack(after, to))
+    add('requeue-order', 'requeued messages go to the back of the queue')
+  if (becomesQuorum && !('max-priority' in from) && supports(after.rules.version, 'quorumPriorities'))
+    add('priorities', 'messages with a priority may overtake others')
+  if (hasConsumerTimeout(after) && !hasConsumerTimeout(before))
+    add('consumer-timeouts', 'messages that are not acknowledged within the consumer timeout are requeued')
+  for (const name of isTypeChanged ? Object.keys(from) : [])
+    if (name in to && !knownSettings.has(name))
+      add(name, `${name} is not known to work with ${after.queue.type} queues`)
+  return changes
+}
+
+const requeuesAtBack = ({queue, rules}: QueueState, settings: EffectiveSettings): boolean =>
+  queue.type === 'quorum' && supports(rules.version, 'requeueAtTail') && !('delivery-limit' in settings)
+
+const hasConsumerTimeout = ({queue, rules}: QueueState): boolean =>
+  queue.type === 'quorum' || supports(rules.version, 'classicConsumerTimeout')
+
+/** Lists the effects of moving messages and bindings to a new queue, even to an identical one. */
+function listMoveEffects(before: QueueState, {messages, hashExchanges}: QueueActivity): BehaviourChange[] {
+  const [settings = {}] = listPossibleSettings(before)
+  const changes = hashExchanges.map(
+    (name): BehaviourChange => ({
+      feature: 'hash-routing',
+      impact: 'notice',
+      message: `exchange ${JSON.stringify(name)} will map routing keys to different queues, so messages with the same key may be consumed out of order`,
+    }),
+  )
+  // The API does not show whether messages have their own TTL. That is likely in a queue with a dead-letter exchange.
+  if (messages !== 0 && ('message-ttl' in settings || 'dead-letter-exchange' in settings))
+    changes.push({
+      feature: 'ttl-reset',
+      impact: 'notice',
+      message: 'the TTL of moved messages is reset, so they expire or are dead-lettered later',
+    })
+  return changes
+}

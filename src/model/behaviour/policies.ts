@@ -1,0 +1,231 @@
+import {groupValues} from '../../lib/collections.js'
+import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
+import {formatList} from '../../lib/text.js'
+import {toExactPattern} from '../byte_pattern.js'
+import {supports} from '../capabilities.js'
+import {
+  type EffectivePolicy,
+  isApplicable,
+  mergeDefinitions,
+  type PolicyRules,
+  resolveEffectivePolicy,
+} from '../effective_policy.js'
+import type {NamedPolicy} from '../policy.js'
+import {buildPreservingDefinition} from './policy_definition.js'
+import {listPossiblePolicies, type QueueDefinition, type QueueState, resolveQueueSettings} from './settings.js'
+
+/** A queue as it is, and the definition that it gets. */
+export interface QueueTransition {
+  before: QueueState
+  after: QueueDefinition
+}
+
+export interface TargetVhost {
+  vhost: string
+  /** The policies that the virtual host has, or is about to get. */
+  rules: PolicyRules
+  /** The queues that the new policies must not affect. */
+  existingQueues: readonly QueueDefinition[]
+  /** Whether queues that clients declare later should get the same defaults, because the whole virtual host changes. */
+  includesFutureQueues: boolean
+}
+
+/**
+ * Returns the additional policies under which queues keep their settings when they get another type or move to another
+ * version. Without them, a queue would ignore a policy that has a key which its type does not support, and get the next
+ * one.
+ *
+ * Policies are copied with their patterns if that affects no existing queue. The queues that the copies do not suit get
+ * a policy that names them. What no policy can preserve is left to `compareSettings`.
+ */
+export function derivePreservingPolicies(transitions: readonly QueueTransition[], target: TargetVhost): NamedPolicy[] {
+  let {rules} = target
+  const addIfHarmless = (policies: readonly NamedPolicy[]) => {
+    const extendedRules = withPolicies(rules, policies)
+    const isAffected = (queue: QueueDefinition) =>
+      listPossiblePolicies({queue, rules: extendedRules}).some(({policy}) => policy && policies.includes(policy))
+    if (policies.length > 0 && !target.existingQueues.some(isAffected)) rules = extendedRules
+  }
+  const goals = transitions
+    .filter(({after}) => after.type !== 'stream')
+    .map((transition) => toGoal(transition, target.rules))
+    .filter((goal) => !hasPolicyPerType(goal, target.rules))
+
+  for (const group of groupValues(goals, ({before, after}) => `${before.queue.type} ${after.type}`))
+    addIfHarmless(copyPolicies(group, {...target, rules}))
+  const remainingGoals = goals.filter((goal) => !isMet(goal, rules))
+  for (const group of groupValues(remainingGoals, ({after, definition}) => toCanonicalJson([after.type, definition])))
+    for (let start = 0; start < group.length; start += maxNamesPerPattern)
+      addIfHarmless([nameQueues(group.slice(start, start + maxNamesPerPattern) as Goals, {...target, rules})])
+  return rules.policies.slice(target.rules.policies.length)
+}
+
+/** Explains the result of `derivePreservingPolicies` to the user, in sentences without a full stop. */
+export function describePreservingPolicies(policies: readonly NamedPolicy[]): string[] {
+  if (policies.length === 0) return []
+  const names = formatList([...new Set(policies.map(({name}) => JSON.stringify(name)))], 5)
+  const notes = [`the queues keep their settings through ${names}; add the new policies to your definitions files`]
+  if (policies.some(({definition}) => definition['delivery-limit'] === -1))
+    notes.push(
+      'delivery-limit: -1 disables the default limit of 20, after which a quorum queue drops a requeued message',
+    )
+  return notes
+}
+
+/** The policy that one queue needs. */
+interface Goal extends QueueTransition {
+  /** The policy that it had. */
+  source: NamedPolicy | undefined
+  /** See `buildPreservingDefinition`. */
+  definition: JsonObject
+}
+
+type Goals = [Goal, ...Goal[]]
+
+function toGoal({before, after}: QueueTransition, rules: PolicyRules): Goal {
+  const [effective] = listPossiblePolicies(before) as [EffectivePolicy]
+  const definition = buildPreservingDefinition(
+    {queue: before.queue, effective, version: before.rules.version},
+    {queue: after, effective: resolveFor(after, rules), version: rules.version},
+  )
+  return {before, after, source: effective.policy, definition}
+}
+
+const resolveFor = ({name, type}: QueueDefinition, rules: PolicyRules) =>
+  resolveEffectivePolicy({queue: name, type}, rules)
+
+const withPolicies = (rules: PolicyRules, policies: readonly NamedPolicy[]): PolicyRules => ({
+  ...rules,
+  policies: [...rules.policies, ...policies],
+})
+
+const priorityOf = (policy: NamedPolicy): number => Number(policy.priority)
+
+/** Whoever has two policies for the same names, one per queue type, has chosen the settings of the new queue. */
+function hasPolicyPerType({source, after}: Goal, rules: PolicyRules): boolean {
+  const next = resolveFor(after, rules).policy
+  const isPair = source?.['apply-to'] === 'classic_queues' && next?.['apply-to'] === 'quorum_queues'
+  return isPair && source.pattern === next.pattern && !next.name.startsWith(`${source.name}-quorum`)
+}
+
+/** Whether a queue has the settings that its goal would give it, whichever of several equal policies the broker picks. */
+function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
+  return listPossiblePolicies({queue, rules}).every((actual) => {
+    const desired = mergeDefinitions(definition, actual.operatorPolicy?.definition ?? {})
+    const [from, to] = [desired, actual.definition].map((each) => resolveQueueSettings(queue, each, rules.version))
+    return toCanonicalJson(from) === toCanonicalJson(to)
+  })
+}
+
+/**
+ * Copies the policies of the old type for the new one. Copies also apply to queues that are declared later, so they keep
+ * the order of their sources, including those that match no queue now.
+ *
+ * @param goals all with the same old and new type
+ * @returns no copies if one would override a policy that exists only for the new type
+ */
+function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
+  const [{before, after}] = goals
+  const {version} = target.rules
+  const appliesTo = (type: string, rules: PolicyRules) => (policy: NamedPolicy) =>
+    isApplicable({queue: '', type}, policy, rules.version)
+  const sources = before.rules.policies
+    .filter(appliesTo(before.queue.type, before.rules))
+    .sort((a, b) => priorityOf(a) - priorityOf(b))
+  const applicable = target.rules.policies.filter(appliesTo(after.type, target.rules))
+  const copies: {source: NamedPolicy; copy: NamedPolicy}[] = []
+  let {rules} = target
+  /** Adds a copy if it is required for future queues, or gives one of the present ones its settings. */
+  const considerCopy = (source: NamedPolicy, priority: number, isRequired: boolean) => {
+    const draft = {...source, priority, definition: copyDefinition(source, goals[0], version)}
+    const copy = completePolicy(draft, after.type, {...target, rules})
+    const extendedRules = withPolicies(rules, [copy])
+    const isHelped = (goal: Goal) =>
+      (goal.source?.name ?? catchAll.name) === source.name && !isMet(goal, rules) && isMet(goal, extendedRules)
+    if (!isRequired && !goals.some(isHelped)) return
+    copies.push({source, copy})
+    rules = extendedRules
+  }
+
+  // Stands for the lack of a policy. Its priority leaves room for a policy that names queues, below the default of 0.
+  const lowestPriority = Math.min(0, ...[...sources, ...applicable].map(priorityOf)) - 2
+  const catchAll = {
+    vhost: target.vhost,
+    name: 'default',
+    pattern: '.*',
+    'apply-to': 'queues',
+    definition: {},
+    priority: lowestPriority,
+  }
+  if (target.includesFutureQueues) considerCopy(catchAll, lowestPriority, false)
+  for (const source of sources) {
+    const isBelow = (policy: NamedPolicy) => priorityOf(policy) < priorityOf(source)
+    const lowerCopies = copies.filter((each) => isBelow(each.source)).map(({copy}) => copy)
+    const minPriority = Math.max(...lowerCopies.map(priorityOf)) + 1
+    const stillApplies = applicable.some(({name}) => name === source.name)
+    const matters = Object.keys(copyDefinition(source, goals[0], version)).length > 0 || applicable.some(isBelow)
+    const isOverridden = stillApplies
+      ? priorityOf(source) < minPriority
+      : lowerCopies.length > 0 || (target.includesFutureQueues && matters)
+    // Before 3.12, a policy cannot select a queue type. Classic queues keep the source, which has a higher priority.
+    const offset = supports(version, 'policiesByQueueType') ? Number(stillApplies) : -1
+    considerCopy(source, Math.max(minPriority, priorityOf(source) + offset), isOverridden)
+  }
+  const highestPriority = Math.max(...copies.map(({copy}) => priorityOf(copy)))
+  const isForNewTypeOnly = ({name}: NamedPolicy) => !sources.some((source) => source.name === name)
+  const overridesOthers = applicable.some((policy) => isForNewTypeOnly(policy) && priorityOf(policy) <= highestPriority)
+  return overridesOthers ? [] : copies.map(({copy}) => copy)
+}
+
+/** A copy must not depend on the arguments or the operator policy of a particular queue. */
+function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: string): JsonObject {
+  const govern = (queue: QueueDefinition, policy: NamedPolicy | undefined) => ({
+    queue: {...queue, arguments: {}},
+    effective: {policy, operatorPolicy: undefined, definition: policy?.definition ?? {}},
+  })
+  return buildPreservingDefinition(
+    {...govern(before.queue, source), version: before.rules.version},
+    {...govern(after, undefined), version},
+  )
+}
+
+/** PCRE limits the size of a compiled pattern to 64 KiB. */
+const maxNamesPerPattern = 100
+
+/** Returns a policy for exactly these queues, with the lowest priority that works, so that later ones can override it. */
+function nameQueues(goals: Goals, target: TargetVhost): NamedPolicy {
+  const [{source, after, definition}] = goals
+  const competitors = goals.flatMap((goal) => resolveFor(goal.after, target.rules).policy ?? [])
+  const draft = {
+    name: goals.length === 1 ? after.name : (source?.name ?? 'converted'),
+    pattern: goals.map((goal) => toExactPattern(goal.after.name)).join('|'),
+    priority: competitors.length > 0 ? Math.max(...competitors.map(priorityOf)) + 1 : -1,
+    definition,
+  }
+  return completePolicy(draft, after.type, target)
+}
+
+/** The broker rejects an empty definition. These have no effect on a queue of the type, whatever its arguments are. */
+const neutralDefinitions: Readonly<Record<string, JsonObject>> = {
+  classic: {overflow: 'drop-head'},
+  quorum: {'max-in-memory-length': 0},
+}
+
+/** Limits a policy to a queue type, and gives it an unused name such as `ha-quorum`. */
+function completePolicy(
+  {name: baseName, pattern, priority, definition}: Omit<NamedPolicy, 'vhost' | 'apply-to'>,
+  type: string,
+  {vhost, rules}: TargetVhost,
+): NamedPolicy {
+  const usedNames = new Set(rules.policies.map((policy) => policy.name))
+  let name = `${baseName}-${type}`
+  for (let suffix = 2; usedNames.has(name); suffix++) name = `${baseName}-${type}-${suffix}`
+  return {
+    vhost,
+    name,
+    pattern,
+    'apply-to': supports(rules.version, 'policiesByQueueType') ? `${type}_queues` : 'queues',
+    definition: Object.keys(definition).length > 0 ? definition : (neutralDefinitions[type] ?? {}),
+    priority,
+  }
+}

@@ -1,0 +1,91 @@
+import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
+import {supports} from '../capabilities.js'
+import {type EffectivePolicy, mergeDefinitions, type PolicyRules, resolvePossiblePolicies} from '../effective_policy.js'
+import type {Queue} from '../queue.js'
+import {Retention, retentionLimits} from '../retention.js'
+
+/** The definition of a queue, which need not exist yet. */
+export type QueueDefinition = Pick<Queue, 'name' | 'type' | 'durable' | 'auto_delete' | 'arguments'>
+
+/** A queue with all that determines its behaviour. */
+export interface QueueState {
+  /**
+   * `policy` is the policy that the broker reports for it, or `null` for none. If it is absent, the policy is computed
+   * from `rules`.
+   */
+  queue: QueueDefinition & Pick<Queue, 'policy'>
+  rules: PolicyRules
+}
+
+/**
+ * What is in effect for a queue, whether it comes from an argument, a policy, an operator policy or a default. The keys
+ * are those of policies, such as `max-length`. A setting that has no effect is absent.
+ */
+export type EffectiveSettings = JsonObject
+
+/** They determine where and how messages are stored, which clients cannot observe, or they do not concern queues. */
+const invisibleSettings = [
+  ...['queue-type', 'queue-mode', 'queue-version', 'max-in-memory-length', 'max-in-memory-bytes'],
+  ...['queue-master-locator', 'queue-leader-locator', 'quorum-initial-group-size', 'target-group-size'],
+  ...['initial-cluster-size', 'stream-max-segment-size-bytes', 'stream-filter-size-bytes', 'alternate-exchange'],
+  ...['ha-mode', 'ha-params', 'ha-sync-mode', 'ha-sync-batch-size', 'ha-promote-on-shutdown', 'ha-promote-on-failure'],
+  // Arguments of RabbitMQ 2, which some clients still send.
+  ...['ha-policy', 'ha-policy-params'],
+]
+
+/**
+ * Combines the arguments of a queue with its policies, as its type does on this version.
+ *
+ * @param definition the merged definition of its policy and operator policy
+ * @see https://www.rabbitmq.com/docs/policies#operator-policies
+ */
+export function resolveQueueSettings(
+  queue: QueueDefinition,
+  definition: JsonObject,
+  version: string,
+): EffectiveSettings {
+  const retention = new Retention(queue, {definition}, version)
+  const fromArguments = Object.entries(queue.arguments).map(([name, value]) => [name.replace(/^x-/, ''), value])
+  const settings: Record<string, Json | undefined> = {...definition, ...Object.fromEntries(fromArguments)}
+  for (const name of invisibleSettings) delete settings[name]
+  for (const name of retentionLimits)
+    settings[name] = Number.isFinite(retention.limit(name)) ? retention.limit(name) : undefined
+
+  const hasDeadLetterExchange = settings['dead-letter-exchange'] !== undefined
+  const hasLengthLimit = settings['max-length'] !== undefined || settings['max-length-bytes'] !== undefined
+  const rejection = hasDeadLetterExchange ? retention.get('overflow') : 'reject-publish'
+  const overflow = retention.dropsOldest ? 'drop-head' : rejection
+  const isAtLeastOnce = settings['dead-letter-strategy'] === 'at-least-once' && overflow === 'reject-publish'
+  const isMirrored = 'ha-mode' in definition && supports(version, 'mirroring')
+  return omitUndefined({
+    ...settings,
+    overflow: hasLengthLimit ? overflow : undefined,
+    'dead-letter-routing-key': hasDeadLetterExchange ? settings['dead-letter-routing-key'] : undefined,
+    'dead-letter-strategy': hasDeadLetterExchange && isAtLeastOnce ? 'at-least-once' : undefined,
+    'single-active-consumer': settings['single-active-consumer'] || undefined,
+    replication: queue.type !== 'classic' || isMirrored || undefined,
+  })
+}
+
+/** Lists the policies that may be in effect for a queue. There are several if policies of equal priority match it. */
+export function listPossiblePolicies({queue, rules}: QueueState): EffectivePolicy[] {
+  const candidates = resolvePossiblePolicies({queue: queue.name, type: queue.type}, rules)
+  const policy = rules.policies.find(({name}) => name === queue.policy)
+  // The rules may omit a temporary policy that the broker reports.
+  if (!policy && queue.policy !== null) return candidates
+  return [...new Set(candidates.map(({operatorPolicy}) => operatorPolicy))].map((operatorPolicy) => ({
+    policy,
+    operatorPolicy,
+    definition: mergeDefinitions(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),
+  }))
+}
+
+/** Returns the settings of a queue under each of `listPossiblePolicies`. */
+export const listPossibleSettings = (state: QueueState): EffectiveSettings[] =>
+  listPossiblePolicies(state).map(({definition}) => resolveQueueSettings(state.queue, definition, state.rules.version))
+
+/** Lists the names of the settings that have different values. */
+export const listChangedSettings = (before: EffectiveSettings, after: EffectiveSettings): string[] =>
+  [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
+    (name) => toCanonicalJson(before[name]) !== toCanonicalJson(after[name]),
+  )

@@ -1,0 +1,92 @@
+import {type JsonObject, toCanonicalJson} from '../lib/json.js'
+import {includesPattern, matchesKey, overlapsPattern, toWords, type Words} from './topics.js'
+import type {Binding} from './topology.js'
+
+/** Whether something happens to all of the messages in question, to some of them at most, or to none. */
+export type Certainty = 'certainly' | 'possibly' | 'never'
+
+/** What is known about some messages. `{}` stands for any message. `CC` and `BCC` headers are not considered. */
+export interface Messages {
+  routingKey?: string | undefined
+  /** A topic pattern that their routing keys match, if there is no single `routingKey`. */
+  keyPattern?: string
+  /** All their headers. */
+  headers?: JsonObject
+}
+
+/** Exchange types that route each message to every binding. */
+const broadcastTypes = ['fanout', 'x-recent-history']
+
+/** Exchange types that route each message to exactly one of their bindings. */
+export const singleTargetTypes = ['x-consistent-hash', 'x-modulus-hash', 'x-random']
+
+/** Whether `matchBinding` knows the rules of an exchange type. */
+export const isModelledType = (type: string): boolean =>
+  ['direct', 'topic', 'headers', ...broadcastTypes].includes(type)
+
+/** Returns the messages that a binding key lets through an exchange of this type. */
+export function toBoundMessages(type: string | undefined, key: string): Messages {
+  if (type !== 'direct' && type !== 'topic') return {}
+  const hasWildcard = type === 'topic' && toWords(key).some((word) => word === '*' || word === '#')
+  return hasWildcard ? {keyPattern: key} : {routingKey: key}
+}
+
+/** How many more pairs of words may be compared for unusually long keys. It is shared by a virtual host. */
+export const createTopicBudget = () => ({pairs: 2_000_000})
+
+type TopicBudget = ReturnType<typeof createTopicBudget>
+
+/** Charges for the comparison of two keys, and returns whether the budget allows it. Ordinary keys are free. */
+function tryCharge(budget: TopicBudget, left: Words, right: Words): boolean {
+  const pairs = (left.length + 1) * (right.length + 1)
+  if (pairs <= 200) return true
+  budget.pairs -= pairs
+  return budget.pairs >= 0
+}
+
+/**
+ * Returns whether a binding of an exchange of this type matches messages. It possibly does if the type is unknown, or
+ * if the budget is exhausted.
+ *
+ * @see https://www.rabbitmq.com/docs/exchanges
+ */
+export function matchBinding(
+  type: string,
+  {routing_key: bindingKey, arguments: args}: Pick<Binding, 'routing_key' | 'arguments'>,
+  messages: Messages,
+  budget = createTopicBudget(),
+): Certainty {
+  if (type === 'direct') return matchDirect(bindingKey, messages, budget)
+  if (type === 'topic') return matchTopic(bindingKey, messages, budget)
+  if (type === 'headers') return matchHeaders(args, messages)
+  return broadcastTypes.includes(type) ? 'certainly' : 'possibly'
+}
+
+const toCertainty = (isMatch: boolean): Certainty => (isMatch ? 'certainly' : 'never')
+
+function matchDirect(bindingKey: string, {routingKey, keyPattern = '#'}: Messages, budget: TopicBudget): Certainty {
+  if (routingKey !== undefined) return toCertainty(routingKey === bindingKey)
+  const [pattern, key] = [toWords(keyPattern), toWords(bindingKey)]
+  return !tryCharge(budget, pattern, key) || matchesKey(pattern, key) ? 'possibly' : 'never'
+}
+
+function matchTopic(bindingKey: string, {routingKey, keyPattern = '#'}: Messages, budget: TopicBudget): Certainty {
+  const [pattern, words] = [toWords(bindingKey), toWords(routingKey ?? keyPattern)]
+  if (!tryCharge(budget, pattern, words)) return 'possibly'
+  if (routingKey !== undefined) return toCertainty(matchesKey(pattern, words))
+  if (includesPattern(pattern, words)) return 'certainly'
+  return overlapsPattern(pattern, words) ? 'possibly' : 'never'
+}
+
+function matchHeaders({'x-match': mode = 'all', ...args}: JsonObject, {headers}: Messages): Certainty {
+  const needsAll = String(mode).startsWith('all')
+  const conditions = Object.entries(args).filter(([name]) => String(mode).endsWith('-with-x') || !name.startsWith('x-'))
+  if (conditions.length === 0) return toCertainty(needsAll)
+  if (!headers) return 'possibly'
+  const results = conditions.map(([name, value]) => {
+    const header = headers[name]
+    // A null argument requires only that the header is present.
+    return header !== undefined && (value === null || toCanonicalJson(header) === toCanonicalJson(value))
+  })
+  return toCertainty(needsAll ? results.every(Boolean) : results.some(Boolean))
+}

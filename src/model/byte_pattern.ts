@@ -1,0 +1,56 @@
+import {compilePcre, UnsupportedPattern} from '../lib/erlang/pcre.js'
+import {ToolError} from '../lib/errors.js'
+import {createMatcher, type MatchBudget, PatternSet} from '../lib/patterns.js'
+
+/**
+ * Compiles a PCRE pattern with the broker's semantics: it is unanchored and matches the UTF-8 bytes of a name. Patterns
+ * that have no JavaScript equivalent are rejected rather than misinterpreted.
+ *
+ * @throws ToolError (65) if the pattern is invalid or unsupported. The predicate throws it if matching takes too long.
+ */
+export function compileBytePattern(pattern: string, budget?: MatchBudget): (name: string) => boolean {
+  const subject = `the pattern ${JSON.stringify(pattern)}`
+  try {
+    const isMatch = createMatcher(compilePcre(toByteString(pattern)), subject, budget)
+    return (name) => isMatch(toByteString(name))
+  } catch (cause) {
+    throw new ToolError(`${subject} cannot be used: ${getReason(cause)}.`, 'dataError', {cause})
+  }
+}
+
+/** Like `compileBytePattern`, for patterns with one time limit. Where that would throw, the result is unknown. */
+export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
+  const compiled = new PatternSet(patterns.map(tryCompile))
+  return (name) => compiled.match(toByteString(name))
+}
+
+function tryCompile(pattern: string): RegExp | undefined {
+  try {
+    return compilePcre(toByteString(pattern))
+  } catch {
+    return undefined
+  }
+}
+
+/** Whether the broker would accept a pattern. A pattern that has no JavaScript equivalent is assumed to be valid. */
+export function isValidBytePattern(pattern: string): boolean {
+  try {
+    compilePcre(toByteString(pattern))
+    return true
+  } catch (error) {
+    return error instanceof UnsupportedPattern
+  }
+}
+
+/** Returns a pattern that matches only this name, both in PCRE and in JavaScript. */
+export const toExactPattern = (name: string) => `${toPrefixPattern(name)}$`
+
+/** Returns a pattern that matches names with this prefix, both in PCRE and in JavaScript. */
+export const toPrefixPattern = (prefix: string) => `^${prefix.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`
+
+/** Returns one character per UTF-8 byte. ASCII, the common case, needs no conversion. */
+const toByteString = (text: string) =>
+  /[\x80-\uffff]/.test(text) ? Buffer.from(text, 'utf8').toString('latin1') : text
+
+/** JavaScript's error message repeats the pattern before the reason. */
+const getReason = (error: unknown) => (error as Error).message.split(': ').at(-1)

@@ -1,0 +1,274 @@
+import {compareBytes} from '../lib/byte_order.js'
+import {ToolError} from '../lib/errors.js'
+import type {Json, JsonObject} from '../lib/json.js'
+import {compileBytePatterns} from './byte_pattern.js'
+import {type Capability, supports} from './capabilities.js'
+import type {NamedPolicy, Policy} from './policy.js'
+
+/** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
+export type PolicyTarget = {queue: string; type: string} | {exchange: string}
+
+/** The policies of one virtual host, and the RabbitMQ version, such as `4.0.5`, whose matching rules apply. */
+export interface PolicyRules {
+  policies: readonly NamedPolicy[]
+  operatorPolicies: readonly NamedPolicy[]
+  version: string
+}
+
+export interface EffectivePolicy {
+  policy: NamedPolicy | undefined
+  operatorPolicy: NamedPolicy | undefined
+  /** The merged definition, like a queue's `effective_policy_definition`. It does not include queue arguments. */
+  definition: JsonObject
+}
+
+/**
+ * Determines the policy and operator policy that the broker applies to a queue or an exchange, and their merged
+ * definition. If the result is ambiguous, returns the first of `resolvePossiblePolicies`.
+ *
+ * @throws ToolError (65) if the result depends on a pattern that cannot be evaluated
+ * @see https://www.rabbitmq.com/docs/policies
+ */
+export function resolveEffectivePolicy(target: PolicyTarget, rules: PolicyRules): EffectivePolicy {
+  const [policy, operatorPolicy] = [rules.policies, rules.operatorPolicies].map((policies) => {
+    const {candidates, unknown} = findCandidates(policies, target, rules.version, 0)
+    if (unknown[0]) throw unknownPatternError(unknown[0])
+    return candidates[0]
+  })
+  return combinePolicies(policy, operatorPolicy)
+}
+
+/** Returns the policy for which `resolveEffectivePolicy` would throw, if there is one. */
+export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): NamedPolicy | undefined =>
+  findCandidates(rules.policies, target, rules.version, 0).unknown[0] ??
+  findCandidates(rules.operatorPolicies, target, rules.version, 0).unknown[0]
+
+/** Callers compare every pair of possible policies for every queue. */
+const maxUnknownPolicies = 5
+
+/**
+ * Like `resolveEffectivePolicy`, but returns every possible result. There are several if policies of equal priority
+ * match, in which case the broker's choice is undefined, or if a pattern cannot be evaluated.
+ *
+ * @throws ToolError (65) if more than five patterns cannot be evaluated
+ */
+export function resolvePossiblePolicies(target: PolicyTarget, rules: PolicyRules): EffectivePolicy[] {
+  const listCandidates = (policies: readonly NamedPolicy[]) => {
+    const {candidates, unknown} = findCandidates(policies, target, rules.version, maxUnknownPolicies)
+    if (unknown.length > maxUnknownPolicies) throw unknownPatternError(unknown[0] as NamedPolicy)
+    return candidates.length > unknown.length ? candidates : [...candidates, undefined]
+  }
+  const operatorCandidates = listCandidates(rules.operatorPolicies)
+  return listCandidates(rules.policies).flatMap((policy) =>
+    operatorCandidates.map((operatorPolicy) => combinePolicies(policy, operatorPolicy)),
+  )
+}
+
+const combinePolicies = (policy?: NamedPolicy, operatorPolicy?: NamedPolicy): EffectivePolicy => ({
+  policy,
+  operatorPolicy,
+  definition: mergeDefinitions(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),
+})
+
+const unknownPatternError = ({name, vhost}: NamedPolicy) =>
+  new ToolError(
+    `the pattern of policy ${JSON.stringify(name)} in vhost ${JSON.stringify(vhost)} cannot be evaluated, so its effect is unknown: simplify the pattern, or clear the policy.`,
+    'dataError',
+  )
+
+/**
+ * Lists the matching policies by descending priority, then by name. Only the first one is in effect.
+ *
+ * @throws ToolError (65) if a pattern cannot be evaluated
+ */
+export function listMatching(policies: readonly NamedPolicy[], target: PolicyTarget, version: string): NamedPolicy[] {
+  const {sorted, match} = compilePolicies(policies)
+  const isMatch = match(nameOf(target))
+  return sorted.filter((policy, index) => {
+    if (!isApplicable(target, policy, version)) return false
+    if (isMatch(index) === undefined) throw unknownPatternError(policy)
+    return isMatch(index)
+  })
+}
+
+/**
+ * Finds the policies that may be in effect, and those among them whose pattern cannot be evaluated. Stops when there are
+ * more than `maxUnknown` of the latter.
+ */
+function findCandidates(policies: readonly NamedPolicy[], target: PolicyTarget, version: string, maxUnknown: number) {
+  const {sorted, match} = compilePolicies(policies)
+  const isMatch = match(nameOf(target))
+  const candidates: NamedPolicy[] = []
+  const unknown: NamedPolicy[] = []
+  let minPriority = Number.NEGATIVE_INFINITY
+  for (const [index, policy] of sorted.entries()) {
+    if (Number(policy.priority) < minPriority || unknown.length > maxUnknown) break
+    if (isMatch(index) === false || !isApplicable(target, policy, version)) continue
+    candidates.push(policy)
+    if (isMatch(index)) minPriority = Number(policy.priority)
+    else unknown.push(policy)
+  }
+  return {candidates, unknown}
+}
+
+const nameOf = (target: PolicyTarget) => ('queue' in target ? target.queue : target.exchange)
+
+interface CompiledPolicies {
+  sorted: NamedPolicy[]
+  indexes: Map<NamedPolicy, number>
+  match: ReturnType<typeof compileBytePatterns>
+}
+
+const compiledPolicyCache = new WeakMap<readonly NamedPolicy[], CompiledPolicies>()
+
+/** Sorts and compiles policies. The result is cached, so that a virtual host has one time limit for all its queues. */
+function compilePolicies(policies: readonly NamedPolicy[]): CompiledPolicies {
+  const cached = compiledPolicyCache.get(policies)
+  if (cached) return cached
+  const sorted = policies.toSorted(byPriority)
+  const indexes = new Map(sorted.map((policy, index) => [policy, index]))
+  const compiled = {sorted, indexes, match: compileBytePatterns(sorted.map(({pattern}) => pattern))}
+  compiledPolicyCache.set(policies, compiled)
+  return compiled
+}
+
+const byPriority = (a: NamedPolicy, b: NamedPolicy) =>
+  Number(b.priority) - Number(a.priority) || compareBytes(a.name, b.name)
+
+/** Whether a policy can apply to this type of object, regardless of its name. */
+export const isApplicable = (target: PolicyTarget, policy: NamedPolicy, version: string): boolean =>
+  matchesApplyTo(target, policy) &&
+  ('exchange' in target || findUnsupportedSettings(policy, target.type, version).length === 0)
+
+function matchesApplyTo(target: PolicyTarget, {'apply-to': applyTo}: NamedPolicy): boolean {
+  if ('exchange' in target) return applyTo === 'all' || applyTo === 'exchanges'
+  return applyTo === 'all' || applyTo === 'queues' || applyTo === applyToByQueueType[target.type]
+}
+
+/**
+ * Lists the keys of a policy that a queue type does not support. A single one disables the whole policy for such
+ * queues.
+ */
+export function findUnsupportedSettings(policy: Pick<Policy, 'definition'>, type: string, version: string): string[] {
+  const unsupportedKeys = listUnsupportedSettings(type, version)
+  return Object.keys(policy.definition).filter((setting) => unsupportedKeys.has(setting))
+}
+
+/**
+ * Why a policy does not apply: a setting that the queue type does not support, or another policy that takes precedence.
+ */
+export type PolicyBlocker = {setting: string} | {policy: NamedPolicy}
+
+/**
+ * Determines why a policy has no effect on a queue that it matches.
+ *
+ * @param policy one of `rules.policies`
+ * @returns `undefined` if the policy does not match the queue or is in effect, or if either is unknown
+ */
+export function findPolicyBlocker(
+  policy: NamedPolicy,
+  queue: {name: string; type: string},
+  rules: PolicyRules,
+): PolicyBlocker | undefined {
+  const target = {queue: queue.name, type: queue.type}
+  const {indexes, match} = compilePolicies(rules.policies)
+  if (!matchesApplyTo(target, policy) || !match(queue.name)(indexes.get(policy) ?? -1)) return undefined
+  const [setting] = findUnsupportedSettings(policy, queue.type, rules.version)
+  if (setting !== undefined) return {setting}
+  const {candidates, unknown} = findCandidates(rules.policies, target, rules.version, 0)
+  const effective = unknown.length === 0 && candidates[0]
+  return effective && effective !== policy ? {policy: effective} : undefined
+}
+
+const applyToByQueueType: Partial<Record<string, string>> = {
+  classic: 'classic_queues',
+  quorum: 'quorum_queues',
+  stream: 'streams',
+  rabbit_mqtt_qos0_queue: 'qos0_queues',
+}
+
+/**
+ * Merges the definitions of a policy and an operator policy. If both set a limit, the stricter one applies, and for
+ * a minimum or the number of mirrors the larger value. For other settings, the operator policy takes precedence.
+ */
+export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinition: JsonObject): JsonObject {
+  const mergedEntries = Object.entries(operatorDefinition).map(([name, limit]): [string, Json] => {
+    const value = policyDefinition[name]
+    if (value === undefined) return [name, limit]
+    if (name === 'ha-mode') return [name, ['all', 'exactly'].find((mode) => mode === value || mode === limit) ?? limit]
+    if (name === 'ha-params') return [name, rankMirrors(value) > rankMirrors(limit) ? value : limit]
+    // From 4.0 on a negative delivery limit means unlimited.
+    const prefersLarger = higherWinsSettings.has(name) || (name === 'delivery-limit' && [value, limit].some(isNegative))
+    if (!prefersLarger && !lowerWinsSettings.has(name)) return [name, limit]
+    return [name, Number(value) > Number(limit) === prefersLarger ? value : limit]
+  })
+  return {...policyDefinition, ...Object.fromEntries(mergedEntries)}
+}
+
+/** Any count outranks a list of nodes, and a longer list a shorter one (rabbit_mirror_queue_misc.erl). */
+const rankMirrors = (params: Json) => (Array.isArray(params) ? -1 / params.length : Number(params))
+
+const isNegative = (value: Json) => Number(value) < 0
+
+const higherWinsSettings = new Set(['target-group-size', 'delayed-retry-min'])
+const lowerWinsSettings = new Set([
+  'delayed-retry-max',
+  'message-ttl',
+  'expires',
+  'max-length',
+  'max-length-bytes',
+  'max-in-memory-length',
+  'max-in-memory-bytes',
+  'delivery-limit',
+])
+
+const selectorSettings = 'selector-fields selector-field-max-bytes'
+const classicOnlySettings =
+  'max-priority queue-mode queue-master-locator ha-mode ha-params ha-sync-mode ha-sync-batch-size ha-promote-on-shutdown ha-promote-on-failure'
+
+/** Policy keys, separated by spaces, that a queue type does not support: always, or `with` or `without` a capability. */
+interface UnsupportedSettings {
+  keys: string
+  with?: Capability
+  without?: Capability
+}
+
+/** Taken from `capabilities` in the Erlang module of each type. */
+const unsupportedByQueueType: Partial<Record<string, readonly UnsupportedSettings[]>> = {
+  classic: [
+    {keys: 'max-age stream-max-segment-size-bytes initial-cluster-size delivery-limit dead-letter-strategy'},
+    {keys: 'max-in-memory-length max-in-memory-bytes target-group-size', with: 'strictClassicPolicies'},
+    {keys: selectorSettings, with: 'strictQueueArguments'},
+    {keys: 'queue-leader-locator', without: 'classicLeaderLocator'},
+  ],
+  quorum: [
+    {keys: `${classicOnlySettings} max-age stream-max-segment-size-bytes initial-cluster-size`},
+    {keys: selectorSettings, with: 'strictQueueArguments'},
+    {keys: 'message-ttl', without: 'quorumMessageTtl'},
+    {keys: 'single-active-consumer', without: 'singleActiveConsumerPolicies'},
+  ],
+  stream: [
+    {
+      keys: `${classicOnlySettings} expires message-ttl dead-letter-exchange dead-letter-routing-key dead-letter-strategy`,
+    },
+    {keys: 'max-length max-in-memory-length max-in-memory-bytes overflow delivery-limit'},
+    {keys: 'target-group-size', with: 'strictClassicPolicies'},
+    {keys: selectorSettings, with: 'strictQueueArguments'},
+    {keys: 'single-active-consumer', without: 'singleActiveConsumerPolicies'},
+  ],
+}
+
+const unsupportedSettingsCache = new Map<string, Set<string>>()
+
+/** A policy with one of these settings does not apply to the queue at all. */
+function listUnsupportedSettings(type: string, version: string): Set<string> {
+  const key = `${type} ${version}`
+  const cached = unsupportedSettingsCache.get(key)
+  if (cached) return cached
+  const groups = (unsupportedByQueueType[type] ?? []).filter(
+    (group) => (!group.with || supports(version, group.with)) && !(group.without && supports(version, group.without)),
+  )
+  const settings = new Set(groups.flatMap(({keys}) => keys.split(' ')))
+  unsupportedSettingsCache.set(key, settings)
+  return settings
+}

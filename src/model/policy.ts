@@ -1,0 +1,35 @@
+import type {JsonObject} from '../lib/json.js'
+import {supports} from './capabilities.js'
+
+export type Policy = {
+  pattern: string
+  /** `queues`, `exchanges` or `all`; from 3.12 on also a queue type. */
+  'apply-to': string
+  definition: JsonObject
+  priority: number | bigint
+}
+
+export type NamedPolicy = Policy & {
+  vhost: string
+  name: string
+}
+
+/** Returns the definition of a policy without its `ha-*` keys, or `undefined` if it has no others. */
+export function withoutMirroring(definition: JsonObject): JsonObject | undefined {
+  const entries = Object.entries(definition).filter(([setting]) => !mirrorSettings.has(setting))
+  return entries.length === 0 ? undefined : Object.fromEntries(entries)
+}
+
+/** Whether a version has removed a policy key, and rejects a policy that has it. */
+export const isRejectedKey = (key: string, version: string): boolean =>
+  (mirrorSettings.has(key) && !supports(version, 'mirroring')) ||
+  (key === 'queue-master-locator' && !supports(version, 'queueMasterLocator'))
+
+const mirrorSettings = new Set([
+  'ha-mode',
+  'ha-params',
+  'ha-sync-mode',
+  'ha-sync-batch-size',
+  'ha-promote-on-shutdown',
+  'ha-promote-on-failure',
+])

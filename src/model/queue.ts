@@ -1,0 +1,50 @@
+import type {JsonObject} from '../lib/json.js'
+import type {PollCounters} from './polling.js'
+
+/** Marks a queue of RabbitMQ 3.6 or 3.7, whose counts always come from the statistics and so are seconds old. */
+export const countsFromStatistics = Symbol('countsFromStatistics')
+
+export interface Queue {
+  name: string
+  vhost: string
+  /** The node that hosts a classic queue's leader. Other queue types have `leader`. */
+  node?: string
+  type: string
+  [countsFromStatistics]?: true
+  state: string
+  durable: boolean
+  auto_delete: boolean
+  exclusive: boolean | null
+  exclusive_consumer_tag?: string | null
+  arguments: JsonObject
+  policy?: string | null
+  operator_policy?: string | null
+  effective_policy_definition?: JsonObject
+  messages?: number
+  messages_ready?: number
+  messages_unacknowledged?: number
+  messages_ready_ram?: number
+  messages_unacknowledged_ram?: number
+  messages_ram?: number
+  messages_persistent?: number
+  message_bytes?: number
+  message_bytes_ready?: number
+  message_bytes_unacknowledged?: number
+  message_bytes_ram?: number
+  message_bytes_persistent?: number
+  head_message_timestamp?: number | null
+  consumers?: number
+  consumer_capacity?: number
+  consumer_utilisation?: number
+  memory?: number
+  /** Keyed by node. Only a running quorum queue reports it. */
+  open_files?: Record<string, number>
+  leader?: string
+  members?: string[]
+  online?: string[]
+  slave_nodes?: string[]
+  synchronised_slave_nodes?: string[]
+  /** The number of messages copied so far. Present only while mirrors are synchronising. */
+  sync_messages?: number
+  message_stats?: PollCounters & {publish?: number; disk_reads?: number; disk_writes?: number}
+}

@@ -1,0 +1,58 @@
+import type {JsonObject} from '../lib/json.js'
+import {type Capability, supports} from './capabilities.js'
+
+/** Arguments that classic queues support and quorum queues reject (3.10.8 to 4.3.6). */
+export const classicArguments = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator']
+
+const streamArguments = ['x-max-age', 'x-stream-max-segment-size-bytes', 'x-initial-cluster-size']
+const quorumArguments = [
+  ...['x-max-in-memory-length', 'x-max-in-memory-bytes', 'x-dead-letter-strategy', 'x-delivery-limit'],
+  'x-quorum-initial-group-size',
+]
+const classicAndQuorumArguments = [
+  ...['x-message-ttl', 'x-expires', 'x-max-length', 'x-overflow', 'x-single-active-consumer'],
+  ...['x-dead-letter-exchange', 'x-dead-letter-routing-key'],
+]
+
+/** For each queue type, the arguments of other types, which every RabbitMQ version rejects. */
+export const unsupportedArguments: Partial<Record<string, readonly string[]>> = {
+  classic: [...quorumArguments, ...streamArguments],
+  quorum: [...classicArguments, ...streamArguments],
+  stream: [...classicArguments, ...quorumArguments, ...classicAndQuorumArguments],
+}
+
+/**
+ * For each queue type, the arguments that 4.3 rejects in a declaration (4.3.6). Earlier versions ignore them or give
+ * them another meaning.
+ */
+const rejectedSince43: Readonly<Record<string, readonly string[]>> = {
+  classic: [
+    'x-queue-master-locator',
+    'x-consumer-timeout',
+    'x-consumer-disconnected-timeout',
+    'x-delayed-retry-type',
+    'x-delayed-retry-min',
+    'x-delayed-retry-max',
+    'x-stream-filter-size-bytes',
+  ],
+  quorum: ['x-stream-filter-size-bytes'],
+}
+
+/**
+ * Lists the arguments of a queue that a RabbitMQ version would reject if the queue were redeclared. Empty before 4.3.
+ */
+export function listRejectedArguments(type: string, args: JsonObject, version: string): string[] {
+  if (!supports(version, 'strictQueueArguments')) return []
+  const isClassicQueueV1 = (name: string) => name === 'x-queue-version' && Number(args[name]) === 1
+  return Object.keys(args).filter((name) => rejectedSince43[type]?.includes(name) || isClassicQueueV1(name))
+}
+
+const capabilitiesBySetting: readonly [RegExp, Capability][] = [
+  [/^(x-)?consumer-timeout$/, 'queueConsumerTimeout'],
+  [/^(x-)?stream-filter-size-bytes$/, 'streamFilterSize'],
+  [/^(x-)?(delayed-retry-(type|min|max)|consumer-disconnected-timeout)$/, 'quorumRedeliverySettings'],
+]
+
+/** Whether a setting is newer than a RabbitMQ version, which ignores it as an argument and rejects it in a policy. */
+export const isNewerSetting = (name: string, version: string): boolean =>
+  capabilitiesBySetting.some(([pattern, capability]) => !supports(version, capability) && pattern.test(name))

@@ -1,0 +1,93 @@
+import {ToolError} from '../lib/errors.js'
+import {pluralize} from '../lib/text.js'
+import {countsFromStatistics, type Queue} from './queue.js'
+
+/**
+ * A number of messages or bytes. The API has no count for an unavailable queue, nor from the statistics until they have
+ * refreshed. That is `'unknown'` rather than `undefined`, so that no default can turn it into 0 and a comparison does
+ * not compile without a check.
+ */
+export type Count = number | 'unknown'
+
+/** The fields of `GET /api/queues` that `isAvailable` and `describeOutage` read. They need no statistics (3.10.8 to 4.3.6). */
+export const availabilityFields = ['type', 'state', 'node', 'members', 'online'] as const
+
+type Availability = Partial<Pick<Queue, (typeof availabilityFields)[number]>>
+
+const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority', 'nodedown']
+
+/**
+ * Whether a queue is running. A quorum queue that has lost quorum may still report `running` and its last count
+ * (3.10.8, 4.0.5).
+ */
+export const isAvailable = (queue: Availability): boolean =>
+  !unavailableStates.includes(queue.state ?? '') && !hasLostQuorum(queue)
+
+const hasLostQuorum = ({type, members, online}: Availability): boolean =>
+  type === 'quorum' && Array.isArray(members) && Array.isArray(online) && online.length <= members.length / 2
+
+/**
+ * Whether a quorum queue is electing a leader: it is `down` for a few seconds although a majority of its members is
+ * online.
+ */
+export const isElecting = (queue: Availability): boolean =>
+  queue.type === 'quorum' && queue.state === 'down' && Array.isArray(queue.online) && !hasLostQuorum(queue)
+
+/** Corrects the state of an unavailable queue that still reports `running`. */
+export const withOutageState = (queue: Queue): Queue =>
+  queue.state === 'running' ? {...queue, state: 'minority'} : queue
+
+/** The fields that `enable_queue_totals` adds. */
+export const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'] as const
+
+/**
+ * Whether a queue may have more messages or consumers than the broker reports: the counts of quorum queues and streams
+ * are seconds old, and before 3.8 all counts are. The broker checks only classic queues before deleting them: it
+ * rejects if-empty and if-unused for quorum queues, and ignores them for streams.
+ */
+export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStatistics>): boolean =>
+  queue.type !== 'classic' || queue[countsFromStatistics] === true
+
+type CountField = 'messages' | 'messages_ready' | 'messages_unacknowledged' | 'message_bytes'
+
+/** Returns a count of a queue, or `'unknown'` if the field is absent or the queue is unavailable. */
+export function countOf(queue: Pick<Queue, CountField> & Availability, field: CountField = 'messages'): Count {
+  const value = queue[field]
+  return typeof value === 'number' && isAvailable(queue) ? value : 'unknown'
+}
+
+/** Adds counts. The sum is unknown if one of them is. */
+export const sumOf = (counts: readonly Count[]): Count =>
+  counts.reduce<Count>((sum, count) => (sum === 'unknown' || count === 'unknown' ? 'unknown' : sum + count), 0)
+
+/** Formats a count as, for example, `3 messages` or `an unknown number of messages`. */
+export const describeMessages = (count: Count): string =>
+  count === 'unknown' ? 'an unknown number of messages' : pluralize(count, 'message')
+
+/** Explains why a queue has no count, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
+export const describeOutage = (queue: Pick<Queue, 'vhost' | 'name'> & Availability): string =>
+  `queue '${queue.name}' in vhost '${queue.vhost}' ${describeState(queue)}`
+
+/** Returns a sentence that names the first of the queues that is unavailable and counts the others, if there are any. */
+export function describeUnknownCounts(queues: readonly Queue[], vhost: string): string | undefined {
+  const [first, ...others] = queues.filter((queue) => !isAvailable(queue))
+  const more = others.length > 0 ? `, as are those of ${pluralize(others.length, 'other queue')}` : ''
+  return first && `${describeOutage({...first, vhost})}, so its counts are unknown${more}.`
+}
+
+/** The predicate of `describeOutage`, such as `is down on node rabbit@three`. */
+export function describeState(queue: Availability): string {
+  const {state, node, members = [], online = []} = queue
+  const location = node === undefined ? '' : ` on node ${node}`
+  if (isAvailable(queue)) return `reports no message count${location}`
+  if (state !== 'minority' && !hasLostQuorum(queue)) return `is ${state}${location}`
+  const offline = members.filter((member) => !online.includes(member))
+  return offline.length > 0 ? `has lost quorum (offline: ${offline.join(', ')})` : 'has lost quorum'
+}
+
+/** An operation needs a queue that is unavailable, or a count that is unknown (exit code 69). */
+export class QueueUnavailable extends ToolError {
+  constructor(queue: Parameters<typeof describeOutage>[0]) {
+    super(`${describeOutage(queue)}: try again when it is running.`, 'unavailable')
+  }
+}

@@ -1,0 +1,97 @@
+import {isObject, type Json, type JsonObject} from '../lib/json.js'
+import type {FeatureName} from './capabilities.js'
+
+// An older broker accepts most of these settings and ignores them, so they have to be checked before the request.
+
+/** The feature that each value of a queue argument needs. */
+const featuresByArgument: Partial<Record<string, Partial<Record<string, FeatureName>>>> = {
+  'x-queue-type': {quorum: 'quorumQueues', stream: 'streams'},
+  'x-overflow': {'reject-publish': 'rejectPublish', 'reject-publish-dlx': 'rejectPublishDlx'},
+  'x-single-active-consumer': {true: 'singleActiveConsumer'},
+  'x-dead-letter-strategy': {'at-least-once': 'atLeastOnceDeadLettering'},
+  'x-queue-version': {2: 'classicQueueVersions'},
+}
+
+/** Lists the features that a queue with these arguments needs. */
+export function listQueueFeatures(args: JsonObject): FeatureName[] {
+  const names = Object.entries(args).flatMap(([name, value]) => featuresByArgument[name]?.[String(value)] ?? [])
+  return args['x-queue-type'] === 'quorum' && 'x-message-ttl' in args ? [...names, 'quorumMessageTtl'] : names
+}
+
+/** Lists the features that a binding with these arguments needs. */
+export const listBindingFeatures = (args: JsonObject): FeatureName[] =>
+  String(args['x-match']).endsWith('-with-x') ? ['matchingOfXHeaders'] : []
+
+/** Lists the features that a policy or an operator policy needs. */
+export function listPolicyFeatures(applyTo: Json | undefined, definition: JsonObject): FeatureName[] {
+  const names = listQueueFeatures(
+    Object.fromEntries(Object.entries(definition).map(([key, value]) => [`x-${key}`, value])),
+  )
+  return /^(\w+_queues|streams)$/.test(String(applyTo)) ? [...names, 'policiesByQueueType'] : names
+}
+
+interface VhostFields {
+  description?: Json | undefined
+  tags?: Json | undefined
+  default_queue_type?: Json | undefined
+  protected_from_deletion?: Json | undefined
+}
+
+/** Lists the features needed to create a virtual host with these fields, or to update them. */
+export function listVhostFeatures(fields: VhostFields, action: 'create' | 'update'): FeatureName[] {
+  const {description, tags, default_queue_type: type, protected_from_deletion: isProtected} = fields
+  const names: FeatureName[] = isProtected === true ? ['deletionProtection'] : []
+  if (action === 'update') {
+    if (description !== undefined || tags !== undefined) names.push('vhostMetadataUpdate')
+    if (type !== undefined) names.push('defaultQueueTypeUpdate')
+  } else {
+    if (description || String(tags ?? '') !== '') names.push('vhostMetadata')
+    if (type === 'quorum' || type === 'stream') names.push('defaultQueueType')
+  }
+  return names
+}
+
+const featuresByComponent: Partial<Record<string, FeatureName>> = {
+  operator_policy: 'operatorPolicies',
+  'vhost-limits': 'vhostLimits',
+}
+
+const toObject = (value: Json | undefined): JsonObject => (isObject(value) ? value : {})
+
+/**
+ * Lists the features needed to create an object.
+ *
+ * @param category its list in a definitions file, such as `queues`
+ * @param item the object in the format of such a file
+ */
+export function listItemFeatures(category: string, item: JsonObject): FeatureName[] {
+  switch (category) {
+    case 'queues':
+      return listQueueFeatures(toObject(item.arguments))
+    case 'bindings':
+      return listBindingFeatures(toObject(item.arguments))
+    case 'policies':
+      return listPolicyFeatures(item['apply-to'], toObject(item.definition))
+    case 'vhosts':
+      return listVhostFeatures({...item, ...toObject(item.metadata)}, 'create')
+    case 'users':
+      return Object.keys(item.limits ?? {}).length > 0 ? ['userLimits'] : []
+    case 'topic_permissions':
+      return ['topicPermissions']
+    case 'parameters':
+      return listParameterFeatures(String(item.component), toObject(item.value))
+    default:
+      return []
+  }
+}
+
+function listParameterFeatures(component: string, value: JsonObject): FeatureName[] {
+  const feature = featuresByComponent[component]
+  if (feature) return [feature, ...listPolicyFeatures(value['apply-to'], toObject(value.definition))]
+  if (component === 'federation-upstream' && 'queue-type' in value) return ['federationQueueType']
+  if (component !== 'shovel') return []
+  if ('src-consumer-args' in value) return ['shovelConsumerArguments']
+  return Object.keys(value).some((key) => /^(src|dest)-(protocol|delete-after|prefetch-count)$/.test(key))
+    ? ['shovelProtocols']
+    : []
+}

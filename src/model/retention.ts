@@ -1,0 +1,94 @@
+import type {Json} from '../lib/json.js'
+import {supports} from './capabilities.js'
+import type {EffectivePolicy} from './effective_policy.js'
+import type {Queue} from './queue.js'
+
+/** The limits that apply to messages waiting in a queue. */
+export const backlogLimits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires'] as const
+
+/** The settings that make a queue drop messages. If both a policy and an argument set one, the stricter applies. */
+export const retentionLimits = [...backlogLimits, 'delivery-limit', 'max-age'] as const
+
+export type RetentionLimit = (typeof retentionLimits)[number]
+
+/** The effective retention settings of a queue, from its policies and arguments. */
+export class Retention {
+  readonly #queue: Pick<Queue, 'type' | 'arguments'>
+  readonly #policy: Pick<EffectivePolicy, 'definition'>
+  readonly #version: string
+
+  constructor(queue: Pick<Queue, 'type' | 'arguments'>, policy: Pick<EffectivePolicy, 'definition'>, version: string) {
+    this.#queue = queue
+    this.#policy = policy
+    this.#version = version
+  }
+
+  /**
+   * Returns the effective raw value of a setting, or `undefined`. The name is the policy key: `max-length`, not
+   * `x-max-length`.
+   */
+  get(name: RetentionLimit | 'overflow' | `dead-letter-${'exchange' | 'routing-key' | 'strategy'}`): Json | undefined {
+    const {type, arguments: args} = this.#queue
+    const [policyValue, argumentValue] = [this.#policy.definition[name], args[`x-${name}`]]
+    if (policyValue === undefined || argumentValue === undefined) return policyValue ?? argumentValue
+    if (name === 'expires' && type === 'quorum' && !supports(this.#version, 'lowerQuorumExpiry')) return policyValue
+    if ((retentionLimits as readonly string[]).includes(name))
+      return toNumber(policyValue) < toNumber(argumentValue) ? policyValue : argumentValue
+    return name === 'overflow' && type !== 'classic' ? policyValue : argumentValue
+  }
+
+  /** Returns a limit as a number of messages, bytes, milliseconds or deliveries; `Infinity` if unlimited. */
+  limit(name: RetentionLimit): number {
+    const value = this.get(name)
+    const hasDefault =
+      name === 'delivery-limit' && this.#queue.type === 'quorum' && supports(this.#version, 'defaultDeliveryLimit')
+    return value === undefined && hasDefault ? 20 : toNumber(value)
+  }
+
+  /** Whether a full queue drops its oldest messages instead of rejecting publishes. */
+  get dropsOldest(): boolean {
+    const overflow = supports(this.#version, 'rejectPublish') ? this.get('overflow') : undefined
+    // A quorum queue accepts reject-publish-dlx, and ignores it.
+    return overflow !== 'reject-publish' && (overflow !== 'reject-publish-dlx' || this.#queue.type !== 'classic')
+  }
+
+  /** Whether the queue has a length limit at which it rejects publishes. */
+  get mayReject(): boolean {
+    return !this.dropsOldest && Number.isFinite(Math.min(this.limit('max-length'), this.limit('max-length-bytes')))
+  }
+
+  /** Whether the queue holds dead-lettered messages until a target confirms them. It discards them when this ends. */
+  get deadLettersAtLeastOnce(): boolean {
+    const isRequested = this.#queue.type === 'quorum' && this.get('dead-letter-strategy') === 'at-least-once'
+    return isRequested && !this.dropsOldest && this.get('dead-letter-exchange') !== undefined
+  }
+
+  /** Whether the queue may be a delay queue: it has a message TTL and a dead letter exchange. */
+  get isDelayQueue(): boolean {
+    return Number.isFinite(this.limit('message-ttl')) && this.get('dead-letter-exchange') !== undefined
+  }
+
+  /**
+   * Lists the limits that make the queue drop unconsumed messages.
+   *
+   * @param baseline omits the limits at which this other queue drops at least as many
+   */
+  listDroppingLimits(baseline?: Retention): RetentionLimit[] {
+    const getDropThreshold = (retention: Retention | undefined, name: RetentionLimit) =>
+      retention && (retention.dropsOldest || !name.startsWith('max-length'))
+        ? retention.limit(name)
+        : Number.POSITIVE_INFINITY
+    return backlogLimits.filter((name) => getDropThreshold(this, name) < getDropThreshold(baseline, name))
+  }
+}
+
+/** Also converts ages such as `7D`, to milliseconds. A negative limit means unlimited. */
+function toNumber(value: Json | undefined): number {
+  const [, count, unit = ''] = /^(\d+)([YMDhms])$/.exec(String(value)) ?? []
+  const unitMs = (secondsPerAgeUnit[unit] ?? 0) * 1000
+  const number = count === undefined ? Number(value ?? Number.POSITIVE_INFINITY) : Number(count) * unitMs
+  return number < 0 ? Number.POSITIVE_INFINITY : number
+}
+
+/** The units of `max-age`. */
+export const secondsPerAgeUnit: Record<string, number> = {Y: 365 * 86400, M: 30 * 86400, D: 86400, h: 3600, m: 60, s: 1}

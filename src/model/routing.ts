@@ -1,0 +1,243 @@
+import {compareBytes} from '../lib/byte_order.js'
+import {groupBy} from '../lib/collections.js'
+import {
+  type Certainty,
+  createTopicBudget,
+  type Messages,
+  matchBinding,
+  singleTargetTypes,
+  toBoundMessages,
+} from './binding_match.js'
+import type {NamedPolicy} from './policy.js'
+import type * as topology from './topology.js'
+
+type Binding = Omit<topology.Binding, 'properties_key'>
+type Exchange = Pick<topology.Exchange, 'name' | 'type' | 'arguments' | 'policy'>
+
+/** The fields of a binding that `Routing` reads. */
+export const bindingFields = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']
+
+/** The objects of one virtual host that decide where messages go. */
+export interface Topology {
+  exchanges: readonly Exchange[]
+  /** Without the implicit bindings of the default exchange. */
+  bindings: readonly Binding[]
+  policies: readonly Pick<NamedPolicy, 'name' | 'definition'>[]
+  /** Assumed to be possibly bound to every exchange. */
+  queuesWithUnknownBindings?: readonly string[]
+}
+
+/** A step from an exchange to a queue or another exchange, with the steps that follow. */
+export interface Route {
+  kind: 'queue' | 'exchange'
+  name: string
+  via: 'binding' | 'alternate-exchange'
+  /** Absent for an alternate exchange, and for a queue whose bindings are unknown. */
+  binding?: Pick<Binding, 'routing_key' | 'arguments'> | undefined
+  /** The policy that sets the alternate exchange. */
+  policy?: string | undefined
+  /** Whether all of the messages that reach the source take this step. */
+  isCertain: boolean
+  /** The type of the destination exchange. */
+  type?: string
+  routes?: Route[]
+  /** Why an exchange has no `routes`: it is an ancestor, appears earlier in the tree, or does not exist. */
+  end?: 'cycle' | 'repeated' | 'missing'
+}
+
+/** Where one exchange may pass some messages. */
+interface Hop {
+  /** The destinations of the bindings that possibly or certainly match. */
+  targets: {name: string; isQueue: boolean; isCertain: boolean; binding?: Route['binding']}[]
+  /** Whether each message matches at least one binding. */
+  isAlwaysMatched: boolean
+  /** The alternate exchange, if messages may get there. */
+  alternate: string | undefined
+  /** Whether the exchange has a policy that the user cannot see, which may set an alternate exchange. */
+  hasUnknownPolicy: boolean
+}
+
+/**
+ * The routing model of a virtual host. It follows bindings, also between exchanges, and alternate exchanges. It does not
+ * know which queues exist, so the default exchange routes to any name.
+ *
+ * @see https://www.rabbitmq.com/docs/e2e
+ * @see https://www.rabbitmq.com/docs/ae
+ */
+export class Routing {
+  readonly queuesWithUnknownBindings: readonly string[]
+  readonly #exchanges: ReadonlyMap<string, Exchange>
+  readonly #policies: ReadonlyMap<string, NamedPolicy['definition']>
+  readonly #bySource: ReadonlyMap<string, Binding[]>
+  /** A direct exchange may have a binding for each of thousands of queues. */
+  readonly #bySourceAndKey: ReadonlyMap<string, Binding[]>
+  readonly #byQueue: ReadonlyMap<string, Binding[]>
+  readonly #topicBudget = createTopicBudget()
+
+  constructor(topology: Topology) {
+    this.queuesWithUnknownBindings = topology.queuesWithUnknownBindings ?? []
+    this.#exchanges = new Map(topology.exchanges.map((exchange) => [exchange.name, exchange]))
+    this.#policies = new Map(topology.policies.map(({name, definition}) => [name, definition]))
+    this.#bySource = groupBy(topology.bindings, ({source}) => source)
+    this.#bySourceAndKey = groupBy(topology.bindings, ({source, routing_key: key}) => JSON.stringify([source, key]))
+    const queueBindings = topology.bindings.filter(({destination_type: type}) => type === 'queue')
+    this.#byQueue = groupBy(queueBindings, ({destination}) => destination)
+  }
+
+  /** Returns the names of the queues that messages published to an exchange possibly or certainly reach. */
+  findReachableQueues(exchange: string, messages: Messages = {}): Set<string> {
+    const targets = [...this.#follow(exchange, messages).values()].flatMap((hop) => hop.targets)
+    return new Set(targets.filter(({isQueue}) => isQueue).map(({name}) => name))
+  }
+
+  /** Returns the names of the queues that all of the messages reach along the same path. */
+  findCertainQueues(exchange: string, messages: Messages = {}): Set<string> {
+    const hops = this.#follow(exchange, messages)
+    const reached = {exchange: new Set([exchange]), queue: new Set<string>()}
+    for (const source of reached.exchange)
+      for (const {kind, name, isCertain} of this.#listSteps(source, hops.get(source)))
+        if (isCertain) reached[kind].add(name)
+    return reached.queue
+  }
+
+  /** Returns the routes that messages may take, as a tree. Like the broker, it follows each exchange only once. */
+  trace(exchange: string, messages: Messages = {}): Route[] {
+    const hops = this.#follow(exchange, messages)
+    const visited = new Set([exchange])
+    const expand = (source: string, ancestors: readonly string[]): Route[] =>
+      this.#listSteps(source, hops.get(source)).map((step) => {
+        if (step.kind === 'queue') return step
+        const {name} = step
+        const type = this.#exchanges.get(name)?.type
+        if (type === undefined) return {...step, end: 'missing'}
+        if (visited.has(name)) return {...step, type, end: ancestors.includes(name) ? 'cycle' : 'repeated'}
+        visited.add(name)
+        return {...step, type, routes: expand(name, [...ancestors, name])}
+      })
+    return expand(exchange, [exchange])
+  }
+
+  /** Whether messages published to an exchange may reach a queue if it were bound to `source` with a key. */
+  mayMatchNewBinding(exchange: string, messages: Messages, source: string, key: string): boolean {
+    const type = this.#exchanges.get(source)?.type
+    if (type === undefined || !this.#follow(exchange, messages).has(source)) return false
+    return matchBinding(type, {routing_key: key, arguments: {}}, messages) !== 'never'
+  }
+
+  /**
+   * Returns whether messages published to an exchange reach a queue. `certainly` does not mean that all reach the same.
+   *
+   * @param counts selects the queues that count; defaults to all
+   */
+  reachesQueue(exchange: string, messages: Messages = {}, counts: (queue: string) => boolean = () => true): Certainty {
+    if (exchange === '' && messages.routingKey === undefined) return 'possibly'
+    const hops = this.#follow(exchange, messages)
+    const safeExchanges = new Set<string | undefined>()
+    const isSafe = ({name, isQueue}: Hop['targets'][number]) => (isQueue ? counts(name) : safeExchanges.has(name))
+    const losesNothing = ({targets, isAlwaysMatched, alternate}: Hop) =>
+      targets.some((target) => target.isCertain && isSafe(target)) ||
+      (targets.every(isSafe) && (isAlwaysMatched || safeExchanges.has(alternate)))
+    // Bindings can form cycles, so the set grows from the queues backwards until it is stable.
+    for (let size = -1; size < safeExchanges.size; ) {
+      size = safeExchanges.size
+      for (const [name, hop] of hops) if (losesNothing(hop)) safeExchanges.add(name)
+    }
+    if (safeExchanges.has(exchange)) return 'certainly'
+    const mayDeliver = (hop: Hop) =>
+      hop.hasUnknownPolicy || hop.targets.some(({name, isQueue}) => isQueue && counts(name))
+    return [...hops.values()].some(mayDeliver) ? 'possibly' : 'never'
+  }
+
+  /** Returns the names of the exchanges that messages published to an exchange may pass, including that one. */
+  findReachableExchanges(exchange: string): string[] {
+    return [...this.#follow(exchange, {}).keys()]
+  }
+
+  /** Whether every message published to an exchange is routed to at least one queue. */
+  routesEveryMessage(exchange: string): boolean {
+    return this.reachesQueue(exchange) === 'certainly'
+  }
+
+  /**
+   * Returns the messages that each binding of a queue lets in, not counting the default exchange. Exchanges further
+   * upstream may let in fewer.
+   */
+  listBoundMessages(queue: string): Messages[] {
+    if (this.queuesWithUnknownBindings.includes(queue)) return [{}]
+    return (this.#byQueue.get(queue) ?? []).map(({source, routing_key: key}) =>
+      toBoundMessages(this.#exchanges.get(source)?.type, key),
+    )
+  }
+
+  /** Lists the bindings of a hop by destination, and then its alternate exchange. */
+  #listSteps(source: string, hop: Hop | undefined): Route[] {
+    if (!hop) return []
+    const steps = hop.targets
+      .map(({isQueue, ...target}): Route => ({...target, kind: isQueue ? 'queue' : 'exchange', via: 'binding'}))
+      .sort((a, b) => compareBytes(a.name, b.name))
+    if (hop.alternate === undefined) return steps
+    const {arguments: args, policy} = this.#exchanges.get(source) as Exchange
+    const alternate: Route = {
+      kind: 'exchange',
+      name: hop.alternate,
+      via: 'alternate-exchange',
+      policy: 'alternate-exchange' in args ? undefined : String(policy),
+      isCertain: steps.length === 0,
+    }
+    return [...steps, alternate]
+  }
+
+  /** Returns the hop of each exchange that the messages may pass. */
+  #follow(exchange: string, messages: Messages): Map<string, Hop> {
+    if (exchange === '') return new Map([[exchange, toDefaultHop(messages)]])
+    const hops = new Map<string, Hop>()
+    const reached = new Set([exchange])
+    // Iterating over a Set also visits the elements added during the iteration.
+    for (const name of reached) {
+      const source = this.#exchanges.get(name)
+      if (!source) continue
+      const hop = this.#findHop(source, messages)
+      hops.set(name, hop)
+      for (const target of hop.targets) if (!target.isQueue) reached.add(target.name)
+      if (hop.alternate !== undefined) reached.add(hop.alternate)
+    }
+    return hops
+  }
+
+  #findHop({name, type, arguments: args, policy}: Exchange, messages: Messages): Hop {
+    const candidates =
+      type === 'direct' && messages.routingKey !== undefined
+        ? this.#bySourceAndKey.get(JSON.stringify([name, messages.routingKey]))
+        : this.#bySource.get(name)
+    const matches = (candidates ?? []).flatMap((binding) => {
+      const match = matchBinding(type, binding, messages, this.#topicBudget)
+      const target = {name: binding.destination, isQueue: binding.destination_type === 'queue', binding}
+      return match === 'never' ? [] : [{...target, isCertain: match === 'certainly'}]
+    })
+    const isAlwaysMatched = matches.some(({isCertain}) => isCertain || singleTargetTypes.includes(type))
+    const definition = policy ? this.#policies.get(policy) : {}
+    // A binding to another exchange counts as a match even if that exchange drops the message.
+    const alternate = isAlwaysMatched ? undefined : (args['alternate-exchange'] ?? definition?.['alternate-exchange'])
+    const unknownTargets = this.queuesWithUnknownBindings.map((queue) => ({
+      name: queue,
+      isQueue: true,
+      isCertain: false,
+    }))
+    return {
+      targets: [...matches, ...unknownTargets],
+      isAlwaysMatched,
+      alternate: alternate?.toString(),
+      hasUnknownPolicy: !definition && !isAlwaysMatched && alternate === undefined,
+    }
+  }
+}
+
+const toDefaultHop = ({routingKey}: Messages): Hop => ({
+  targets:
+    routingKey === undefined
+      ? []
+      : [{name: routingKey, isQueue: true, isCertain: true, binding: {routing_key: routingKey, arguments: {}}}],
+  isAlwaysMatched: routingKey !== undefined,
+  alternate: undefined,
+  hasUnknownPolicy: false,
+})

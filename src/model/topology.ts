@@ -1,0 +1,24 @@
+import type {JsonObject} from '../lib/json.js'
+
+export interface Exchange {
+  /** The default exchange has an empty name. */
+  name: string
+  type: string
+  durable: boolean
+  auto_delete: boolean
+  internal: boolean
+  arguments: JsonObject
+  policy?: string | null
+  message_stats?: {publish_in?: number}
+}
+
+export type Binding = {
+  /** The default exchange has an empty name. */
+  source: string
+  destination: string
+  destination_type: 'queue' | 'exchange'
+  routing_key: string
+  arguments: JsonObject
+  /** Distinguishes bindings between the same source and destination. */
+  properties_key: string
+}

@@ -1,0 +1,31 @@
+// Up to 3.13, the API reports the string `undefined` as the default queue type of a virtual host that has none. If a
+// tool writes that back, the broker stores it as `x-queue-type` of every new queue. From 4.1.8 and 4.2.3 on, clients get
+// 406 when they redeclare such a queue.
+import {isObject, type Json, type JsonObject, omitFields} from '../lib/json.js'
+
+/** Whether the arguments of a queue have `x-queue-type: "undefined"`. */
+export const hasUndefinedQueueType = (args: Json | undefined): boolean =>
+  isObject(args) && args['x-queue-type'] === 'undefined'
+
+/**
+ * Whether a virtual host, as the API or an export has it, stores `undefined` as its default queue type. The top-level
+ * field is `undefined` also if nothing is stored. So is the one in `metadata` on 4.0.
+ */
+export const hasUndefinedDefaultType = ({metadata}: {metadata?: unknown}): boolean =>
+  isObject(metadata) && metadata.default_queue_type === 'undefined'
+
+/** Returns the definition of a queue without a type that is `undefined`, which the broker treats as no type. */
+export const withoutUndefinedQueueType = (queue: JsonObject): JsonObject =>
+  omitUndefinedIn(omitIfUndefined(queue, 'type'), 'arguments', 'x-queue-type')
+
+/** Returns the definition of a virtual host without a default queue type that is `undefined`. */
+export const withoutUndefinedDefaultType = (vhost: JsonObject): JsonObject =>
+  omitUndefinedIn(omitIfUndefined(vhost, 'default_queue_type'), 'metadata', 'default_queue_type')
+
+const omitIfUndefined = (fields: JsonObject, name: string) =>
+  fields[name] === 'undefined' ? omitFields(fields, [name]) : fields
+
+function omitUndefinedIn(item: JsonObject, parent: string, name: string): JsonObject {
+  const fields = item[parent]
+  return isObject(fields) ? {...item, [parent]: omitIfUndefined(fields, name)} : item
+}

@@ -1,0 +1,126 @@
+import type {Channel} from '../../client/api/channels.js'
+import {ignoreNotFound} from '../../client/broker_errors.js'
+import {type HttpClient, path} from '../../client/http/client.js'
+import {InvalidName, ignoreError} from '../../lib/errors.js'
+import {type PollCounters, pollFields} from '../../model/polling.js'
+import type {Queue} from '../../model/queue.js'
+import type {MetricDetails} from './monitor.js'
+
+export type RateStats<Name extends string> = Partial<Record<`${Name}_details`, MetricDetails>>
+
+export type ChannelSnapshot = Channel & {
+  message_stats?: RateStats<'publish' | 'drop_unroutable' | 'ack' | 'deliver_get'> & PollCounters
+  /** Set if the channel should have got a history, but too many others did. */
+  lacksHistory?: true
+}
+
+export type QueueSnapshot = Queue & {
+  messages_details?: MetricDetails
+  message_stats?: RateStats<'publish' | 'deliver_get' | 'ack' | 'redeliver'> &
+    PollCounters &
+    Partial<Record<'deliver' | 'deliver_no_ack' | 'ack', number>>
+  /** The dead letters that a quorum queue with the `at-least-once` strategy holds until they are confirmed. */
+  messages_dlx?: number
+  /** The average body size of the ready messages, in bytes. */
+  averageMessageBytes?: number
+  /** Set if the queue should have got a history, but has no statistics yet. */
+  lacksHistory?: true
+}
+
+/** Each history costs one request. */
+const maxHistoryRequests = 50
+
+/** Requests average rates over the last 20 seconds, because the latest rate can briefly be zero. */
+export const recentRatesQuery = {msg_rates_age: '20', msg_rates_incr: '5'}
+
+/** Requests the last minute of a queue: its length every 15 seconds, and its counters every five. */
+export const lastMinuteQuery = {lengths_age: '60', lengths_incr: '15', msg_rates_age: '60', msg_rates_incr: '5'}
+
+/** The object may no longer exist, or its name may not be a valid path segment. */
+const findHistory = <T>(fetchHistory: () => Promise<T>): Promise<T | undefined> =>
+  ignoreNotFound(Promise.resolve().then(fetchHistory)).catch(ignoreError(InvalidName))
+
+const keyOf = ({vhost, name}: Queue) => JSON.stringify([vhost, name])
+
+const merge = <T extends {message_stats?: object}>(item: T, history: Partial<T> | undefined): T =>
+  history ? {...item, ...history, message_stats: {...item.message_stats, ...history.message_stats}} : item
+
+/**
+ * Adds ten minutes of samples to the 50 channels that hold most messages without acknowledging any:
+ * `GET /api/channels/{name}` for each. `idle_since` cannot be used, because the broker wakes every channel once a
+ * minute (3.10.8 to 4.3.6).
+ */
+export function addChannelHistories(
+  client: HttpClient,
+  channels: readonly ChannelSnapshot[],
+): Promise<ChannelSnapshot[]> {
+  const query = {
+    msg_rates_age: '600',
+    msg_rates_incr: '10',
+    columns: 'message_stats.ack_details.samples,message_stats.deliver_get_details.samples',
+  }
+  const stalled = channels
+    .filter(isStalled)
+    .sort((a, b) => Number(b.messages_unacknowledged) - Number(a.messages_unacknowledged))
+  const selected = new Set(stalled.slice(0, maxHistoryRequests))
+  const addHistory = async (channel: ChannelSnapshot): Promise<ChannelSnapshot> => {
+    if (!selected.has(channel)) return isStalled(channel) ? {...channel, lacksHistory: true} : channel
+    return merge(channel, await findHistory(() => client.get<ChannelSnapshot>(path`/channels/${channel.name}`, query)))
+  }
+  return Promise.all(channels.map(addHistory))
+}
+
+/** Whether a channel is at its prefetch limit and not acknowledging. */
+export const isStalled = ({
+  messages_unacknowledged: count = 0,
+  prefetch_count: limit = 0,
+  message_stats: stats,
+}: ChannelSnapshot) => count > 0 && count >= limit && Number(stats?.ack_details?.rate ?? 0) === 0
+
+const queueHistoryQuery = {
+  ...lastMinuteQuery,
+  columns: [
+    ...['vhost', 'name', 'messages_ready', 'message_bytes_ready', 'messages_dlx', 'messages_details.samples'],
+    ...['deliver', 'deliver_no_ack', 'ack', 'publish_details.avg_rate'].map((name) => `message_stats.${name}`),
+    ...['deliver_get', 'ack', 'redeliver'].map((name) => `message_stats.${name}_details.samples`),
+    ...pollFields,
+  ].join(),
+}
+
+/**
+ * Adds sizes, counters and the last minute of samples to some queues: `GET /api/queues/{vhost}/{name}` for each, or
+ * `GET /api/queues[/{vhost}]` for more than 50 or if one is not found. A queue that has been deleted is left as it is.
+ *
+ * @returns all queues, in the same order
+ */
+export async function addQueueHistories(
+  client: HttpClient,
+  queues: readonly QueueSnapshot[],
+  selected: ReadonlySet<QueueSnapshot>,
+): Promise<QueueSnapshot[]> {
+  const histories = await fetchQueueHistories(client, [...selected])
+  return queues.map((queue) => {
+    const history = selected.has(queue) ? histories.get(keyOf(queue)) : undefined
+    if (!history) return queue
+    // The count of the statistics is older than that of the queue, but belongs to the bytes.
+    const {messages_ready: count, ...statistics} = history
+    if (statistics.message_bytes_ready === undefined) return {...merge(queue, statistics), lacksHistory: true}
+    return {...merge(queue, statistics), averageMessageBytes: count ? statistics.message_bytes_ready / count : 0}
+  })
+}
+
+async function fetchQueueHistories(client: HttpClient, queues: readonly QueueSnapshot[]) {
+  if (queues.length <= maxHistoryRequests) {
+    const fetchOne = ({vhost, name}: QueueSnapshot) =>
+      findHistory(() => client.get<QueueSnapshot>(path`/queues/${vhost}/${name}`, queueHistoryQuery))
+    const entries = await Promise.all(queues.map(async (queue) => [keyOf(queue), await fetchOne(queue)] as const))
+    // Only a listing tells a deleted queue from one that is named `..`, or before 3.13 from one that is down.
+    if (entries.every(([, history]) => history)) return new Map(entries)
+  }
+  const list = (requestPath: string) => client.list<QueueSnapshot>(requestPath, {...queueHistoryQuery, sort: ''})
+  const vhost = String(queues[0]?.vhost)
+  const isOneVhost = queues.every((queue) => queue.vhost === vhost)
+  const inVhost = isOneVhost ? await findHistory(() => list(path`/queues/${vhost}`)) : undefined
+  const histories = inVhost ?? (await list('/queues'))
+  return new Map(histories.map((history) => [keyOf(history), history]))
+}

@@ -1,0 +1,85 @@
+import type {Consumer} from '../../client/api/consumers.js'
+import {areAllInService} from '../../client/api/nodes/index.js'
+import {hasManyQueues} from '../../client/api/overview.js'
+import {withEffectivePolicies} from '../../client/api/policies/rules.js'
+import * as queues from '../../client/api/queues/index.js'
+import * as session from '../../client/api/session/index.js'
+import {ignoreNotFound} from '../../client/broker_errors.js'
+import {type HttpClient, path} from '../../client/http/client.js'
+import {ignoreStatus, translateStatus} from '../../lib/errors.js'
+import {countOf, hasStaleCounts, isAvailable, totalFields} from '../../model/queue_counts.js'
+import type {Binding} from '../../model/topology.js'
+import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
+
+/** A queue with its replicas, consumers, bindings and last minute of statistics. */
+export type QueueDetails = Omit<QueueSnapshot, 'message_stats'> & {
+  consumer_details?: Consumer[]
+  message_stats?: RateStats<'publish' | 'deliver_get' | 'ack'>
+  /** Excludes the implicit binding from the default exchange. */
+  bindings: Binding[]
+}
+
+const propertyFields = ['durable', 'exclusive', 'auto_delete', 'arguments', 'policy']
+const listedFields = ['vhost', 'name', 'type', 'state', 'node', ...propertyFields, ...totalFields]
+const statisticsFields = [
+  ...['node', 'leader', 'members', 'online', 'consumers', 'memory'],
+  // Only the statistics have the counts of a stream.
+  ...totalFields,
+  ...[
+    'message_bytes',
+    'messages_dlx',
+    'consumer_details',
+    'messages_details.samples',
+    'message_stats.publish_details.avg_rate',
+  ],
+  ...['publish', 'deliver_get', 'ack'].map((name) => `message_stats.${name}_details.rate`),
+]
+
+/**
+ * Fetches a queue with its consumers, bindings and last minute of statistics: `GET /api/queues/{vhost}/{name}` and
+ * `…/bindings`. Rates are messages per second.
+ *
+ * @returns `undefined` if the queue does not exist
+ * @throws ToolError (77) if the user may lack access to it
+ * @throws QueueUnavailable (69) before 3.13, which returns neither the details nor the bindings of a queue whose node
+ *   is down
+ */
+export async function findDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails | undefined> {
+  await client.awaitStatistics()
+  const queue =
+    (await queues.findIfCounted(client, vhost, name, propertyFields)) ??
+    (await findInStatistics(client, vhost, name)) ??
+    (await ignoreNotFound(queues.find(client, vhost, name, listedFields)))
+  if (!queue) return undefined
+  // Only administrators are certain to see all policies.
+  const policyFields = session.isAdministrator(await session.whoami(client)) ? [] : ['effective_policy_definition']
+  const query = {...lastMinuteQuery, columns: [...statisticsFields, ...policyFields].join()}
+  const explainNotFound = translateStatus({404: () => queues.explainNotFound(client, vhost, name)})
+  const [statistics, bindings, replicas, [withPolicies = queue]] = await Promise.all([
+    client.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(explainNotFound),
+    client.list<Binding>(path`/queues/${vhost}/${name}/bindings`),
+    queues.getReplicas(client, vhost, name),
+    policyFields.length > 0 ? withEffectivePolicies(client, [queue]) : [],
+  ])
+  const {message_stats: _, ...live} = {...replicas, ...withPolicies}
+  const details = {...statistics, ...live, bindings: bindings.filter(({source}) => source !== '')}
+  if (isAvailable(details)) return details
+  // The statistics keep the last values from before the outage.
+  const isKept = ([field]: [string, unknown]) => !/^(messages?_|messages$|consumer|memory)/.test(field)
+  return Object.fromEntries(Object.entries(details).filter(isKept)) as QueueDetails
+}
+
+/**
+ * Fetches a queue whose counts lag in any case, without the filtered listing for which the broker queries every queue. A
+ * node that is down leaves outdated statistics, so all nodes must be running. Only an administrator does not need the
+ * `policy` of that listing.
+ *
+ * @returns `undefined` if the listing is cheap or needed
+ */
+async function findInStatistics(client: HttpClient, vhost: string, name: string): Promise<queues.Queue | undefined> {
+  if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined
+  if (!session.isAdministrator(await session.whoami(client))) return undefined
+  const query = {columns: listedFields.filter((field) => field !== 'policy').join()}
+  const queue = await client.get<queues.Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
+  return queue && hasStaleCounts(queue) && countOf(queue) !== 'unknown' ? queue : undefined
+}

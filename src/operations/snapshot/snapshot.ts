@@ -1,0 +1,244 @@
+import {listDeclaredFrom} from '../../client/api/bindings/index.js'
+import type {Connection} from '../../client/api/connections/index.js'
+import type {Consumer} from '../../client/api/consumers.js'
+import type * as federation from '../../client/api/federation.js'
+import * as health from '../../client/api/health.js'
+import {list as listNodes} from '../../client/api/nodes/index.js'
+import * as overview from '../../client/api/overview.js'
+import {createRequest, listQueues, listWithTotals} from '../../client/api/queues/index.js'
+import {listUnsynchronised} from '../../client/api/queues/mirrors.js'
+import * as session from '../../client/api/session/index.js'
+import type * as shovels from '../../client/api/shovels.js'
+import {hasRates, hasStatistics} from '../../client/api/statistics.js'
+import {PluginDisabled} from '../../client/broker_errors.js'
+import {type HttpClient, path} from '../../client/http/client.js'
+import {countBy} from '../../lib/collections.js'
+import {HttpError, StatisticsDisabled, UnsupportedFeature} from '../../lib/errors.js'
+import type {NamedPolicy} from '../../model/policy.js'
+import {pollFields} from '../../model/polling.js'
+import type {Queue} from '../../model/queue.js'
+import {isAvailable} from '../../model/queue_counts.js'
+import {bindingFields} from '../../model/routing.js'
+import type {Binding, Exchange} from '../../model/topology.js'
+import {applicationFields} from '../state/clients.js'
+import {type ChannelSnapshot, type QueueSnapshot, type RateStats, recentRatesQuery} from './history.js'
+import type {MonitoredNode} from './monitor.js'
+
+/**
+ * A point-in-time view of the parts of a cluster that are visible to the user. Rates cover the last 20 seconds and are
+ * absent without traffic.
+ */
+export interface Snapshot {
+  version: string
+  alarms: health.Alarm[]
+  nodes: MonitoredNode[]
+  queues: QueueSnapshot[]
+  consumers: ConsumerSnapshot[]
+  channels: ChannelSnapshot[]
+  connections: Connection[]
+  exchanges: ExchangeSnapshot[]
+  /** Explicit bindings. Empty unless a queue or policy sets a dead letter exchange. */
+  bindings: BindingSnapshot[]
+  policies: NamedPolicy[]
+  operatorPolicies: NamedPolicy[]
+  shovels: Pick<shovels.Shovel, 'vhost' | 'name' | 'state' | 'reason'>[]
+  links: federation.FederationLink[]
+  /** The limits of virtual hosts and users. Filled in by `addLimits`. */
+  limits?: LimitUsage[]
+  /** The mirrored queues that have an unsynchronised mirror. */
+  unsynchronisedQueues?: Queue[]
+  /** The resources that the user may not list, such as `nodes`. */
+  hidden: string[]
+  /** Whether statistics are disabled, so that consumers, channels, rates and the details of nodes are unknown. */
+  lacksStatistics?: boolean
+  /** Whether `management.rates_mode` is `none`. */
+  lacksRates?: boolean
+  /** Whether it has only what concerns one queue, and so may lack the queues that dead-letter to that one. */
+  isPartial?: boolean
+}
+
+/** A limit of a virtual host or a user, and how much of it is in use. */
+export interface LimitUsage {
+  owner: {kind: 'vhost' | 'user'; name: string}
+  resource: 'connection' | 'channel' | 'queue'
+  limit: number
+  /** A lower bound if the user cannot see all connections. */
+  used: number
+}
+
+export type ConsumerSnapshot = Omit<Consumer, 'queue'> & {queue: {name: string; vhost: string}}
+
+type BindingSnapshot = Binding & {vhost: string}
+
+export type ExchangeSnapshot = Exchange & {vhost: string; message_stats?: RateStats<'publish_in' | 'publish_out'>}
+
+const columns = {
+  queues: 'vhost,name,type,state,node,members,online,durable,exclusive,auto_delete,arguments,messages,messages_ready',
+  consumers: 'queue.vhost,queue.name,ack_required,prefetch_count,channel_details',
+  exchanges:
+    'vhost,name,type,auto_delete,arguments,policy,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
+  bindings: ['vhost', ...bindingFields].join(),
+  channels: `vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.publish_details.avg_rate,message_stats.drop_unroutable_details.avg_rate,message_stats.ack_details.rate,${pollFields.join()}`,
+  connections: [
+    'vhost',
+    'type',
+    'protocol',
+    'state',
+    'channels',
+    'channel_max',
+    'frame_max',
+    ...applicationFields,
+  ].join(),
+  nodes:
+    'name,type,running,being_drained,applications.name,applications.version,enabled_plugins,mem_used,mem_limit,disk_free,disk_free_limit,partitions,fd_used,fd_total,proc_used,proc_total',
+}
+
+/**
+ * Awaits a request. If the user may not see the resource, appends its name to `hidden` and returns `undefined`. Also
+ * returns `undefined` if the version lacks the resource, or if its plugin or the statistics are disabled.
+ */
+export async function findIfVisible<T>(name: string, request: Promise<T>, hidden: string[]): Promise<T | undefined> {
+  try {
+    return await request
+  } catch (error) {
+    if ([PluginDisabled, StatisticsDisabled, UnsupportedFeature].some((kind) => error instanceof kind)) return undefined
+    // 4.3 responds with 404 for a virtual host that the user has no access to.
+    if (!HttpError.is(error, 401, 403, 404)) throw error
+    hidden.push(name)
+    return undefined
+  }
+}
+
+/** Like `findIfVisible`, but returns an empty array instead of `undefined`. */
+export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, hidden: string[]): Promise<T[]> =>
+  (await findIfVisible(resource, request, hidden)) ?? []
+
+const toListPath = (resource: string, vhost?: string) =>
+  vhost === undefined ? `/${resource}` : path`/${resource}/${vhost}`
+
+const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: string): T[] =>
+  items.filter((item) => vhost === undefined || (item.vhost ?? vhost) === vhost)
+
+/**
+ * Creates the functions that list the parts of a snapshot, each with one `GET /api/{resource}[/{vhost}]`. If the user
+ * may not see a resource, its list is empty and its name is appended to `hidden`.
+ */
+export function createSnapshotLists(client: HttpClient, vhost: string | undefined, hidden: string[]) {
+  const listClusterWide = async <T extends object>(resource: string, query: Record<string, string>) =>
+    filterByVhost(await listIfVisible(resource, client.list<T>(`/${resource}`, query), hidden), vhost)
+  const listInVhost = <T>(resource: string, query: Record<string, string> = {}) =>
+    listIfVisible(resource.replace('-', ' '), client.list<T>(toListPath(resource, vhost), query), hidden)
+  return {
+    consumers: () => listInVhost<ConsumerSnapshot>('consumers', {columns: columns.consumers}),
+    channels: () => listClusterWide<ChannelSnapshot>('channels', {columns: columns.channels, ...recentRatesQuery}),
+    connections: () => listClusterWide<Connection>('connections', {columns: columns.connections}),
+    nodes: () => listIfVisible('nodes', listNodes<MonitoredNode>(client, columns.nodes.split(',')), hidden),
+    exchanges: (query: Record<string, string>) =>
+      listInVhost<ExchangeSnapshot>('exchanges', {columns: columns.exchanges, ...query}),
+    policies: () => listInVhost<NamedPolicy>('policies'),
+    operatorPolicies: () => listInVhost<NamedPolicy>('operator-policies'),
+    /** See `listDeclaredFrom` for its requests. */
+    bindings: (sources: readonly {vhost: string; name: string}[]) =>
+      listDeclaredFrom(client, sources, columns.bindings.split(','), () =>
+        listInVhost<BindingSnapshot>('bindings', {columns: columns.bindings}),
+      ),
+  }
+}
+
+/**
+ * Takes a snapshot of a cluster in about a dozen requests:
+ * `GET /api/overview`, `/api/nodes`, `/api/connections`, `/api/channels` and `/api/health/checks/alarms`, and
+ * `GET /api/{resource}[/{vhost}]` for queues, consumers, exchanges, policies and operator policies. Bindings are
+ * requested only if dead lettering is in use.
+ *
+ * @param vhost defaults to all virtual hosts visible to the user
+ */
+export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<Snapshot> {
+  const [caller, hasStats, collectsRates] = await Promise.all([
+    session.whoami(client),
+    hasStatistics(client),
+    hasRates(client),
+  ])
+  const hidden: string[] = []
+  const ifVisible = <T>(resource: string, request: Promise<T[]>) => listIfVisible(resource, request, hidden)
+  const list = createSnapshotLists(client, vhost, hidden)
+  const [
+    {rabbitmq_version: version},
+    ...[consumers, queues, channels, connections, nodes, exchanges, policies, operatorPolicies, alarms]
+  ] = await Promise.all([
+    overview.get(client),
+    list.consumers(),
+    ifVisible('queues', fetchQueues(client, toListPath('queues', vhost), hasStats && !session.isAdministrator(caller))),
+    list.channels(),
+    list.connections(),
+    list.nodes(),
+    list.exchanges(recentRatesQuery),
+    list.policies(),
+    list.operatorPolicies(),
+    ifVisible('alarms', health.listAlarms(client)),
+  ])
+  if (!session.canMonitor(caller)) hidden.push('connections of other users')
+  const bindings = usesDeadLettering(queues, [...policies, ...operatorPolicies]) ? await list.bindings(exchanges) : []
+  const mayHaveMirrors =
+    nodes.length !== 1 && [...policies, ...operatorPolicies].some(({definition}) => 'ha-mode' in definition)
+  const unsynchronisedQueues = mayHaveMirrors ? filterByVhost(await listUnsynchronised(client), vhost) : []
+  const queuesWithConsumers =
+    hasStats && session.isAdministrator(caller) ? withConsumerCounts(queues, consumers) : queues
+  return {
+    version,
+    alarms,
+    nodes,
+    consumers,
+    connections,
+    exchanges,
+    bindings,
+    policies,
+    operatorPolicies,
+    hidden: hidden.sort(),
+    lacksStatistics: !hasStats,
+    lacksRates: !collectsRates,
+    unsynchronisedQueues,
+    queues: queuesWithConsumers,
+    channels,
+    // Filled in by `addLinks`.
+    shovels: [],
+    links: [],
+  }
+}
+
+/**
+ * Only administrators are certain to see all consumers and policies. For other users they are read with the queues,
+ * which needs statistics and takes ten times as long.
+ */
+function fetchQueues(client: HttpClient, requestPath: string, usesStatistics: boolean): Promise<QueueSnapshot[]> {
+  const request = createRequest(client, requestPath)
+  const fields = columns.queues.split(',')
+  return usesStatistics
+    ? listQueues(client, request, [...fields, 'consumers', 'effective_policy_definition'])
+    : listWithTotals(client, request, fields)
+}
+
+/** Listing bindings costs the broker as much as listing queues, and they are needed only to follow dead letters. */
+const usesDeadLettering = (queues: readonly QueueSnapshot[], policies: readonly NamedPolicy[]) =>
+  policies.some(({definition}) => 'dead-letter-exchange' in definition) ||
+  queues.some(({arguments: args}) => 'x-dead-letter-exchange' in args)
+
+/**
+ * Whether a monitoring user lacks permissions in some virtual hosts: `GET /api/overview`. Such a user sees the total
+ * number of exchanges, and every virtual host has some.
+ */
+export async function hasInaccessibleVhosts(client: HttpClient, {exchanges}: Snapshot): Promise<boolean> {
+  const caller = await session.whoami(client)
+  if (session.isAdministrator(caller) || !session.canMonitor(caller)) return false
+  const query = {columns: 'object_totals.exchanges'}
+  const {object_totals: totals} = await client.get<{object_totals?: {exchanges?: number}}>('/overview', query)
+  return exchanges.length < Number(totals?.exchanges ?? 0)
+}
+
+function withConsumerCounts(queues: readonly QueueSnapshot[], consumers: readonly ConsumerSnapshot[]): QueueSnapshot[] {
+  const counts = countBy(consumers, ({queue}) => keyOf(queue))
+  return queues.map((queue) => (isAvailable(queue) ? {...queue, consumers: counts.get(keyOf(queue)) ?? 0} : queue))
+}
+
+/** Returns a map key that distinguishes objects of the same name in different virtual hosts. */
+export const keyOf = ({vhost, name}: {vhost: string; name: string}) => JSON.stringify([vhost, name])

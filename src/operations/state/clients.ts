@@ -1,0 +1,139 @@
+import type {Channel} from '../../client/api/channels.js'
+import * as channels from '../../client/api/channels.js'
+import {type Connection, listAllProtocols} from '../../client/api/connections/index.js'
+import * as consumers from '../../client/api/consumers.js'
+import * as exchanges from '../../client/api/exchanges/index.js'
+import * as queues from '../../client/api/queues/index.js'
+import {hasRates} from '../../client/api/statistics.js'
+import type {HttpClient} from '../../client/http/client.js'
+import type {ClientApplication} from '../../model/application.js'
+import {supports} from '../../model/capabilities.js'
+import {countPolls, findPollingChannels, pollFields} from '../../model/polling.js'
+
+/** A client that consumes from a queue, or may poll it or publish to it. */
+export interface QueueClient {
+  user: string
+  /** The connection name, such as `10.0.0.5:50123 -> 10.0.0.1:5672`. */
+  connection: string
+  /** Absent for a client that only polls or publishes. */
+  consumer?: {exclusive: boolean}
+}
+
+/** The broker's own shovels and federation links have no user. */
+const isRealUser = (user: string) => user !== 'none' && user !== ''
+
+/** The connection fields that `groupByApplication` reads. */
+export const applicationFields = [
+  'name',
+  'user',
+  'user_provided_name',
+  'client_properties',
+  'container_id',
+  'peer_host',
+] as const
+
+/** Lists the connections of all protocols, with `applicationFields`: `GET /api/connections`. */
+export const listConnections = (client: HttpClient): Promise<Connection[]> =>
+  listAllProtocols(client, ['type', 'protocol', 'vhost', ...applicationFields])
+
+/** Groups connections by client-provided name, client library, user and host. */
+export function groupByApplication(connections: readonly Connection[]): ClientApplication[] {
+  const applications = new Map<string, ClientApplication>()
+  for (const connection of connections) {
+    const {product = '', connection_name: name = '', ...properties} = connection.client_properties ?? {}
+    // py-amqp reports its version as `product_version`.
+    const {version = properties.product_version ?? ''} = properties
+    const application = {
+      // MQTT clients identify themselves by `client_id`, and AMQP 1.0 clients by `container_id`.
+      name: String(connection.user_provided_name || name || properties.client_id || connection.container_id || ''),
+      product: [product, version].filter((text) => text !== '').join(' '),
+      user: isRealUser(connection.user) ? connection.user : '',
+      host: connection.peer_host ?? '',
+    }
+    const key = JSON.stringify(application)
+    const group = applications.get(key) ?? {...application, connections: []}
+    group.connections.push(connection.name)
+    applications.set(key, group)
+  }
+  return [...applications.values()]
+}
+
+/**
+ * Returns the names of the connections that use global QoS (a per-channel prefetch limit), which quorum queues reject
+ * before 4.3. From 4.0 on the API does not report it, so this returns the connections of py-amqp (and thus Celery),
+ * which sets it.
+ */
+export const listWithGlobalPrefetch = (
+  version: string,
+  connections: readonly Connection[],
+  allChannels: readonly Channel[],
+): string[] =>
+  !supports(version, 'globalPrefetchReport')
+    ? connections.flatMap(({name, client_properties: details}) => (details?.product === 'py-amqp' ? [name] : []))
+    : allChannels.flatMap(({global_prefetch_count: limit, connection_details: details}) =>
+        limit && details ? [details.name] : [],
+      )
+
+/**
+ * Lists the consuming clients of a virtual host, keyed by queue name: `GET /api/consumers/{vhost}`. Streams are
+ * omitted.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
+  const clientsByQueue = new Map<string, QueueClient[]>()
+  const fields = ['queue.name', 'channel_details', 'exclusive']
+  for (const {queue, channel_details, exclusive} of await consumers.list(client, vhost, fields)) {
+    const {user = '', name, connection_name: connection = name} = channel_details
+    if (!isRealUser(user)) continue
+    const clients = clientsByQueue.get(queue.name) ?? []
+    clients.push({user, connection, consumer: {exclusive}})
+    clientsByQueue.set(queue.name, clients)
+  }
+  return clientsByQueue
+}
+
+/**
+ * Lists the clients that receive messages from each queue of a virtual host, keyed by queue name: its consumers, and
+ * those that may poll it. Requests `GET /api/consumers/{vhost}`, `GET /api/channels`, and `GET /api/queues/{vhost}` if
+ * a channel polls.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function listReceiversByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
+  const [receivers, allChannels] = await Promise.all([
+    listConsumersByQueue(client, vhost),
+    channels.list(client, [...channelFields, ...pollFields]),
+  ])
+  const pollingChannels = allChannels.filter(
+    (channel) => channel.vhost === vhost && countPolls(channel) > 0 && isRealUser(channel.user),
+  )
+  if (pollingChannels.length === 0) return receivers
+  for (const queue of await queues.list(client, vhost, ['name', ...pollFields])) {
+    const pollers = findPollingChannels({...queue, vhost}, pollingChannels).map(toQueueClient)
+    if (pollers.length > 0) receivers.set(queue.name, [...(receivers.get(queue.name) ?? []), ...pollers])
+  }
+  return receivers
+}
+
+const channelFields = ['vhost', 'name', 'user', 'connection_details.name']
+
+const toQueueClient = ({user, name, connection_details: connection}: Channel): QueueClient => ({
+  user,
+  connection: connection?.name ?? name,
+})
+
+/**
+ * Lists the clients that may be publishing to the default exchange of a virtual host:
+ * `GET /api/exchanges/{vhost}/amq.default` and `GET /api/channels`. The API does not report the target queue. Returns
+ * an empty array if the exchange has not been used. If the broker collects no message rates, every client may.
+ */
+export async function listDefaultExchangePublishers(client: HttpClient, vhost: string): Promise<QueueClient[]> {
+  const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}
+  const isUsed = Boolean(stats?.publish_in)
+  if (!isUsed && (await hasRates(client))) return []
+  return (await channels.list(client, [...channelFields, 'message_stats.publish']))
+    .filter((channel) => channel.vhost === vhost && isRealUser(channel.user))
+    .filter((channel) => !isUsed || channel.message_stats?.publish)
+    .map(toQueueClient)
+}
