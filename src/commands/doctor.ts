@@ -20,11 +20,11 @@ import {
   formatFindingSentence,
   formatFindingsBySeverity,
 } from '../operations/diagnostics/text.js'
-import {mayBeInUse} from '../operations/messages/move/temporary.js'
 import {findInterrupted} from '../operations/recreate/interrupted.js'
 import {addLimits} from '../operations/snapshot/limits.js'
 import {addLinks} from '../operations/snapshot/links.js'
 import {hasInaccessibleVhosts, takeSnapshot} from '../operations/snapshot/snapshot.js'
+import {mayBeInUse} from '../operations/temporary.js'
 import {colorizeCell} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
 import {formatDescriptionList, getWrapWidth} from '../output/description_list.js'

@@ -4,7 +4,6 @@ import {ActionCommand} from '../cli/base/action.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {UsageError} from '../lib/errors.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {fetchMovableCount} from '../operations/messages/move/counts.js'
 import {finishEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {moveMessages, moveRequirements} from '../operations/messages/move/move.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
@@ -14,6 +13,7 @@ import {
   openExchangeDestination,
   openQueueDestination,
 } from '../operations/messages/move/source_destination.js'
+import {fetchMovableCount} from '../operations/state/counts.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isExtension = true

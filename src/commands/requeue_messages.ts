@@ -3,11 +3,11 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {fetchMovableCount} from '../operations/messages/move/counts.js'
 import {finishEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {formatRequeueResult, requeueDeadLetters, requeueRequirements} from '../operations/messages/move/requeue.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource} from '../operations/messages/move/source_destination.js'
+import {fetchMovableCount} from '../operations/state/counts.js'
 
 export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> {
   static override isExtension = true

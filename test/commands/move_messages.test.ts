@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {generateMoveName, toMoveNamePattern} from '../../src/operations/messages/move/temporary.js'
+import {generateMoveName, toMoveNamePattern} from '../../src/operations/temporary.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'

@@ -1,5 +1,5 @@
 import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
-import {generateMoveName} from '../../src/operations/messages/move/temporary.js'
+import {generateMoveName} from '../../src/operations/temporary.js'
 
 import {callApi} from '../helpers/broker/api.js'
 import type {StartedBroker} from '../helpers/broker/index.js'

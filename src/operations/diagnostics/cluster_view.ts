@@ -13,10 +13,10 @@ import {findPollingChannels} from '../../model/polling.js'
 import {isAvailable} from '../../model/queue_counts.js'
 import {Retention} from '../../model/retention.js'
 import {Routing} from '../../model/routing.js'
-import type {ResourceRef} from '../messages/move/counts.js'
 import type {QueueSnapshot} from '../snapshot/history.js'
 import {type ExchangeSnapshot, keyOf, type Snapshot} from '../snapshot/snapshot.js'
 import {groupByApplication} from '../state/clients.js'
+import type {ResourceRef} from '../state/counts.js'
 
 /** A snapshot with the lookups that rules need: the consumers and limits of a queue, and the routing of an exchange. */
 export class ClusterView {

@@ -1,7 +1,7 @@
 import * as policies from '../../client/api/policies/index.js'
 import {clusterSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {isRmqctlObject, migrationPrefix} from '../messages/move/temporary.js'
+import {isRmqctlObject, migrationPrefix} from '../temporary.js'
 
 /** Added to the priority of a copied operator policy, so that the copy takes precedence over the original. */
 const priorityOffset = 1_000_000

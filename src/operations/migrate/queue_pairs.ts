@@ -8,10 +8,10 @@ import type {QueueState} from '../../model/behaviour/settings.js'
 import {countOf, describeOutage, isAvailable} from '../../model/queue_counts.js'
 import type {Routing} from '../../model/routing.js'
 import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from '../messages/move/capacity.js'
-import type {ResourceRef} from '../messages/move/counts.js'
-import {isRmqctlObject} from '../messages/move/temporary.js'
 import {withoutTemporaryPolicies} from '../state/activity.js'
 import {listReceiversByQueue} from '../state/clients.js'
+import type {ResourceRef} from '../state/counts.js'
+import {isRmqctlObject} from '../temporary.js'
 import type {ClusterClients} from './sides.js'
 
 /** A queue on one of the two clusters. */

@@ -1,7 +1,7 @@
 import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {migrationPrefix} from '../messages/move/temporary.js'
 import {preflight, type Requirements} from '../preflight.js'
+import {migrationPrefix} from '../temporary.js'
 import {assertDistinctClusters, type OldCluster} from './clusters.js'
 import type {ClusterSide} from './sides.js'
 

@@ -3,7 +3,7 @@ import * as permissions from '../../client/api/permissions/index.js'
 import * as users from '../../client/api/users/index.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {migrationPrefix} from '../messages/move/temporary.js'
+import {migrationPrefix} from '../temporary.js'
 import type {PasswordCredentials} from './clusters.js'
 
 // The policymakers of a virtual host can read and edit its shovels, so each virtual host has its own user on the old

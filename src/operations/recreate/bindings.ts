@@ -1,7 +1,7 @@
 import * as bindings from '../../client/api/bindings/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {ResourceRef} from '../messages/move/counts.js'
-import {isTemporary} from '../messages/move/temporary.js'
+import type {ResourceRef} from '../state/counts.js'
+import {isTemporary} from '../temporary.js'
 
 /** A queue or an exchange as the source or destination of bindings. */
 export interface BindingEnd extends ResourceRef {

@@ -1,5 +1,5 @@
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
-import {isRmqctlObject} from '../messages/move/temporary.js'
+import {isRmqctlObject} from '../temporary.js'
 import {temporaryObjectName} from './item.js'
 
 type Value = Json | undefined

@@ -6,7 +6,7 @@ import {clock} from '../../lib/clock.js'
 import {HttpError, isTimeoutOrRateLimit, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {isAvailable} from '../../model/queue_counts.js'
-import type {ResourceRef} from '../messages/move/counts.js'
+import type {ResourceRef} from '../state/counts.js'
 import {LeaseLostError} from './rollback.js'
 
 /** How long a lease remains valid after its last renewal. */

@@ -6,7 +6,7 @@ import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'
 import {omitUndefined} from '../../lib/json.js'
 import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
-import {generateTemporaryName} from '../messages/move/temporary.js'
+import {generateTemporaryName} from '../temporary.js'
 import type {ReplacementItem} from './item.js'
 import {
   checksumOf,

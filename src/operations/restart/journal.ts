@@ -7,7 +7,7 @@ import {ignoreError, ToolError} from '../../lib/errors.js'
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 import {poll} from '../../lib/poll.js'
 import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
-import {generateTemporaryName} from '../messages/move/temporary.js'
+import {generateTemporaryName} from '../temporary.js'
 import type {NodeProcess} from './nodes.js'
 
 /** How far a rolling restart has come. It is stored on the broker, so the field names are a persistent format. */

@@ -13,7 +13,7 @@ import type {PolicyRules} from '../../model/effective_policy.js'
 import type {Queue} from '../../model/queue.js'
 import {countOf} from '../../model/queue_counts.js'
 import type {Binding} from '../../model/topology.js'
-import {isPolicyOverride, migrationPrefix} from '../messages/move/temporary.js'
+import {isPolicyOverride, migrationPrefix} from '../temporary.js'
 import * as clients from './clients.js'
 
 /** These map hashes to queues by the order of their bindings, which the API does not report. */

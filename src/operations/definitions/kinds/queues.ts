@@ -3,7 +3,7 @@ import {type JsonObject, omitUndefined} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
 import {listRejectedArguments, unsupportedArguments} from '../../../model/queue_arguments.js'
 import {withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
-import {findQueue} from '../../messages/move/counts.js'
+import {findQueue} from '../../state/counts.js'
 import {type FindableKind, itemSchema, listAcrossVhosts, toDefinition} from './kind.js'
 import {toMap} from './values.js'
 

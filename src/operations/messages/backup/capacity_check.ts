@@ -2,8 +2,8 @@ import type {Message} from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Count} from '../../../model/queue_counts.js'
+import {fetchCountIfKnown, fetchMessageBytes, findQueue} from '../../state/counts.js'
 import {fetchDeadLetterPredicate, fetchLimits, findDropReason, hasLimits} from '../move/capacity.js'
-import {fetchCountIfKnown, fetchMessageBytes, findQueue} from '../move/counts.js'
 
 /** Adds a message to the running totals, and throws ToolError (2) if the queue would drop another one to accept it. */
 export type CapacityCheck = (message: Message) => Promise<void>

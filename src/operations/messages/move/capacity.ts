@@ -13,7 +13,7 @@ import type {Queue} from '../../../model/queue.js'
 import {type Count, describeOutage, sumOf} from '../../../model/queue_counts.js'
 import {backlogLimits, Retention} from '../../../model/retention.js'
 import type {Routing} from '../../../model/routing.js'
-import {fetchFreshDepth} from './counts.js'
+import {fetchFreshDepth} from '../../state/counts.js'
 import {fetchPossibleDeliveryLimits} from './delivery_limit.js'
 
 type QueueDefinition = Pick<Queue, 'name' | 'type' | 'arguments'>

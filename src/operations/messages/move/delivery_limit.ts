@@ -10,8 +10,8 @@ import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '.
 import type {NamedPolicy} from '../../../model/policy.js'
 import type {Queue} from '../../../model/queue.js'
 import {Retention} from '../../../model/retention.js'
-import {fetchFreshDepth, type ResourceRef} from './counts.js'
-import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} from './temporary.js'
+import {fetchFreshDepth, type ResourceRef} from '../../state/counts.js'
+import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} from '../../temporary.js'
 
 // A shovel requeues the messages that it has prefetched when it ends or fails, and those that the destination rejects.
 // The delivery counts of a quorum queue's messages are unknown, so any requeue may exceed its delivery limit.

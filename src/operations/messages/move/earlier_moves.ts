@@ -6,9 +6,9 @@ import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
-import {fetchDepth, type ResourceRef} from './counts.js'
+import {fetchDepth, type ResourceRef} from '../../state/counts.js'
+import {toMoveNamePattern} from '../../temporary.js'
 import {IdleShovelError, waitForShovel} from './shovel.js'
-import {toMoveNamePattern} from './temporary.js'
 
 /** A move that has had no shovel for this long has ended. Between two shovels, it may wait for a quorum queue's count. */
 const quietPeriodMs = 6000

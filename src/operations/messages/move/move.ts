@@ -7,12 +7,12 @@ import {pluralize} from '../../../lib/text.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
-import {fetchDepth, fetchRejectedCount, type QueueDepth} from './counts.js'
+import {fetchDepth, fetchRejectedCount, type QueueDepth} from '../../state/counts.js'
+import {generateMoveName} from '../../temporary.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
 import {withRouteCleanup} from './route.js'
 import {moveChunk, type ShovelOutcome} from './shovel.js'
 import type {MoveDestination, MoveSource} from './source_destination.js'
-import {generateMoveName} from './temporary.js'
 
 /** What every move needs: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {

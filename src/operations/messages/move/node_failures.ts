@@ -1,8 +1,8 @@
 import * as queues from '../../../client/api/queues/index.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import type {ResourceRef} from './counts.js'
-import {maxTemporaryAgeMs} from './temporary.js'
+import type {ResourceRef} from '../../state/counts.js'
+import {maxTemporaryAgeMs} from '../../temporary.js'
 
 // Before 3.13, a classic queue loses its bindings while its node is down. The broker then confirms a shovel's publishes
 // and drops the messages (seen on 3.10.8). Later versions reject them.

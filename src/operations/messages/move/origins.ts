@@ -3,8 +3,8 @@ import * as queues from '../../../client/api/queues/index.js'
 import {listUnavailable} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
+import type {ResourceRef} from '../../state/counts.js'
 import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from './capacity.js'
-import type {ResourceRef} from './counts.js'
 
 /** The queues that dead letters may come from. */
 export interface DeadLetterOrigins {

@@ -4,6 +4,7 @@ import {pluralize} from '../../../lib/text.js'
 import {fromJson} from '../../../output/columns.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
+import {fetchDepth, fetchMessageBytes, fetchRejectedCount, findQueue, type ResourceRef} from '../../state/counts.js'
 import {
   describeExpiry,
   fetchDeadLetterPredicate,
@@ -11,7 +12,6 @@ import {
   mayExceedByteLimit,
   type QueueLimits,
 } from './capacity.js'
-import {fetchDepth, fetchMessageBytes, fetchRejectedCount, findQueue, type ResourceRef} from './counts.js'
 import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
 import {fetchDeadLetterOrigins} from './origins.js'
 import {RequeueTopology} from './requeue_topology.js'

@@ -9,7 +9,7 @@ import type {JsonObject} from '../../../lib/json.js'
 import {awaitAll, consumeConcurrently} from '../../../lib/parallel.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import {countOf} from '../../../model/queue_counts.js'
-import type {ResourceRef} from './counts.js'
+import type {ResourceRef} from '../../state/counts.js'
 import type {DeadLetterOrigins} from './origins.js'
 import {type BindingDestination, TemporaryRoute} from './route.js'
 

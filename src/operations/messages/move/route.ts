@@ -5,9 +5,9 @@ import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import type {ResourceRef} from './counts.js'
+import type {ResourceRef} from '../../state/counts.js'
+import {generateMoveName, generateTemporaryName, isAbandoned} from '../../temporary.js'
 import {declareRejectingQueue, fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
-import {generateMoveName, generateTemporaryName, isAbandoned} from './temporary.js'
 
 export interface BindingDestination {
   name: string

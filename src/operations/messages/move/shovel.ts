@@ -6,7 +6,7 @@ import {clock} from '../../../lib/clock.js'
 import {HttpError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
-import {fetchDepth, type QueueDepth, type ResourceRef} from './counts.js'
+import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
 import {MoveInProgressError, type TemporaryRoute} from './route.js'
 
 export interface ShovelOutcome {

@@ -8,7 +8,7 @@ import {
   mayOverflow,
   type QueueLimits,
 } from '../../messages/move/capacity.js'
-import {fetchDepth, fetchMessageBytes, fetchMovableCount} from '../../messages/move/counts.js'
+import {fetchDepth, fetchMessageBytes, fetchMovableCount} from '../../state/counts.js'
 import {isReplaced, toPlannedQueue} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 import {countReady} from './moves.js'

@@ -1,7 +1,7 @@
 import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {fetchDepth, type ResourceRef} from '../../messages/move/counts.js'
 import {TemporaryRoute, withRouteCleanup} from '../../messages/move/route.js'
+import {fetchDepth, type ResourceRef} from '../../state/counts.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**

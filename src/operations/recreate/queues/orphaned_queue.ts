@@ -7,7 +7,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {HttpError, TimedOut, ToolError} from '../../../lib/errors.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
-import type {ResourceRef} from '../../messages/move/counts.js'
+import type {ResourceRef} from '../../state/counts.js'
 import type {PendingRequest} from '../item.js'
 
 /** In seconds. A working queue responds, and has emitted statistics, within this time. */

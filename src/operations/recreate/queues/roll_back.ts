@@ -1,6 +1,6 @@
 import {ToolError} from '../../../lib/errors.js'
-import {fetchFreshDepth} from '../../messages/move/counts.js'
 import {assertRequirements} from '../../preflight.js'
+import {fetchFreshDepth} from '../../state/counts.js'
 import {moveBindings} from '../bindings.js'
 import {finishPendingMoves} from '../shovels.js'
 import {type GroupContext, QueueGroup, type QueueReplacement} from './group.js'

@@ -1,7 +1,7 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {type ChunkOptions, moveChunk, type ShovelOutcome} from '../../messages/move/shovel.js'
-import {generateTemporaryName} from '../../messages/move/temporary.js'
+import {generateTemporaryName} from '../../temporary.js'
 
 /** How long a shovel runs before the next one may start beside it. */
 const headStartMs = 1000
