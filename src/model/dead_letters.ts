@@ -28,9 +28,8 @@ export function findDeadLetterRoute(
   routing: Routing,
   exists: (queue: string) => boolean = () => true,
 ): DeadLetterRoute | undefined {
-  const exchange = retention.get('dead-letter-exchange')?.toString()
+  const {deadLetterExchange: exchange, deadLetterKey: routingKey} = retention
   if (exchange === undefined) return undefined
-  const routingKey = retention.get('dead-letter-routing-key')?.toString()
   const follow = (messages: Messages) => ({messages, arrival: routing.reachesQueue(exchange, messages, exists)})
   const bound = routingKey === undefined ? routing.listBoundMessages(name).map(follow) : []
   const own = follow({routingKey: routingKey ?? name})

@@ -33,3 +33,11 @@ const mirrorSettings = new Set([
   'ha-promote-on-shutdown',
   'ha-promote-on-failure',
 ])
+
+/** Whether the definition of a policy selects federation upstreams. */
+export const federates = (definition: JsonObject): boolean =>
+  Object.keys(definition).some((key) => key.startsWith('federation-upstream'))
+
+/** Whether the definition of a policy affects where messages go or come from. */
+export const affectsRoutes = (definition: JsonObject): boolean =>
+  'dead-letter-exchange' in definition || 'alternate-exchange' in definition || federates(definition)

@@ -9,6 +9,9 @@ export const backlogLimits = ['max-length', 'max-length-bytes', 'message-ttl', '
 /** The settings that make a queue drop messages. If both a policy and an argument set one, the stricter applies. */
 export const retentionLimits = [...backlogLimits, 'delivery-limit', 'max-age'] as const
 
+export const lengthLimits = ['max-length', 'max-length-bytes'] as const
+export const timeLimits = ['expires', 'message-ttl', 'max-age'] as const
+
 export type RetentionLimit = (typeof retentionLimits)[number]
 
 /** The effective retention settings of a queue, from its policies and arguments. */
@@ -45,6 +48,14 @@ export class Retention {
     return value === undefined && hasDefault ? 20 : toNumber(value)
   }
 
+  get deadLetterExchange(): string | undefined {
+    return this.get('dead-letter-exchange')?.toString()
+  }
+
+  get deadLetterKey(): string | undefined {
+    return this.get('dead-letter-routing-key')?.toString()
+  }
+
   /** Whether a full queue drops its oldest messages instead of rejecting publishes. */
   get dropsOldest(): boolean {
     const overflow = supports(this.#version, 'rejectPublish') ? this.get('overflow') : undefined
@@ -57,15 +68,20 @@ export class Retention {
     return !this.dropsOldest && Number.isFinite(Math.min(this.limit('max-length'), this.limit('max-length-bytes')))
   }
 
+  /** Whether the queue dead-letters the publishes that it rejects. */
+  get deadLettersRejections(): boolean {
+    return this.mayReject && this.get('overflow') === 'reject-publish-dlx' && this.deadLetterExchange !== undefined
+  }
+
   /** Whether the queue holds dead-lettered messages until a target confirms them. It discards them when this ends. */
   get deadLettersAtLeastOnce(): boolean {
     const isRequested = this.#queue.type === 'quorum' && this.get('dead-letter-strategy') === 'at-least-once'
-    return isRequested && !this.dropsOldest && this.get('dead-letter-exchange') !== undefined
+    return isRequested && !this.dropsOldest && this.deadLetterExchange !== undefined
   }
 
   /** Whether the queue may be a delay queue: it has a message TTL and a dead letter exchange. */
   get isDelayQueue(): boolean {
-    return Number.isFinite(this.limit('message-ttl')) && this.get('dead-letter-exchange') !== undefined
+    return Number.isFinite(this.limit('message-ttl')) && this.deadLetterExchange !== undefined
   }
 
   /**

@@ -1,5 +1,6 @@
 import {compareBytes} from '../lib/byte_order.js'
 import {groupBy} from '../lib/collections.js'
+import {type JsonObject, toCanonicalJson} from '../lib/json.js'
 import {
   type Certainty,
   createTopicBudget,
@@ -12,7 +13,7 @@ import type {NamedPolicy} from './policy.js'
 import type * as topology from './topology.js'
 
 type Binding = Omit<topology.Binding, 'properties_key'>
-type Exchange = Pick<topology.Exchange, 'name' | 'type' | 'arguments' | 'policy'>
+type Exchange = Pick<topology.Exchange, 'name' | 'type' | 'arguments' | 'policy'> & {internal?: boolean}
 
 /** The fields of a binding that `Routing` reads. */
 export const bindingFields = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']
@@ -25,6 +26,8 @@ export interface Topology {
   policies: readonly Pick<NamedPolicy, 'name' | 'definition'>[]
   /** Assumed to be possibly bound to every exchange. */
   queuesWithUnknownBindings?: readonly string[]
+  /** The names that were looked up, if not all exchanges were loaded. Following any other throws an Error. */
+  loadedExchanges?: ReadonlySet<string>
 }
 
 /** A step from an exchange to a queue or another exchange, with the steps that follow. */
@@ -72,16 +75,42 @@ export class Routing {
   /** A direct exchange may have a binding for each of thousands of queues. */
   readonly #bySourceAndKey: ReadonlyMap<string, Binding[]>
   readonly #byQueue: ReadonlyMap<string, Binding[]>
+  readonly #loadedExchanges: ReadonlySet<string> | undefined
+  readonly #reachableBindings = new Map<string, Map<string, Binding>>()
   readonly #topicBudget = createTopicBudget()
 
   constructor(topology: Topology) {
     this.queuesWithUnknownBindings = topology.queuesWithUnknownBindings ?? []
+    this.#loadedExchanges = topology.loadedExchanges
     this.#exchanges = new Map(topology.exchanges.map((exchange) => [exchange.name, exchange]))
     this.#policies = new Map(topology.policies.map(({name, definition}) => [name, definition]))
     this.#bySource = groupBy(topology.bindings, ({source}) => source)
     this.#bySourceAndKey = groupBy(topology.bindings, ({source, routing_key: key}) => JSON.stringify([source, key]))
     const queueBindings = topology.bindings.filter(({destination_type: type}) => type === 'queue')
     this.#byQueue = groupBy(queueBindings, ({destination}) => destination)
+  }
+
+  /** Returns `undefined` if the exchange does not exist. */
+  findExchange(name: string): Exchange | undefined {
+    if (this.#loadedExchanges?.has(name) === false) throw new Error(`not loaded: exchange '${name}'`)
+    return this.#exchanges.get(name)
+  }
+
+  /** Returns the alternate exchange of an exchange, from its arguments or else its policy. */
+  findAlternateExchange(name: string): string | undefined {
+    const {arguments: args, policy} = this.findExchange(name) ?? {}
+    return (args?.['alternate-exchange'] ?? this.#policies.get(policy ?? '')?.['alternate-exchange'])?.toString()
+  }
+
+  /** Returns the bindings of all exchanges that messages published to one may pass, by a key that identifies them. */
+  listReachableBindings(exchange: string): ReadonlyMap<string, Binding> {
+    const cached = this.#reachableBindings.get(exchange)
+    if (cached) return cached
+    const bindings = this.findReachableExchanges(exchange).flatMap((source) => this.#bySource.get(source) ?? [])
+    const toKey = (binding: JsonObject) => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null))
+    const byKey = new Map(bindings.map((binding) => [toKey(binding), binding]))
+    this.#reachableBindings.set(exchange, byKey)
+    return byKey
   }
 
   /** Returns the names of the queues that messages published to an exchange possibly or certainly reach. */
@@ -163,6 +192,7 @@ export class Routing {
    * upstream may let in fewer.
    */
   listBoundMessages(queue: string): Messages[] {
+    if (this.#loadedExchanges) throw new Error(`not loaded: the bindings of queue '${queue}'`)
     if (this.queuesWithUnknownBindings.includes(queue)) return [{}]
     return (this.#byQueue.get(queue) ?? []).map(({source, routing_key: key}) =>
       toBoundMessages(this.#exchanges.get(source)?.type, key),
@@ -194,7 +224,7 @@ export class Routing {
     const reached = new Set([exchange])
     // Iterating over a Set also visits the elements added during the iteration.
     for (const name of reached) {
-      const source = this.#exchanges.get(name)
+      const source = this.findExchange(name)
       if (!source) continue
       const hop = this.#findHop(source, messages)
       hops.set(name, hop)
@@ -204,7 +234,7 @@ export class Routing {
     return hops
   }
 
-  #findHop({name, type, arguments: args, policy}: Exchange, messages: Messages): Hop {
+  #findHop({name, type, policy}: Exchange, messages: Messages): Hop {
     const candidates =
       type === 'direct' && messages.routingKey !== undefined
         ? this.#bySourceAndKey.get(JSON.stringify([name, messages.routingKey]))
@@ -217,7 +247,7 @@ export class Routing {
     const isAlwaysMatched = matches.some(({isCertain}) => isCertain || singleTargetTypes.includes(type))
     const definition = policy ? this.#policies.get(policy) : {}
     // A binding to another exchange counts as a match even if that exchange drops the message.
-    const alternate = isAlwaysMatched ? undefined : (args['alternate-exchange'] ?? definition?.['alternate-exchange'])
+    const alternate = isAlwaysMatched ? undefined : this.findAlternateExchange(name)
     const unknownTargets = this.queuesWithUnknownBindings.map((queue) => ({
       name: queue,
       isQueue: true,
@@ -226,7 +256,7 @@ export class Routing {
     return {
       targets: [...matches, ...unknownTargets],
       isAlwaysMatched,
-      alternate: alternate?.toString(),
+      alternate,
       hasUnknownPolicy: !definition && !isAlwaysMatched && alternate === undefined,
     }
   }

@@ -5,10 +5,11 @@ import {QueueNotFound} from '../../client/broker_errors.js'
 import {statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {UnsupportedFeature} from '../../lib/errors.js'
+import {ignoreError, UnsupportedFeature} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {countsFromStatistics, type Queue} from '../../model/queue.js'
 import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../model/queue_counts.js'
+import type {Volume} from '../../model/vhost_state.js'
 
 /** Identifies a queue, an exchange or a shovel. */
 export interface ResourceRef {
@@ -95,6 +96,24 @@ export async function fetchMessageBytes(
   const delayMs = since === undefined ? statisticsDelayMs : since + statisticsDelayMs - clock.now()
   if (delayMs > 0) await client.waitFor(`the statistics of queue '${name}'`, () => clock.sleep(delayMs))
   return countOf(await queues.get(client, vhost, name, ['message_bytes', ...availabilityFields]), 'message_bytes')
+}
+
+/**
+ * Fetches the volume of a queue, after waiting until it is more recent than a `clock` time. What the queue does not report
+ * is unknown.
+ */
+export async function fetchVolume(
+  client: HttpClient,
+  queue: ResourceRef,
+  {needsBytes, since}: {needsBytes: boolean; since: number},
+): Promise<Volume> {
+  const bytes = needsBytes ? await fetchMessageBytes(client, queue, since) : 'unknown'
+  const delayMs = since + quorumRefreshMs - clock.now()
+  if (delayMs > 0) await client.waitFor(`the message count of queue '${queue.name}'`, () => clock.sleep(delayMs))
+  const depth = await fetchDepth(client, queue)
+    .catch(ignoreError(QueueUnavailable))
+    .catch(ignoreError(UnsupportedFeature))
+  return {messages: depth?.messages ?? 'unknown', bytes: depth?.messages === 0 ? 0 : bytes}
 }
 
 /** Returns whether the total and ready counts are both equal. */

@@ -1,6 +1,7 @@
 import {InvalidName, ignoreStatus, NoSuchObject} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import {listBindingFeatures} from '../../../model/required_features.js'
+import {bindingFields} from '../../../model/routing.js'
 import type {Binding} from '../../../model/topology.js'
 import {ignoreNotFound} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
@@ -78,12 +79,11 @@ const fetchSourceBindings = async <T extends Binding>(client: HttpClient, reques
   (await ignoreNotFound(fetchBindings<T>(client, requestPath, fields))) ?? []
 
 /**
- * Lists the bindings whose source is an exchange: `GET /api/exchanges/{vhost}/{name}/bindings/source`. Only the source,
- * destination and destination type are requested. Returns an empty array if the exchange does not exist.
+ * Lists the bindings whose source is an exchange: `GET /api/exchanges/{vhost}/{name}/bindings/source`. Returns an empty
+ * array if the exchange does not exist.
  */
 export function listBySource(client: HttpClient, vhost: string, exchange: string): Promise<Binding[]> {
-  const fields = ['source', 'destination', 'destination_type']
-  return fetchSourceBindings(client, path`/exchanges/${vhost}/${exchange}/bindings/source`, fields)
+  return fetchSourceBindings(client, path`/exchanges/${vhost}/${exchange}/bindings/source`, bindingFields)
 }
 
 /** The fields that identify a binding. */

@@ -6,24 +6,26 @@ import {listWithUnknownBindings} from '../queues/unavailable.js'
 import * as bindings from './index.js'
 
 /**
- * Fetches the exchanges and bindings of a virtual host, and `GET /api/policies/{vhost}` if an exchange has a policy.
+ * Fetches the exchanges and bindings of a virtual host: `GET /api/exchanges/{vhost}` and `GET /api/bindings/{vhost}`.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export async function fetchTopology(client: HttpClient, vhost: string): Promise<Topology> {
+export async function fetchTopology(client: HttpClient, vhost: string): Promise<Omit<Topology, 'policies'>> {
   const [sources, allBindings, downQueues] = await Promise.all([
-    exchanges.list(client, vhost, ['name', 'type', 'arguments', 'policy']),
-    bindings.listDeclared(client, vhost, bindingFields),
+    exchanges.list(client, vhost, ['name', 'type', 'internal', 'arguments', 'policy']),
+    bindings.list(client, vhost, bindingFields),
     listWithUnknownBindings(client, vhost),
   ])
   return {
     exchanges: sources,
-    bindings: allBindings,
-    policies: sources.some(({policy}) => policy) ? await listInVhost(client, 'policies', vhost) : [],
+    bindings: allBindings.filter(({source}) => source !== ''),
     queuesWithUnknownBindings: downQueues.map(({name}) => name),
   }
 }
 
-/** Like `fetchTopology`, as a routing model. */
-export const fetchRouting = async (client: HttpClient, vhost: string): Promise<Routing> =>
-  new Routing(await fetchTopology(client, vhost))
+/** Like `fetchTopology`, as a routing model. Adds `GET /api/policies/{vhost}` if an exchange has a policy. */
+export async function fetchRouting(client: HttpClient, vhost: string): Promise<Routing> {
+  const topology = await fetchTopology(client, vhost)
+  const policies = topology.exchanges.some(({policy}) => policy) ? await listInVhost(client, 'policies', vhost) : []
+  return new Routing({...topology, policies})
+}

@@ -42,7 +42,7 @@ export async function findDeadLetterLosses(
   )
   if (sources.length === 0) return []
 
-  const topology = await fetchTopology(client, vhost)
+  const topology = {...(await fetchTopology(client, vhost)), policies: rulesBefore.policies}
   const [routingBefore, routingAfter] = [
     new Routing(topology),
     new Routing(toPlannedTopology(topology, vhost, changes)),

@@ -1,0 +1,149 @@
+import {formatDuration, formatSize} from '../../lib/numbers.js'
+import {pluralize} from '../../lib/text.js'
+import {type Count, isAvailable, sumOf} from '../queue_counts.js'
+import {type Retention, timeLimits} from '../retention.js'
+import {unknownVolume, type VhostState, type Volume} from '../vhost_state.js'
+import {type Hazard, type Risk, toQueueRisks} from './risk.js'
+
+/** Messages that are about to be published to a queue. */
+export interface Incoming extends Volume {
+  /** Absent if they can have any key. */
+  routingKey?: string | undefined
+  /** What becomes of a message that the queue rejects. By default, its sender keeps it. */
+  ifRejected?: 'dropped' | 'retried' | undefined
+}
+
+/** The queues that dead letters have passed, and how many more may be examined, since paths can be exponential. */
+interface Path {
+  queues: readonly string[]
+  budget: {queues: number}
+}
+
+const startPath = (name: string): Path => ({queues: [name], budget: {queues: 50}})
+
+/**
+ * Finds the ways in which a queue would lose incoming messages, or drop others for them. A dead-lettered message is not
+ * lost if another queue is certain to keep it. Consumers are assumed to be faster than a TTL, but not than the sender.
+ *
+ * @param state has the routes of the queue, which must exist
+ * @see https://www.rabbitmq.com/docs/maxlength
+ * @see https://www.rabbitmq.com/docs/ttl
+ */
+export const findArrivalRisks = (state: VhostState, name: string, incoming: Incoming): Risk[] =>
+  toQueueRisks(state, name, findArrivalHazards(state, name, incoming, startPath(name)))
+
+function findArrivalHazards(state: VhostState, name: string, incoming: Incoming, path: Path): Hazard[] {
+  const retentions = state.possibleRetentions(name)
+  const current = state.volume(name)
+  const total = {messages: sumOf([current.messages, incoming.messages]), bytes: sumOf([current.bytes, incoming.bytes])}
+  // A stream discards only whole segments.
+  const isPredictable = retentions.length === 1 && state.findQueue(name)?.type !== 'stream'
+  const hazards = retentions.flatMap((retention) => {
+    const overflows = findOverflows(retention, total)
+    const timeouts = findTimeouts(state, name, retention, incoming.messages)
+    // An overflow drops the messages that are already there, whose keys are unknown.
+    const dropped = retention.dropsOldest
+      ? overflows.flatMap((hazard) => followDeadLetters(state, name, retention, hazard, undefined, path))
+      : overflows.flatMap(() => findRejections(retention, incoming))
+    const expired = timeouts.flatMap((hazard) =>
+      hazard.cause === 'expires'
+        ? hazard
+        : followDeadLetters(state, name, retention, hazard, incoming.routingKey, path),
+    )
+    return [...expired, ...dropped]
+  })
+  return isPredictable ? hazards : hazards.map((hazard) => ({...hazard, messages: 'unknown'}))
+}
+
+/** Returns a hazard for each length limit that a volume may exceed, whether the queue drops or rejects the excess. */
+export function findOverflows(retention: Retention, {messages, bytes}: Volume): Hazard[] {
+  const mayExceed = (count: Count, limit: number) => (count === 'unknown' ? Number.isFinite(limit) : count > limit)
+  const [maxLength, maxBytes] = [retention.limit('max-length'), retention.limit('max-length-bytes')]
+  const hazards: Hazard[] = []
+  if (mayExceed(messages, maxLength)) {
+    const excess = sumOf([messages, -maxLength])
+    const effect =
+      excess === 'unknown' ? ', and the message count is unknown' : ` and would drop ${excess} of ${messages}`
+    const detail = `keeps at most ${pluralize(maxLength, 'message')}${effect}`
+    hazards.push({cause: 'max-length', when: 'now', messages: excess, detail})
+  }
+  if (mayExceed(bytes, maxBytes)) {
+    const effect = bytes === 'unknown' ? ', and their size is unknown' : ' and would drop the rest'
+    const detail = `keeps at most ${formatSize(maxBytes)} of messages${effect}`
+    hazards.push({cause: 'max-length-bytes', when: 'now', detail})
+  }
+  return hazards
+}
+
+function findTimeouts(state: VhostState, name: string, retention: Retention, messages: Count): Hazard[] {
+  return timeLimits.flatMap((cause) => {
+    const delayMs = retention.limit(cause)
+    if (!Number.isFinite(delayMs) || Number(state.consumers(name)) > 0) return []
+    const detail =
+      cause === 'expires'
+        ? `is deleted with its messages after being unused for ${formatDuration(delayMs)}`
+        : `has no consumer and deletes messages after ${formatDuration(delayMs)}`
+    return {cause, delayMs, detail, messages: state.consumers(name) === 0 ? messages : 'unknown'}
+  })
+}
+
+function findRejections(retention: Retention, {ifRejected}: Incoming): Hazard[] {
+  if (ifRejected === 'dropped') return [{cause: 'rejection', when: 'now'}]
+  const detail = 'has overflow reject-publish-dlx, so a shovel would flood its dead-letter queues whenever it is full'
+  return ifRejected === 'retried' && retention.deadLettersRejections ? [{cause: 'flooding', detail}] : []
+}
+
+/**
+ * Returns what remains of a hazard if the queue dead-letters the messages: nothing if they are certain to be kept, and
+ * push no others out. Other queues may dead-letter at the same time, so any length limit on the way may be reached.
+ *
+ * @see https://www.rabbitmq.com/docs/dlx
+ */
+export function followDeadLetters(
+  state: VhostState,
+  name: string,
+  retention: Retention,
+  hazard: Hazard,
+  key?: string,
+  path = startPath(name),
+): Hazard[] {
+  const {deadLetterExchange: exchange, deadLetterKey: routingKey = key} = retention
+  if (exchange === undefined) return [hazard]
+  const reaches = (counts: (queue: string) => boolean) => state.routing.reachesQueue(exchange, {routingKey}, counts)
+  if (reaches((target) => state.findQueue(target) !== undefined) === 'never')
+    return [retention.deadLettersAtLeastOnce ? {...hazard, messages: 'unknown'} : hazard]
+
+  const keptMs = new Map<string, number>()
+  let untilDisplacementMs = Number.POSITIVE_INFINITY
+  for (const target of state.routing.findReachableQueues(exchange, {routingKey})) {
+    const hazards = findDeadLetterHazards(state, name, target, routingKey, path)
+    keptMs.set(target, findEarliestMs(hazards))
+    const overflows = hazards.filter(({cause}) => cause.startsWith('max-length'))
+    untilDisplacementMs = Math.min(untilDisplacementMs, findEarliestMs(overflows))
+  }
+  const isKeptFor = (ms: number) => reaches((target) => Number(keptMs.get(target)) >= ms) === 'certainly'
+  const safeMs = Math.min(untilDisplacementMs, Math.max(0, ...[...new Set(keptMs.values())].filter(isKeptFor)))
+  if (!Number.isFinite(safeMs)) return []
+  return [{...hazard, messages: 'unknown', isDeadLettered: true, delayMs: (hazard.delayMs ?? 0) + safeMs}]
+}
+
+/** Returns the time until the first of the hazards takes effect; `Infinity` if there is none. */
+export const findEarliestMs = (hazards: readonly Hazard[]): number =>
+  Math.min(...hazards.map(({delayMs = 0}) => delayMs))
+
+/** Finds the ways in which a target loses the dead letters of a source. */
+export function findDeadLetterHazards(
+  state: VhostState,
+  source: string,
+  target: string,
+  routingKey?: string,
+  {queues, budget} = startPath(source),
+): Hazard[] {
+  // The broker drops dead letters in a cycle, and those for a queue that is down.
+  if (queues.includes(target) || !state.isLongLived(target) || !isAvailable(state.queueState(target).queue))
+    return [{cause: 'dead-letter-route'}]
+  const mayForward = state.possibleRetentions(target).some((each) => each.listDroppingLimits().length > 0)
+  if (mayForward && --budget.queues < 0) return [{cause: 'max-length'}]
+  const incoming = {...unknownVolume, routingKey, ifRejected: 'dropped'} as const
+  return findArrivalHazards(state, target, incoming, {queues: [...queues, target], budget})
+}

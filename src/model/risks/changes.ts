@@ -1,0 +1,157 @@
+import {omitUndefined, toCanonicalJson} from '../../lib/json.js'
+import {listPossiblePolicies} from '../behaviour/settings.js'
+import {findDeadLetterRoute} from '../dead_letters.js'
+import {resolvePossiblePolicies} from '../effective_policy.js'
+import {countOf, hasStaleCounts, isAvailable, sumOf} from '../queue_counts.js'
+import {lengthLimits, Retention, timeLimits} from '../retention.js'
+import type {VhostState, Volume} from '../vhost_state.js'
+import {findDeadLetterHazards, findEarliestMs, findOverflows, followDeadLetters} from './arrivals.js'
+import {type Hazard, type Risk, toQueueRisks} from './risk.js'
+import {findLostRoute} from './routes.js'
+
+/** One queue in two states, each under one of its possible policies. */
+interface Transition {
+  name: string
+  before: VhostState
+  after: VhostState
+  from: Retention
+  to: Retention
+  /** Whether its messages are moved to another queue of the same name. */
+  isMoved: boolean
+}
+
+/**
+ * Finds the ways in which a queue loses messages that it would have kept: because it is deleted, or because its settings
+ * or its dead-letter route change. If several policies may apply, the worst case counts.
+ *
+ * @param before has the queue, and all routes if it has a dead-letter exchange
+ * @param after a result of `before.withChanges`, or a virtual host of another cluster
+ */
+export function findChangeRisks(before: VhostState, after: VhostState, name: string): Risk[] {
+  const {queue} = before.queueState(name)
+  const successor = after.findQueue(name)
+  const isMoved = successor !== queue
+  // A shovel cannot drain a stream or an unavailable queue.
+  const isDiscarded = !successor || (isMoved && (queue.type === 'stream' || !isAvailable(queue)))
+  const hazards = isDiscarded ? findDeletionHazards(before, name) : []
+  const pairs = successor ? listRetentionPairs(before, after, name, isMoved) : []
+  for (const [from, to] of pairs) {
+    const transition = {name, before, after, from, to, isMoved}
+    const found = [findLengthHazards, findLimitHazards, findDeadLetterChanges].flatMap((find) => find(transition))
+    hazards.push(...found.map((hazard): Hazard => (pairs.length > 1 ? {...hazard, messages: 'unknown'} : hazard)))
+  }
+  return toQueueRisks(before, name, hazards)
+}
+
+/** A count that was 0 seconds ago is no proof, and the consumers of a queue show that more messages are on the way. */
+function findDeletionHazards(state: VhostState, name: string): Hazard[] {
+  const {queue} = state.queueState(name)
+  if (!hasStaleCounts(queue) && countOf(queue) === 0 && state.consumers(name) === 0) return []
+  return [{cause: 'deletion', when: 'now', messages: countOf(queue) || 'unknown'}]
+}
+
+function listRetentionPairs(before: VhostState, after: VhostState, name: string, isMoved: boolean) {
+  const {queue, rules} = before.queueState(name)
+  const current = listPossiblePolicies({queue, rules}).map((policy) => new Retention(queue, policy, rules.version))
+  if (!isMoved && serializePolicies(before, name) === serializePolicies(after, name))
+    return current.map((from) => [from, from] as const)
+  // When policies of equal priority are removed one by one, any of them may be the last.
+  const rivals = before.possibleRetentions(name)
+  const next = [...after.possibleRetentions(name), ...(isMoved || rivals.length === 1 ? [] : rivals)]
+  return current.flatMap((from) => next.map((to) => [from, to] as const))
+}
+
+/** Among several candidates, another pattern may put another one into effect. */
+function serializePolicies(state: VhostState, name: string): string {
+  const {queue, rules} = state.queueState(name)
+  return toCanonicalJson(
+    resolvePossiblePolicies({queue: name, type: queue.type}, rules).map(
+      ({definition, policy, operatorPolicy}, _, all) =>
+        all.length > 1 ? [definition, policy?.pattern ?? '', operatorPolicy?.pattern ?? ''] : definition,
+    ),
+  )
+}
+
+const toFields = ({from, to}: Transition, ...paths: Parameters<Retention['get']>[0][]): Risk['fields'] =>
+  paths
+    .filter((path) => from.get(path) !== to.get(path))
+    .map((path) => ({path, ...omitUndefined({from: from.get(path), to: to.get(path)})}))
+
+function findLengthHazards(transition: Transition): Hazard[] {
+  const {name, before, after, from, to, isMoved} = transition
+  // A classic queue applies a new length limit before it switches from dropping messages to rejecting them.
+  const dropsOnce = !isMoved && before.findQueue(name)?.type === 'classic' && from.dropsOldest
+  const volume = before.volume(name)
+  return lengthLimits.flatMap((cause) => {
+    const findExcess = (each: Volume) => findOverflows(to, each).find((hazard) => hazard.cause === cause)
+    const excess = findExcess(volume)
+    const isLower = to.limit(cause) < (from.dropsOldest ? from.limit(cause) : Number.POSITIVE_INFINITY)
+    if (!isLower || !(to.dropsOldest || (dropsOnce && excess))) return []
+    const fields = toFields(transition, cause, 'overflow')
+    const hazard = {...excess, cause, fields, detail: undefined, isBelowLimit: !findExcess(withNextMessage(volume))}
+    // A replacement or a migration promises that the backlog stays in its queue.
+    if (isMoved && excess) return to.deadLetterExchange === undefined ? hazard : {...hazard, messages: 'unknown'}
+    return followDeadLetters(after, name, to, hazard)
+  })
+}
+
+/** Adds one message of the average size. */
+const withNextMessage = ({messages, bytes}: Volume): Volume => ({
+  messages: sumOf([messages, 1]),
+  bytes: messages === 'unknown' || bytes === 'unknown' ? 'unknown' : bytes + (messages > 0 ? bytes / messages : 1),
+})
+
+function findLimitHazards(transition: Transition): Hazard[] {
+  const {name, before, after, from, to} = transition
+  const stricterLimits = [...timeLimits, 'delivery-limit' as const].filter((each) => to.limit(each) < from.limit(each))
+  const hazards = stricterLimits.flatMap((cause) => {
+    // The delivery limit has a default.
+    const fields = [{path: cause, ...omitUndefined({from: from.get(cause), to: to.get(cause) ?? to.limit(cause)})}]
+    const hazard = {cause, fields, delayMs: cause === 'delivery-limit' ? 0 : to.limit(cause)}
+    return cause === 'expires' ? hazard : followDeadLetters(after, name, to, hazard)
+  })
+  // Seen on 3.13.7 and 4.2.5. Publishers keep a delay queue alive by declaring it before each message.
+  const becomesQuorum = before.findQueue(name)?.type !== 'quorum' && after.findQueue(name)?.type === 'quorum'
+  if (becomesQuorum && Number.isFinite(to.limit('expires')) && !(Number(before.consumers(name)) > 0))
+    hazards.push({cause: 'expiry-renewal', delayMs: to.limit('expires')})
+  return hazards
+}
+
+function findDeadLetterChanges(transition: Transition): Hazard[] {
+  const {from, to} = transition
+  if (from.deadLetterExchange === undefined) return []
+  const hazards: Hazard[] =
+    to.deadLetterExchange === undefined
+      ? [{cause: 'dead-letter-exchange', fields: toFields(transition, 'dead-letter-exchange')}]
+      : findRouteHazards(transition)
+  if (from.deadLettersAtLeastOnce && !to.deadLettersAtLeastOnce) {
+    const fields = [{path: 'dead-letter-strategy', from: 'at-least-once', to: 'at-most-once'}]
+    hazards.push({cause: 'dead-letter-strategy', when: 'now', fields})
+  }
+  // Without reject-publish-dlx, the messages of publishers that ignore rejections are gone.
+  if (from.deadLettersRejections && to.mayReject && !to.deadLettersRejections)
+    hazards.push({cause: 'rejection', fields: toFields(transition, 'overflow')})
+  return hazards
+}
+
+function findRouteHazards(transition: Transition): Hazard[] {
+  const {name, before, after, from, to, isMoved} = transition
+  const fields = toFields(transition, 'dead-letter-exchange', 'dead-letter-routing-key')
+  const toOutlet = (state: VhostState, retention: Retention) => ({
+    state,
+    exchange: String(retention.deadLetterExchange),
+    routingKey: retention.deadLetterKey,
+    keptMs: (target: string) => findEarliestMs(findDeadLetterHazards(state, name, target, retention.deadLetterKey)),
+  })
+  // A shovel can deliver messages with any key, whatever the bindings of the queue.
+  const contents = [{routingKey: name}, ...before.routing.listBoundMessages(name), ...(isMoved ? [{}] : [])]
+  const lostRoute = findLostRoute(toOutlet(before, from), toOutlet(after, to), contents)
+  const hazards: Hazard[] = lostRoute ? [{...lostRoute, cause: 'dead-letter-route', fields}] : []
+  if (!isMoved) return hazards
+  const listTargets = (state: VhostState, retention: Retention) =>
+    findDeadLetterRoute({name, retention}, state.routing, state.isLongLived)?.queues ?? []
+  const kept = new Set([...listTargets(after, to), ...before.routing.queuesWithUnknownBindings])
+  const lost = listTargets(before, from).find((target) => !kept.has(target))
+  if (lost === undefined) return hazards
+  return [{cause: 'dead-letter-queue', fields, detail: `does not dead-letter to '${lost}'`}, ...hazards]
+}

@@ -1,0 +1,73 @@
+import type {Risk} from './risk.js'
+
+/**
+ * - `move`: messages are moved, restored or shovelled to a queue.
+ * - `requeue`: dead letters return to their queues.
+ * - `update`: a plan changes the policies or the routes of a queue.
+ * - `replace`: a plan declares a queue again, with settings that it shows.
+ * - `convert`: a plan changes the type of a queue, and its settings change as a side effect.
+ * - `migrate`: all future messages of a queue go to another cluster, so its present count means nothing.
+ */
+export type Operation = 'move' | 'requeue' | 'update' | 'replace' | 'convert' | 'migrate'
+
+/** What a plan knows beyond the risk. */
+interface Circumstances {
+  /** Whether the queue is known to have no messages. */
+  isEmpty?: boolean
+  /** Whether the plan itself sets the policy from which the `message-ttl` comes. */
+  isTtlExplicit?: boolean
+}
+
+type Exemption = (risk: Risk, circumstances: Circumstances) => boolean | undefined
+
+const weekMs = 7 * 24 * 3_600_000
+
+/** A time limit of a week or more is housekeeping, unless the operation introduces it. */
+const longTimeLimit: Exemption = ({delayMs = 0, fields, isDeadLettered}) =>
+  delayMs >= weekMs && (fields.length === 0 || isDeadLettered)
+
+const hasCause =
+  (...causes: Risk['cause'][]): Exemption =>
+  ({cause}) =>
+    causes.includes(cause)
+
+const unreachedLimit: Exemption = ({isBelowLimit}) => isBelowLimit
+
+/** It applies only to future messages. */
+const explicitTtl: Exemption = ({cause}, {isTtlExplicit}) => cause === 'message-ttl' && isTtlExplicit
+
+const emptyQueue =
+  (...causes: Risk['cause'][]): Exemption =>
+  ({cause}, {isEmpty}) =>
+    isEmpty && causes.includes(cause)
+
+const deadLetteredPoison: Exemption = ({cause, isDeadLettered}) => cause === 'delivery-limit' && isDeadLettered
+
+/** The risks that need no `--allow-data-loss`. docs/reference/known-limitations.md lists them. */
+const exemptions: Record<Operation, readonly Exemption[]> = {
+  move: [longTimeLimit],
+  // An expired message is dead-lettered again.
+  requeue: [longTimeLimit, hasCause('message-ttl')],
+  update: [
+    longTimeLimit,
+    unreachedLimit,
+    explicitTtl,
+    deadLetteredPoison,
+    emptyQueue('message-ttl', 'dead-letter-exchange', 'dead-letter-route'),
+    hasCause('rejection'),
+  ],
+  // Delivery counts start from zero in a new queue.
+  replace: [
+    longTimeLimit,
+    unreachedLimit,
+    emptyQueue('message-ttl', 'dead-letter-route'),
+    hasCause('delivery-limit', 'rejection', 'dead-letter-queue'),
+  ],
+  convert: [longTimeLimit, hasCause('delivery-limit')],
+  // The old queue is not deleted.
+  migrate: [longTimeLimit, deadLetteredPoison, hasCause('deletion')],
+}
+
+/** Whether an operation may take a risk without `--allow-data-loss`. */
+export const isExempt = (operation: Operation, risk: Risk, circumstances: Circumstances = {}): boolean =>
+  exemptions[operation].some((exemption) => exemption(risk, circumstances))

@@ -1,0 +1,92 @@
+import {groupValues} from '../../lib/collections.js'
+import {type Json, toCanonicalJson} from '../../lib/json.js'
+import {type Count, countOf, describeOutage, isAvailable} from '../queue_counts.js'
+import type {VhostState} from '../vhost_state.js'
+
+/** The ways to lose messages. Each has a clause that is true for one object and for several. */
+export const riskCauses = {
+  deletion: 'messages are deleted with their queue',
+  'max-length': 'a full queue drops its oldest messages',
+  'max-length-bytes': 'a full queue drops its oldest messages',
+  'message-ttl': 'unconsumed messages expire',
+  'max-age': 'old messages are discarded',
+  expires: 'an unused queue is deleted with its messages',
+  'expiry-renewal': 'a declaration no longer renews expires, so a queue without consumers is deleted with its messages',
+  'delivery-limit': 'a message that exceeds the delivery limit is dropped',
+  rejection: 'the messages that a full queue rejects are dropped',
+  flooding: 'a full queue floods its dead-letter queues with copies',
+  'dead-letter-exchange': 'rejected and expired messages are no longer dead-lettered',
+  'dead-letter-route': 'dead letters become unroutable, or go to a queue that drops them',
+  'dead-letter-queue': 'a dead-letter queue no longer gets its messages',
+  'dead-letter-strategy': 'unconfirmed dead letters are discarded',
+  'alternate-exchange': 'unroutable messages are no longer kept by an alternate exchange',
+  federation: 'exchange federation links stop or restart, which may delete their buffered messages',
+  replacement: 'messages may be lost during the replacement',
+} as const
+
+export type RiskCause = keyof typeof riskCauses
+
+/** One way in which an operation may lose messages of a queue or an exchange. */
+export interface Risk {
+  kind: 'queue' | 'exchange'
+  vhost: string
+  name: string
+  cause: RiskCause
+  /** `now` if the operation itself drops messages, and `later` if that takes time or further traffic. */
+  when: 'now' | 'later'
+  /** How many messages are certain to be lost unless a client consumes them. Unknown if the loss is only possible. */
+  messages: Count
+  /** The settings that change, by policy key. An absent value is not set. */
+  fields: readonly {path: string; from?: Json; to?: Json}[]
+  /** What the cause and the fields do not say, as a clause without the name. */
+  detail?: string | undefined
+  /** The last known number of messages in the queue. */
+  backlog?: Count
+  /** Set if the queue is unavailable: see `describeOutage`. */
+  outage?: string
+  /** How long the messages are kept, according to the time limits on their way. */
+  delayMs?: number
+  /** Whether the messages may reach a dead-letter queue, although it is not certain to keep them. */
+  isDeadLettered?: boolean
+  /** Whether the queue has not reached the length limit that is the cause. */
+  isBelowLimit?: boolean
+}
+
+/** A risk without its object. By default, it is a possible loss at a later time. */
+export type Hazard = Pick<Risk, 'cause'> & Partial<Risk>
+
+/** Attributes a hazard to an object that need not exist. */
+export function toRisk(object: Pick<Risk, 'kind' | 'vhost' | 'name'>, hazard: Hazard): Risk {
+  const {kind, vhost, name} = object
+  return {when: 'later', messages: 'unknown', fields: [], ...hazard, kind, vhost, name}
+}
+
+/** Attributes hazards to a queue. Of those that differ only by the policy that applies, the worst one remains. */
+export function toQueueRisks(state: VhostState, name: string, hazards: readonly Hazard[]): Risk[] {
+  const {vhost, volumes} = state.facts
+  const {queue} = state.queueState(name)
+  const usage = {
+    backlog: volumes?.get(name)?.messages ?? countOf(queue),
+    ...(!isAvailable(queue) && {outage: describeOutage({...queue, vhost})}),
+  }
+  const risks = hazards.map((hazard) => toRisk({kind: 'queue', vhost, name}, {...hazard, ...usage}))
+  return groupValues(risks, ({cause}) => cause).map((group) => group.sort(bySeverity)[0])
+}
+
+const bySeverity = (a: Risk, b: Risk): number =>
+  Number(a.isBelowLimit === true) - Number(b.isBelowLimit === true) ||
+  (a.delayMs ?? 0) - (b.delayMs ?? 0) ||
+  Number(a.isDeadLettered === true) - Number(b.isDeadLettered === true) ||
+  Number(b.when === 'now') - Number(a.when === 'now')
+
+/** Identifies the queue or exchange of a risk. */
+export const toObjectKey = ({kind, vhost, name}: Record<'kind' | 'vhost' | 'name', unknown>): string =>
+  JSON.stringify([kind, vhost, name])
+
+/** Describes a risk as a clause, such as `'orders' keeps at most 10 messages and would drop 5 of 15`. */
+export function describeRisk({name, cause, fields, detail}: Risk): string {
+  if (detail !== undefined) return `'${name}' ${detail}`
+  const format = (value: Json | undefined) => (value === undefined ? 'none' : toCanonicalJson(value))
+  const changes = fields.map(({path, from, to}) => `${path} changes from ${format(from)} to ${format(to)}`)
+  return `'${name}' may lose messages: ${changes.join(', ') || riskCauses[cause]}`
+}

@@ -1,0 +1,129 @@
+import {isObject, type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
+import {maxOf} from '../../lib/numbers.js'
+import {type Messages, matchBinding} from '../binding_match.js'
+import {federates} from '../policy.js'
+import {unknownVolume, type VhostState} from '../vhost_state.js'
+import {findArrivalRisks, findEarliestMs} from './arrivals.js'
+import {type Risk, toRisk} from './risk.js'
+
+/** Where the broker sends the messages that a queue or an exchange cannot keep. */
+interface Outlet {
+  state: VhostState
+  exchange: string
+  /** Replaces the keys of the messages. */
+  routingKey?: string | undefined
+  /** Returns how long a queue is certain to keep them. */
+  keptMs: (queue: string) => number
+}
+
+const ranks = {never: 0, possibly: 1, certainly: 2}
+
+/**
+ * Determines whether some of the messages are less certain to reach a queue through one outlet than through another, or
+ * reach only new queues that drop them sooner. A queue that stays a target has its own risks.
+ */
+export function findLostRoute(
+  from: Outlet,
+  to: Outlet,
+  contents: readonly Messages[],
+): Pick<Risk, 'isDeadLettered' | 'delayMs'> | undefined {
+  const toSent = ({routingKey}: Outlet, messages: Messages) => ({
+    ...messages,
+    routingKey: routingKey ?? messages.routingKey,
+  })
+  const rank = (outlet: Outlet, messages: Messages, counts = outlet.state.isLongLived) =>
+    ranks[outlet.state.routing.reachesQueue(outlet.exchange, toSent(outlet, messages), counts)]
+  const listTargets = (outlet: Outlet, messages: Messages) =>
+    [...outlet.state.routing.findReachableQueues(outlet.exchange, toSent(outlet, messages))].filter(
+      outlet.state.isLongLived,
+    )
+  const samples = [...contents, ...listUnboundSamples(from, to, contents)]
+  if (samples.some((messages) => rank(to, messages) < rank(from, messages))) return {}
+
+  const shorterTimes = samples.flatMap((messages) => {
+    const [oldTargets, newTargets] = [listTargets(from, messages), new Set(listTargets(to, messages))]
+    const requiredMs = maxOf(oldTargets.filter((target) => !newTargets.has(target)).map(from.keptMs))
+    if (requiredMs <= 0) return []
+    const keeps = (target: string) => newTargets.has(target) && to.keptMs(target) >= requiredMs
+    return rank(to, messages, keeps) < rank(from, messages) ? [...newTargets].map(to.keptMs) : []
+  })
+  return shorterTimes.length > 0 ? {isDeadLettered: true, delayMs: Math.min(...new Set(shorterTimes))} : undefined
+}
+
+/** Both outlets may route some messages of a kind, but not the same. Each binding that is gone gives a sample. */
+function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Messages[]): Messages[] {
+  const remaining = to.state.routing.listReachableBindings(to.exchange)
+  const samples: Messages[] = []
+  for (const [id, binding] of from.state.routing.listReachableBindings(from.exchange)) {
+    if (remaining.has(id)) continue
+    for (const messages of contents) {
+      const mayHaveKey = matchBinding('topic', binding, messages) !== 'never'
+      const routingKey = messages.routingKey ?? (mayHaveKey ? binding.routing_key : undefined)
+      samples.push({...messages, routingKey, headers: binding.arguments})
+    }
+  }
+  return samples
+}
+
+/**
+ * Finds the ways in which an exchange loses messages after changes: its alternate exchange no longer keeps what it cannot
+ * route, or its federation links stop. Any update of its policy restarts them (seen on 4.2.5).
+ *
+ * @param before has all routes
+ * @see https://www.rabbitmq.com/docs/ae
+ */
+export function findExchangeRisks(before: VhostState, after: VhostState, name: string): Risk[] {
+  const [exchange, successor] = [before.routing.findExchange(name), after.routing.findExchange(name)]
+  const serialize = (state: VhostState, {type = '', arguments: args = {}}) =>
+    toCanonicalJson([type, args, findPolicy(state, name) ?? null])
+  const risks = findLinkRisks(
+    before,
+    name,
+    () => serialize(before, exchange ?? {}) !== serialize(after, successor ?? {}),
+  )
+  const [from, to] = [before.routing.findAlternateExchange(name), after.routing.findAlternateExchange(name)]
+  if (from === undefined || !successor) return risks
+  const toOutlet = (state: VhostState, alternate: string) => ({
+    state,
+    exchange: alternate,
+    keptMs: (target: string) => findEarliestMs(findArrivalRisks(state, target, unknownVolume)),
+  })
+  const lostRoute = to === undefined ? {} : findLostRoute(toOutlet(before, from), toOutlet(after, to), [{}])
+  if (!lostRoute) return risks
+  const fields = from === to ? [] : [{path: 'alternate-exchange', ...omitUndefined({from, to})}]
+  const object = {kind: 'exchange', vhost: before.facts.vhost, name} as const
+  return [...risks, toRisk(object, {...lostRoute, cause: 'alternate-exchange', fields})]
+}
+
+function findPolicy(state: VhostState, exchange: string) {
+  const policyName = state.routing.findExchange(exchange)?.policy
+  return state.facts.rules.policies.find(({name}) => name === policyName)
+}
+
+/**
+ * Finds the risk of stopping federation links of an exchange. Unless `resource-cleanup-mode` is `never`, a link deletes
+ * its queue on the upstream, with its messages (rabbit_federation_exchange_link.erl).
+ *
+ * @param isStopped selects the links by the name of their upstream, which is `undefined` if the user cannot see it
+ */
+export function findLinkRisks(state: VhostState, name: string, isStopped: (upstream?: string) => boolean): Risk[] {
+  const definition = findPolicy(state, name)?.definition ?? {}
+  const {'federation-upstream': single, 'federation-upstream-set': set} = definition
+  // The default exchange and internal exchanges cannot be federated.
+  if (!federates(definition) || name === '' || state.routing.findExchange(name)?.internal) return []
+  const {vhost, upstreams = 'unknown'} = state.facts
+  const risk = toRisk({kind: 'exchange', vhost, name}, {cause: 'federation', when: 'now'})
+  if (upstreams === 'unknown') return isStopped() ? [risk] : []
+  const members = upstreams.find((each) => each.component === 'federation-upstream-set' && each.name === set)?.value
+  const isUsed = (upstream: string) =>
+    set === 'all' ||
+    'federation-upstream-pattern' in definition ||
+    upstream === single ||
+    [members].flat().some((each) => isObject(each) && each.upstream === upstream)
+  const names = upstreams.filter(deletesBuffer).map((each) => String(each.name))
+  return names.some((upstream) => isUsed(upstream) && isStopped(upstream)) ? [risk] : []
+}
+
+/** Whether a runtime parameter is a federation upstream whose exchange links delete their queue when they stop. */
+export const deletesBuffer = ({component, value}: JsonObject): boolean =>
+  component === 'federation-upstream' && !(isObject(value) && value['resource-cleanup-mode'] === 'never')

@@ -1,0 +1,179 @@
+import {type JsonObject, toCanonicalJson} from '../lib/json.js'
+import type {QueueDefinition, QueueState} from './behaviour/settings.js'
+import {type DeadLetterRoute, findDeadLetterRoute} from './dead_letters.js'
+import {type PolicyRules, resolvePossiblePolicies} from './effective_policy.js'
+import type {Queue} from './queue.js'
+import {type Count, countOf, hasStaleCounts} from './queue_counts.js'
+import {Retention} from './retention.js'
+import {Routing, type Topology} from './routing.js'
+
+/** The number of some messages, and the size of their bodies in bytes. */
+export interface Volume {
+  messages: Count
+  bytes: Count
+}
+
+export const unknownVolume: Volume = {messages: 'unknown', bytes: 'unknown'}
+const emptyVolume: Volume = {messages: 0, bytes: 0}
+
+/** A queue as `GET /api/queues` reports it, or only the definition of one that is about to be declared. */
+export type QueueRecord = QueueDefinition & Partial<Queue>
+
+/** What has been read about a virtual host. An absent field has not been loaded. */
+export interface VhostFacts {
+  vhost: string
+  rules: PolicyRules
+  /** The value is `undefined` for a queue that is known not to exist. */
+  queues: ReadonlyMap<string, QueueRecord | undefined>
+  hasAllQueues: boolean
+  topology?: Omit<Topology, 'policies'> | undefined
+  consumers?: ReadonlyMap<string, Count> | undefined
+  /** Volumes that are more recent than the counts in `queues`. */
+  volumes?: ReadonlyMap<string, Volume>
+  /** The runtime parameters that define federation upstreams and their sets. */
+  upstreams?: readonly JsonObject[] | 'unknown' | undefined
+}
+
+/** What an operation does to a virtual host. An absent field stays as it is. */
+interface VhostChanges extends Partial<Pick<Topology, 'exchanges' | 'bindings'>> {
+  rules?: PolicyRules
+  /** They are empty and have no consumers. One that replaces a queue gets its bindings. */
+  declaredQueues?: readonly QueueDefinition[]
+  deletedQueues?: readonly string[]
+}
+
+/**
+ * An immutable picture of a virtual host, or of a part of it: as it was loaded, or as it would be after changes. Asking
+ * for something that was not loaded throws an Error, because it is a bug in the caller.
+ */
+export class VhostState {
+  readonly #retentions = new Map<string, Retention[]>()
+  readonly #deadLetterRoutes = new Map<string, DeadLetterRoute | undefined>()
+  #routing: Routing | undefined
+
+  constructor(readonly facts: VhostFacts) {}
+
+  get queues(): QueueRecord[] {
+    const {queues, hasAllQueues} = this.facts
+    return hasAllQueues ? [...queues.values()].flatMap((queue) => queue ?? []) : this.#throwNotLoaded('all queues')
+  }
+
+  get topology(): Omit<Topology, 'policies'> {
+    return this.facts.topology ?? this.#throwNotLoaded('the routes')
+  }
+
+  get routing(): Routing {
+    this.#routing ??= new Routing({...this.topology, policies: this.facts.rules.policies})
+    return this.#routing
+  }
+
+  /** Returns `undefined` if the queue does not exist. Two states return the same record unless it is another queue. */
+  findQueue(name: string): QueueRecord | undefined {
+    const {queues, hasAllQueues} = this.facts
+    return hasAllQueues || queues.has(name) ? queues.get(name) : this.#throwNotLoaded(`queue '${name}'`)
+  }
+
+  /** Returns a queue that exists, with the policies of the virtual host. */
+  queueState(name: string): QueueState & {queue: QueueRecord} {
+    return {queue: this.findQueue(name) ?? this.#throwNotLoaded(`queue '${name}'`), rules: this.facts.rules}
+  }
+
+  /** Whether a queue exists, and does not disappear with its consumer. */
+  isLongLived = (name: string): boolean => {
+    const queue = this.findQueue(name)
+    return queue !== undefined && !queue.auto_delete && !queue.exclusive
+  }
+
+  /**
+   * Returns the settings of a queue under each policy that may apply to it.
+   *
+   * @throws ToolError (65) as `resolvePossiblePolicies` does
+   */
+  possibleRetentions(name: string): Retention[] {
+    const cached = this.#retentions.get(name)
+    if (cached) return cached
+    const {queue, rules} = this.queueState(name)
+    const {type, effective_policy_definition: definition} = queue
+    const policies = definition ? [{definition}] : resolvePossiblePolicies({queue: name, type}, rules)
+    const retentions = policies.map((policy) => new Retention(queue, policy, rules.version))
+    this.#retentions.set(name, retentions)
+    return retentions
+  }
+
+  /** Returns the first of `possibleRetentions`. A decision about safety must consider all of them. */
+  retention(name: string): Retention {
+    return this.possibleRetentions(name)[0] as Retention
+  }
+
+  /** Returns where the dead letters of a queue go, or `undefined` if it has no dead-letter exchange. */
+  deadLetterRoute(name: string): DeadLetterRoute | undefined {
+    const retention = this.retention(name)
+    if (retention.deadLetterExchange !== undefined && !this.#deadLetterRoutes.has(name)) {
+      const exists = (target: string) => this.findQueue(target) !== undefined
+      this.#deadLetterRoutes.set(name, findDeadLetterRoute({name, retention}, this.routing, exists))
+    }
+    return this.#deadLetterRoutes.get(name)
+  }
+
+  /** Returns the ready and unacknowledged messages of a queue. Sizes and stale counts are unknown until measured. */
+  volume(name: string): Volume {
+    const {queue} = this.queueState(name)
+    const messages = hasStaleCounts(queue) ? 'unknown' : countOf(queue)
+    return this.facts.volumes?.get(name) ?? (messages === 0 ? emptyVolume : {messages, bytes: 'unknown'})
+  }
+
+  /** Counts the consumers of a queue. New ones appear within five seconds. */
+  consumers(name: string): Count {
+    return this.facts.consumers?.get(name) ?? this.#throwNotLoaded(`the consumers of '${name}'`)
+  }
+
+  /** Returns the same virtual host, with more or better knowledge about it. */
+  withFacts(facts: Partial<VhostFacts>): VhostState {
+    return new VhostState({...this.facts, ...facts})
+  }
+
+  /** Predicts the state after changes, including the bindings that the broker deletes with their ends. */
+  withChanges(changes: VhostChanges): VhostState {
+    const {rules = this.facts.rules, declaredQueues = [], deletedQueues = []} = changes
+    const queues = new Map(this.facts.queues)
+    const volumes = new Map(this.facts.volumes)
+    const consumers = new Map(this.facts.consumers)
+    for (const name of deletedQueues) queues.set(name, undefined)
+    for (const {name, type, durable, auto_delete, arguments: args} of declaredQueues) {
+      queues.set(name, {name, type, durable, auto_delete, arguments: args})
+      volumes.set(name, emptyVolume)
+      consumers.set(name, 0)
+    }
+    const topology = this.facts.topology && this.#predictTopology(changes, rules)
+    return this.withFacts({rules, queues, volumes, consumers, topology})
+  }
+
+  #predictTopology(changes: VhostChanges, rules: PolicyRules): VhostFacts['topology'] {
+    const {exchanges = this.topology.exchanges, bindings = this.topology.bindings} = changes
+    const deleted = {queue: new Set(changes.deletedQueues), exchange: new Set(this.topology.exchanges.map(toName))}
+    for (const {name} of exchanges) deleted.exchange.delete(name)
+    const withPolicy = (exchange: Topology['exchanges'][number]) => {
+      const resolve = (each: PolicyRules) =>
+        resolvePossiblePolicies({exchange: exchange.name}, {...each, operatorPolicies: []}).map(({policy}) => policy)
+      const [before, after] = [resolve(this.facts.rules), resolve(rules)]
+      const serialize = (policies: typeof after) => toCanonicalJson(policies.map((policy) => policy ?? null))
+      if (exchange.policy && serialize(before) === serialize(after)) return exchange
+      // If several policies may apply, the worst case is that the exchange gets another one.
+      const others = after.filter((policy) => policy?.name !== (exchange.policy ?? undefined))
+      return {...exchange, policy: [...others, ...after][0]?.name ?? null}
+    }
+    return {
+      ...this.topology,
+      exchanges: changes.rules || changes.exchanges ? exchanges.map(withPolicy) : exchanges,
+      bindings: bindings.filter(
+        (each) => !deleted.exchange.has(each.source) && !deleted[each.destination_type].has(each.destination),
+      ),
+    }
+  }
+
+  #throwNotLoaded(subject: string): never {
+    throw new Error(`not loaded from vhost '${this.facts.vhost}': ${subject}`)
+  }
+}
+
+const toName = ({name}: {name: string}) => name

@@ -1,0 +1,203 @@
+import * as bindings from '../../client/api/bindings/index.js'
+import {fetchTopology} from '../../client/api/bindings/topology.js'
+import * as consumers from '../../client/api/consumers.js'
+import * as exchanges from '../../client/api/exchanges/index.js'
+import * as nodes from '../../client/api/nodes/index.js'
+import * as parameters from '../../client/api/parameters.js'
+import {fetchPolicyRules} from '../../client/api/policies/rules.js'
+import * as queues from '../../client/api/queues/index.js'
+import {listUnavailable} from '../../client/api/queues/unavailable.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
+import {groupBy} from '../../lib/collections.js'
+import {InvalidName, ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
+import {awaitAll, consumeConcurrently} from '../../lib/parallel.js'
+import type {QueueDefinition} from '../../model/behaviour/settings.js'
+import {affectsRoutes, federates} from '../../model/policy.js'
+import type {Queue} from '../../model/queue.js'
+import {availabilityFields, type Count, QueueUnavailable} from '../../model/queue_counts.js'
+import {timeLimits} from '../../model/retention.js'
+import type {Risk} from '../../model/risks/risk.js'
+import type {Binding, Exchange} from '../../model/topology.js'
+import {type QueueRecord, VhostState} from '../../model/vhost_state.js'
+import {isPolicyOverride, migrationPrefix} from '../temporary.js'
+import {fetchVolume} from './counts.js'
+
+/** The part of a virtual host that a decision depends on. */
+export interface Needs {
+  /** Existing queues, with their definitions and counts. */
+  queues?: readonly string[] | 'all'
+  /** Exchanges, with everything that they route to. */
+  exchanges?: readonly string[] | 'all'
+  /** Queues that are about to be declared. In the state, they replace the existing ones. */
+  declaredQueues?: readonly QueueDefinition[]
+}
+
+const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy']
+
+/** Beyond this number of queues and exchanges, listings are cheaper than a request for each. */
+const maxNamedObjects = 20
+
+/**
+ * Reads the policies of a virtual host and the objects that `needs` names, with the dead-letter routes and consumer counts
+ * that decide whether they keep messages. Nothing is cached: load again after a write. See `measureRisks` for the counts
+ * that take seconds to get.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function loadVhost(client: HttpClient, vhost: string, needs: Needs): Promise<VhostState> {
+  const {queues: queueNames = [], exchanges: exchangeNames = [], declaredQueues = []} = needs
+  const rules = await fetchPolicyRules(client, vhost)
+  const empty = new VhostState({vhost, rules, queues: new Map(), hasAllQueues: false})
+  if (queueNames !== 'all' && exchangeNames !== 'all') {
+    // A name such as `..` cannot be part of a path.
+    const state = await loadNamed(client, empty.withChanges({declaredQueues}), queueNames, exchangeNames).catch(
+      ignoreError(InvalidName),
+    )
+    if (state) return state
+  }
+  return (await loadAll(client, empty, queueNames !== 'all' || exchangeNames.length > 0)).withChanges({declaredQueues})
+}
+
+/** Unless `needsRoutes` is set, routes and consumers are loaded only if a queue or a policy refers to a route. */
+async function loadAll(client: HttpClient, empty: VhostState, needsRoutes: boolean): Promise<VhostState> {
+  const {vhost, rules} = empty.facts
+  const listed = await queues.listWithCounts(client, vhost, queueFields)
+  const state = empty.withFacts({
+    queues: new Map(listed.map((each) => [each.name, toRecord(each)])),
+    hasAllQueues: true,
+  })
+  const definitions = rules.policies.map(({definition}) => definition)
+  const hasRoutes = definitions.some(affectsRoutes) || listed.some((each) => 'x-dead-letter-exchange' in each.arguments)
+  if (!needsRoutes && !hasRoutes) return state
+  const [topology, counts, upstreams] = await Promise.all([
+    fetchTopology(client, vhost),
+    consumers.countByQueue(client, vhost).catch(ignoreError(StatisticsDisabled)),
+    definitions.some(federates) ? parameters.listInVhost(client, vhost).catch(ignoreStatus(401, 403)) : [],
+  ])
+  const countConsumers = ({name}: Queue) => [name, counts ? (counts.get(name) ?? 0) : 'unknown'] as const
+  const facts = {topology, consumers: new Map(listed.map(countConsumers)), upstreams}
+  return hasRoutes ? withOutages(client, state.withFacts(facts)) : state.withFacts(facts)
+}
+
+/** Follows the routes from object to object. @returns `undefined` if there are too many */
+async function loadNamed(
+  client: HttpClient,
+  initial: VhostState,
+  queueNames: readonly string[],
+  exchangeNames: readonly string[],
+): Promise<VhostState | undefined> {
+  const {vhost} = initial.facts
+  const records = new Map(initial.facts.queues)
+  const consumerCounts = new Map(initial.facts.consumers)
+  const topology = {exchanges: [] as Exchange[], bindings: [] as Binding[], loadedExchanges: new Set([''])}
+  const toState = () => initial.withFacts({queues: records, consumers: consumerCounts, topology})
+  const wanted = {queue: new Set([...records.keys(), ...queueNames]), exchange: new Set(exchangeNames)}
+  const visitedQueues = new Set<string>()
+
+  const loadQueue = async (name: string) => {
+    visitedQueues.add(name)
+    if (!records.has(name)) records.set(name, await fetchRecord(client, vhost, name))
+    const retentions = records.get(name) ? toState().possibleRetentions(name) : []
+    for (const {deadLetterExchange, deadLetterKey} of retentions.filter(
+      (each) => each.listDroppingLimits().length > 0,
+    )) {
+      if (deadLetterExchange) wanted.exchange.add(deadLetterExchange)
+      // A later queue on the route may pass this key on to the default exchange.
+      if (deadLetterKey) wanted.queue.add(deadLetterKey)
+    }
+    const hasTimeLimit = retentions.some((each) => timeLimits.some((limit) => Number.isFinite(each.limit(limit))))
+    if (hasTimeLimit && !consumerCounts.has(name)) consumerCounts.set(name, await countConsumers(client, vhost, name))
+  }
+  const loadExchange = async (name: string) => {
+    topology.loadedExchanges.add(name)
+    const [exchange, outgoing] = await Promise.all([
+      exchanges.find(client, vhost, name),
+      bindings.listBySource(client, vhost, name),
+    ])
+    if (exchange) topology.exchanges.push(exchange)
+    topology.bindings = topology.bindings.concat(outgoing)
+    for (const {destination, destination_type: type} of outgoing) wanted[type].add(destination)
+    wanted.exchange.add(toState().routing.findAlternateExchange(name) ?? '')
+  }
+  for (let isComplete = false; !isComplete; ) {
+    if (wanted.queue.size + wanted.exchange.size - initial.facts.queues.size > maxNamedObjects) return undefined
+    const loads = [
+      ...[...wanted.queue].filter((name) => !visitedQueues.has(name)).map(loadQueue),
+      ...[...wanted.exchange].filter((name) => !topology.loadedExchanges.has(name)).map(loadExchange),
+    ]
+    await awaitAll(loads)
+    isComplete = loads.length === 0
+  }
+  // While a node is down, only listings show all bindings and outages.
+  const hasRoutes = topology.exchanges.length > 0 || records.size > initial.facts.queues.size + queueNames.length
+  return hasRoutes && !(await nodes.areAllInService(client)) ? undefined : toState()
+}
+
+async function fetchRecord(client: HttpClient, vhost: string, name: string): Promise<QueueRecord | undefined> {
+  const queue =
+    (await queues.findIfCounted(client, vhost, name, queueFields)) ??
+    (await queues.find(client, vhost, name, [...queueFields, 'messages', ...availabilityFields]))
+  return queue && toRecord(queue)
+}
+
+/** The policies are resolved from the rules, because the statistics of a queue lag. */
+const toRecord = ({effective_policy_definition: _, policy, ...queue}: Queue): QueueRecord =>
+  policy ? {...queue, policy} : queue
+
+async function countConsumers(client: HttpClient, vhost: string, name: string): Promise<Count> {
+  const queue = await queues.get(client, vhost, name, ['name', 'consumers']).catch(ignoreError(QueueUnavailable))
+  return queue?.consumers ?? 'unknown'
+}
+
+/** A listing does not show that a quorum queue has lost quorum to nodes in maintenance mode. */
+async function withOutages(client: HttpClient, state: VhostState): Promise<VhostState> {
+  if (state.queues.every(({type}) => type !== 'quorum') || (await nodes.areAllInService(client))) return state
+  const records = new Map(state.facts.queues)
+  for (const queue of await listUnavailable(client, state.facts.vhost)) {
+    const record = records.get(queue.name)
+    if (record) records.set(queue.name, {...record, ...queue})
+  }
+  return state.withFacts({queues: records})
+}
+
+/**
+ * Finds risks, and if one of them depends on a volume that is unknown, measures it and finds them again. That takes
+ * about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
+ *
+ * @param since the `clock` time after which the volumes must have been measured
+ */
+export async function measureRisks(
+  client: HttpClient,
+  state: VhostState,
+  findRisks: (state: VhostState) => Risk[],
+  since = clock.now(),
+): Promise<{state: VhostState; risks: Risk[]}> {
+  const risks = findRisks(state)
+  const isMeasurable = ({cause, name, outage}: Risk) =>
+    cause.startsWith('max-length') && !outage && state.findQueue(name)?.type !== 'stream'
+  const open = risks.filter(isMeasurable).filter(({cause, name}) => {
+    const {messages, bytes} = state.volume(name)
+    return (cause === 'max-length' ? messages : bytes) === 'unknown'
+  })
+  if (open.length === 0) return {state, risks}
+  const volumes = new Map(state.facts.volumes)
+  await consumeConcurrently([...groupBy(open, ({name}) => name)], async ([name, group]) => {
+    const needsBytes = group.some(({cause}) => cause === 'max-length-bytes')
+    volumes.set(name, await fetchVolume(client, {vhost: state.facts.vhost, name}, {needsBytes, since}))
+  })
+  const measured = state.withFacts({volumes})
+  return {state: measured, risks: findRisks(measured)}
+}
+
+/** Omits the policies and operator policies that exist only during a move, a replacement or a migration. */
+export function withoutTemporaryPolicies(state: VhostState): VhostState {
+  const {policies, operatorPolicies, version} = state.facts.rules
+  const rules = {
+    policies: policies.filter(({name}) => !isPolicyOverride(name)),
+    operatorPolicies: operatorPolicies.filter(({name}) => !name.startsWith(migrationPrefix)),
+    version,
+  }
+  return state.withFacts({rules})
+}
