@@ -1,0 +1,94 @@
+// Which operations need --allow-data-loss for which queue settings. A cell changes only on purpose.
+import {expect, it} from 'vitest'
+import {useFakeClock} from '../../helpers/clock.js'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
+import {createMessages, FakeBroker} from '../../helpers/fake_broker.js'
+import {mockNetwork} from '../../helpers/network.js'
+import {run} from '../../helpers/run.js'
+
+mockNetwork()
+
+type Settings = Record<string, unknown>
+
+const dayMs = 86_400_000
+const deadLetterTo = (queue: string) => ({'dead-letter-exchange': '', 'dead-letter-routing-key': queue})
+const rejecting = {overflow: 'reject-publish'}
+const toArguments = (settings: Settings) =>
+  Object.fromEntries(Object.entries(settings).map(([key, value]) => [`x-${key}`, value]))
+const toPolicy = (definition: Settings) => ({
+  vhost: '/',
+  name: 'p',
+  pattern: '^q$',
+  'apply-to': 'queues',
+  priority: 0,
+  definition,
+})
+const toFile = (content: object) => writeDefinitionsFile(JSON.stringify(content))
+
+/** The queue `q` has three messages. It gets one more while it has the settings, or it gets or loses the settings. */
+const operations: Record<string, (settings: Settings) => [present: Settings, ...argv: string[]]> = {
+  move: (settings) => [settings, 'move_messages', 'source', 'q'],
+  restore: (settings) => [settings, 'publish_message', '--from', toFile({queue: 'q', routing_key: 'q', payload: 'm1'})],
+  shovel: (settings) => [settings, 'declare_shovel', 's', '--src-queue', 'source', '--dest-queue', 'q', '--dry-run'],
+  convert: (settings) => [settings, 'convert_queues', 'q', '--dry-run'],
+  set: (settings) => [{}, 'diff', toFile({policies: [toPolicy(settings)]})],
+  replace: (settings) => [{}, 'diff', toFile({queues: [{name: 'q', arguments: toArguments(settings)}]})],
+  clear: (settings) => [settings, 'diff', toFile({rmqctl: {absent: {policies: [{name: 'p'}]}}})],
+  'drop-head': (settings) => [settings, 'update_policy', 'p', 'overflow=drop-head', '--dry-run'],
+}
+
+/** The settings, the operations that are refused, and whether the queue has a consumer or is a quorum queue. */
+const decisions: [settings: Settings, refused: string, variant?: 'consumed' | 'quorum'][] = [
+  [{'max-length': 100}, 'shovel'],
+  [{'max-length': 100}, 'shovel set', 'quorum'],
+  [{'max-length': 3}, 'move restore shovel'],
+  [{'max-length': 2}, 'move restore shovel set replace'],
+  [{'max-length': 2}, 'move restore shovel set replace', 'quorum'],
+  [{'max-length': 100, ...rejecting}, ''],
+  [{'max-length': 3, ...rejecting}, ''],
+  [{'max-length': 3, ...rejecting}, 'drop-head', 'quorum'],
+  [{'max-length': 2, ...rejecting}, 'set drop-head'],
+  [{'max-length': 100, overflow: 'reject-publish-dlx', ...deadLetterTo('dead')}, 'convert clear'],
+  [{'max-length': 2, ...deadLetterTo('dead')}, 'set replace clear'],
+  [{'max-length': 2, ...deadLetterTo('limited')}, 'move restore shovel set replace clear'],
+  [{'max-length-bytes': 1000}, 'shovel set replace'],
+  [{'max-length-bytes': 6}, 'move restore shovel set replace'],
+  [{'max-length-bytes': 6, ...rejecting}, 'set drop-head'],
+  [{'message-ttl': 1000}, 'move shovel replace'],
+  [{'message-ttl': 1000}, 'shovel replace', 'consumed'],
+  [{'message-ttl': 6 * dayMs}, 'move shovel replace'],
+  [{'message-ttl': 28 * dayMs}, 'move shovel replace'],
+  [{'message-ttl': 1000, ...deadLetterTo('dead')}, 'replace clear'],
+  [{'message-ttl': 1000, ...deadLetterTo('archive')}, 'move shovel replace clear'],
+  [{'message-ttl': 1000, ...deadLetterTo('missing')}, 'move shovel replace clear'],
+  [{'message-ttl': 1000, ...deadLetterTo('q')}, 'move shovel convert replace clear'],
+  [{expires: 60_000}, 'move shovel convert set replace'],
+  [{expires: 60_000, ...deadLetterTo('dead')}, 'move shovel convert set replace clear'],
+  [{expires: 28 * dayMs}, 'move shovel convert set replace'],
+  [{'delivery-limit': 5}, 'set', 'quorum'],
+  [{'delivery-limit': 5, ...deadLetterTo('limited')}, 'clear', 'quorum'],
+  [{'delivery-limit': 5, ...deadLetterTo('missing')}, 'clear', 'quorum'],
+  [{'dead-letter-strategy': 'at-least-once', ...rejecting, ...deadLetterTo('dead')}, 'clear drop-head', 'quorum'],
+]
+
+it.for(decisions)('with %j, refuses "%s" (%s)', async ([settings, expected, variant]) => {
+  useFakeClock()
+  const broker = new FakeBroker()
+  broker.addQueue('dead')
+  broker.addQueue('limited', [], {'x-max-length': 10})
+  broker.addQueue('archive', [], {'x-expires': 28 * dayMs})
+  if (variant === 'consumed') broker.consumedQueues.add('q')
+  const refused: string[] = []
+  for (const [name, operation] of Object.entries(operations)) {
+    const [present, ...argv] = operation(settings)
+    broker.addQueue('source', createMessages(1))
+    broker.addQueue('q', createMessages(3), variant === 'quorum' ? {'x-queue-type': 'quorum'} : {})
+    broker.policies.clear()
+    if (present === settings) broker.policies.set('p', toPolicy(settings))
+    const {exitCode, stdout, stderr} = await run(...argv)
+    if (`${stdout}${stderr}`.includes('--allow-data-loss')) refused.push(name)
+    // A move ends with 3 if the queue rejects the message.
+    else expect([0, 3], `${name}: ${stderr}`).toContain(exitCode)
+  }
+  expect(refused.join(' ')).toBe(expected)
+})
