@@ -84,14 +84,14 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     const {client, flags} = this
     const selection = this.#selection
     const vhostNames = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
-    const {definitions, notes} = await planQuorumConversion(client, {
+    const {definitions, notes, loaded} = await planQuorumConversion(client, {
       vhosts: vhostNames,
       names: this.args.queue ?? [],
       selection,
       ignoresClients: flags['ignore-clients'],
     })
     const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
-    return Comparison.fromDesiredState(client, {...desired, notes}, {selection})
+    return Comparison.fromDesiredState(client, {...desired, notes}, {selection, loaded})
   }
 
   protected override banner() {

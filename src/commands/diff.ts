@@ -95,12 +95,13 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const {plan} = comparison
     for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
     const isForApply = flags.from === undefined && hasWrites(plan)
-    const requiredFlags = isForApply ? listRequiredFlags(plan) : []
-    const failure = isForApply && (await predictFailure(client, plan, this.io.redactor))
-    await this.printer.printResult(renderPlan(this.io.stdout, comparison, requiredFlags, this.printer.isQuiet))
+    const missingFlags = isForApply ? listRequiredFlags(plan) : []
+    const failure = isForApply ? await predictFailure(client, plan, this.io.redactor) : undefined
+    const report = {...comparison, missingFlags, failure: failure?.reason}
+    await this.printer.printResult(renderPlan(this.io.stdout, report, this.printer.isQuiet))
     if (plan.isPrunable && this.io.stdout.isInteractive && !this.printer.isQuiet)
       this.io.warn('Note: add --prune to show objects that exist only on the broker.')
-    if (failure) throw new ToolError(`apply would fail: ${plan.failure}`, failure.exit)
+    if (failure) throw new ToolError(`apply would fail: ${failure.reason}`, failure.error.exit)
     if (flags['exit-code'] && hasWrites(plan)) throw ToolError.bare('', 'differs')
   }
 }

@@ -9,10 +9,11 @@ import * as queues from '../client/api/queues/index.js'
 import {QueueNotFound} from '../client/broker_errors.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
+import {describeRisk} from '../model/risks/risk.js'
 import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
-import {assertDeadLettersArrive, requeuesAtTail} from '../operations/messages/move/capacity.js'
-import type {DeliveryLimitPlan} from '../operations/messages/move/delivery_limit.js'
+import {assertDeadLettersArrive} from '../operations/messages/move/capacity.js'
+import {type DeliveryLimitPlan, requeuesAtTail} from '../operations/messages/move/delivery_limit.js'
 import {type Peek, planPeek, withPeeks} from '../operations/messages/peek.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
@@ -115,12 +116,12 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const queue = {...found, vhost, name}
     if (queue.type === 'stream')
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
-    if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, vhost, queue)
+    if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, queue)
     const ackMode = remove ? 'remove' : reject ? 'reject' : 'keep'
     const plan = await planPeek(this.client, queue)
-    if (plan.dropReason && !this.flags['allow-data-loss'])
+    if (plan.risk && !this.flags['allow-data-loss'])
       throw new ToolError(
-        `nothing was fetched: ${plan.dropReason}. To fetch them anyway, add --allow-data-loss.`,
+        `nothing was fetched: ${describeRisk(plan.risk)}. To fetch them anyway, add --allow-data-loss.`,
         'differs',
       )
     let received: messages.ReceivedMessage[] = []
@@ -132,15 +133,11 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     if (ackMode === 'keep') await this.#warnOfDeliveryLimit(queue, received, plan)
   }
 
-  async #warnOfDeliveryLimit(
-    queue: queues.Queue,
-    received: messages.ReceivedMessage[],
-    {dropReason}: DeliveryLimitPlan,
-  ) {
+  async #warnOfDeliveryLimit(queue: queues.Queue, received: messages.ReceivedMessage[], {risk}: DeliveryLimitPlan) {
     const {name} = queue
     const remainingRequeues = await countRemainingRequeues(this.client, queue, received)
     if (remainingRequeues === undefined) return
-    if (remainingRequeues < 0 && dropReason)
+    if (remainingRequeues < 0 && risk)
       this.io.warn(
         `Warning: '${name}' has dropped or dead-lettered the messages that were at its delivery limit. This output may be their only copy.`,
       )

@@ -21,7 +21,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   static override guides = ['publishers']
   static override access = 'the management tag and permission to write to the exchange'
   static override exits = {
-    differs: 'With --from: nothing was published, because a full queue would drop messages',
+    differs: 'With --from: nothing was published, because a queue would lose messages',
     partial: 'Only some messages were published or routed',
     unavailable: 'All messages were unroutable',
   }
@@ -66,7 +66,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     let unroutableCount = 0
     try {
       for await (const {queue, line, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
-        if (queue === undefined && line !== undefined) await restorer.assertReceiversHaveCapacity(message)
+        if (queue === undefined && line !== undefined) await restorer.assertReceiversKeep(message)
         if (queue !== undefined) await restorer.publish(queue, message)
         else if (!(await messages.publish(this.client, vhost, message))) unroutableCount++
         this.#publishedCount++

@@ -31,6 +31,12 @@ export class Retention {
    * `x-max-length`.
    */
   get(name: RetentionLimit | 'overflow' | `dead-letter-${'exchange' | 'routing-key' | 'strategy'}`): Json | undefined {
+    const value = this.#resolve(name)
+    // A quorum queue accepts reject-publish-dlx, and ignores it.
+    return name === 'overflow' && value === 'reject-publish-dlx' && this.#queue.type !== 'classic' ? 'drop-head' : value
+  }
+
+  #resolve(name: string): Json | undefined {
     const {type, arguments: args} = this.#queue
     const [policyValue, argumentValue] = [this.#policy.definition[name], args[`x-${name}`]]
     if (policyValue === undefined || argumentValue === undefined) return policyValue ?? argumentValue
@@ -59,8 +65,7 @@ export class Retention {
   /** Whether a full queue drops its oldest messages instead of rejecting publishes. */
   get dropsOldest(): boolean {
     const overflow = supports(this.#version, 'rejectPublish') ? this.get('overflow') : undefined
-    // A quorum queue accepts reject-publish-dlx, and ignores it.
-    return overflow !== 'reject-publish' && (overflow !== 'reject-publish-dlx' || this.#queue.type !== 'classic')
+    return overflow !== 'reject-publish' && overflow !== 'reject-publish-dlx'
   }
 
   /** Whether the queue has a length limit at which it rejects publishes. */

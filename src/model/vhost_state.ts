@@ -1,5 +1,6 @@
 import {type JsonObject, toCanonicalJson} from '../lib/json.js'
 import type {QueueDefinition, QueueState} from './behaviour/settings.js'
+import type {Messages} from './binding_match.js'
 import {type DeadLetterRoute, findDeadLetterRoute} from './dead_letters.js'
 import {type PolicyRules, resolvePossiblePolicies} from './effective_policy.js'
 import type {Queue} from './queue.js'
@@ -14,7 +15,7 @@ export interface Volume {
 }
 
 export const unknownVolume: Volume = {messages: 'unknown', bytes: 'unknown'}
-const emptyVolume: Volume = {messages: 0, bytes: 0}
+export const emptyVolume: Volume = {messages: 0, bytes: 0}
 
 /** A queue as `GET /api/queues` reports it, or only the definition of one that is about to be declared. */
 export type QueueRecord = QueueDefinition & Partial<Queue>
@@ -26,6 +27,8 @@ export interface VhostFacts {
   /** The value is `undefined` for a queue that is known not to exist. */
   queues: ReadonlyMap<string, QueueRecord | undefined>
   hasAllQueues: boolean
+  /** The effective policy definitions of queues, where they are known better than from `rules`. */
+  definitions?: ReadonlyMap<string, JsonObject> | undefined
   topology?: Omit<Topology, 'policies'> | undefined
   consumers?: ReadonlyMap<string, Count> | undefined
   /** Volumes that are more recent than the counts in `queues`. */
@@ -93,8 +96,8 @@ export class VhostState {
     const cached = this.#retentions.get(name)
     if (cached) return cached
     const {queue, rules} = this.queueState(name)
-    const {type, effective_policy_definition: definition} = queue
-    const policies = definition ? [{definition}] : resolvePossiblePolicies({queue: name, type}, rules)
+    const definition = this.facts.definitions?.get(name)
+    const policies = definition ? [{definition}] : resolvePossiblePolicies({queue: name, type: queue.type}, rules)
     const retentions = policies.map((policy) => new Retention(queue, policy, rules.version))
     this.#retentions.set(name, retentions)
     return retentions
@@ -115,6 +118,11 @@ export class VhostState {
     return this.#deadLetterRoutes.get(name)
   }
 
+  /** Returns the existing queues that messages published to an exchange may reach. */
+  findReceivers(exchange: string, messages: Messages = {}): string[] {
+    return [...this.routing.findReachableQueues(exchange, messages)].filter((name) => this.findQueue(name))
+  }
+
   /** Returns the ready and unacknowledged messages of a queue. Sizes and stale counts are unknown until measured. */
   volume(name: string): Volume {
     const {queue} = this.queueState(name)
@@ -132,6 +140,11 @@ export class VhostState {
     return new VhostState({...this.facts, ...facts})
   }
 
+  /** Returns the same virtual host, in which other clients count as consumers, such as those that poll. */
+  withConsumers(listClients: (queue: string) => readonly unknown[] | undefined): VhostState {
+    return this.withFacts({consumers: new Map(this.queues.map(({name}) => [name, listClients(name)?.length ?? 0]))})
+  }
+
   /** Predicts the state after changes, including the bindings that the broker deletes with their ends. */
   withChanges(changes: VhostChanges): VhostState {
     const {rules = this.facts.rules, declaredQueues = [], deletedQueues = []} = changes
@@ -145,7 +158,7 @@ export class VhostState {
       consumers.set(name, 0)
     }
     const topology = this.facts.topology && this.#predictTopology(changes, rules)
-    return this.withFacts({rules, queues, volumes, consumers, topology})
+    return this.withFacts({rules, queues, volumes, consumers, topology, definitions: undefined})
   }
 
   #predictTopology(changes: VhostChanges, rules: PolicyRules): VhostFacts['topology'] {

@@ -76,8 +76,8 @@ describe('convert_queues', () => {
     const {exitCode, stdout, stderr, lines} = await plan()
     expect(exitCode).toBe(0)
     expect(stderr).toContain('Note: "b" stays classic, because it is not durable.')
-    expect(stdout).toMatch(/\* queue +d +declarations with x-max-priority fail with 406/)
-    expect(stdout).toMatch(/\* queues +a and d +declarations with x-queue-type: classic fail with 406/)
+    expect(stdout).toMatch(/declarations with x-max-priority fail with 406.*\n +queue d\n/)
+    expect(stdout).toMatch(/declarations with x-queue-type: classic fail with 406\n +queue a\n +queue d\n/)
     expect(lines).toEqual([
       expect.stringMatching(/± queue +a +type: classic → quorum/),
       expect.stringMatching(/± queue +d +type: classic → quorum; arguments\.x-max-priority: 5 → none/),
@@ -118,9 +118,10 @@ describe('convert_queues', () => {
     broker({version: '3.13.7', queues: [createClassicQueue('delay', {arguments: {'x-expires': 9000}})]})
     const {exitCode, stdout, stderr} = await run('convert_queues', '--formatter', 'json')
     expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('it needs --allow-data-loss')})
+    expect(JSON.parse(stdout).losses).toMatchObject([{name: 'delay', cause: 'expiry-renewal', when: 'later'}])
     expect(JSON.parse(stdout).changes.find(({kind}: {kind: string}) => kind === 'queue').behaviour).toContainEqual({
       feature: 'expiry-renewal',
-      impact: 'loss',
+      impact: 'notice',
       message: expect.stringContaining('a declaration no longer renews expires'),
     })
   })
@@ -132,7 +133,7 @@ describe('convert_queues', () => {
     })
     expect(await run('convert_queues', '--disconnect')).toMatchObject({
       exitCode: 2,
-      stdout: expect.stringContaining('it may expire with its messages and bindings while its clients are blocked'),
+      stdout: expect.stringContaining('may expire with its messages and bindings while its clients are blocked'),
     })
   })
 

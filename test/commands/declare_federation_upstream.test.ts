@@ -68,14 +68,15 @@ describe('declare_federation_upstream', () => {
   })
 
   it.each([
-    ['queue', 0],
-    ['exchange', 2],
-    ['hidden', 2],
-  ])('with --replace and a %s link, exits with %i', async (type, exitCode) => {
-    stored = {uri: 'amqp://old.example'}
-    broker.on(/^GET \/federation-links/, () =>
-      type === 'hidden' ? accessRefused : [200, [{vhost: '/', upstream: 'eu', type}]],
-    )
+    ['no exchange', {'federation-upstream': 'us'}, 'default', 0],
+    ['an exchange', {'federation-upstream': 'eu'}, 'default', 2],
+    ['an exchange, through a set,', {'federation-upstream-set': 'all'}, 'default', 2],
+    ['an exchange, without cleanup,', {'federation-upstream': 'eu'}, 'never', 0],
+  ])('with --replace, if %s uses it (%j, %s), exits with %i', async (_, definition, mode, exitCode) => {
+    stored = {uri: 'amqp://old.example', 'resource-cleanup-mode': mode}
+    broker.policies.set('p', {vhost: '/', name: 'p', pattern: '', 'apply-to': 'all', priority: 0, definition})
+    broker.addQueue('jobs')
+    broker.addExchange('events', 'topic', {policy: 'p'})
     expect(await declare('--uri', uri, '--replace')).toMatchObject({exitCode})
   })
 })

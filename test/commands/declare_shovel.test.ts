@@ -79,7 +79,7 @@ describe('declare_shovel', () => {
     ['--src-exchange events --src-exchange-key paid.* --dest-exchange events', 65, 'would loop'],
     ['--src-queue a --dest-exchange empty', 2, 'would drop all messages'],
     ['--src-queue a --dest-exchange events', 2, 'may drop some messages'],
-    ['--src-queue a --dest-queue short', 2, 'because of max-length 5'],
+    ['--src-queue a --dest-queue short', 2, 'keeps at most 5 messages'],
   ])('refuses %s with %i, also in a dry run', async (line, exitCode, message) => {
     for (const args of [line, `${line} --dry-run`])
       expect(await declare(args)).toMatchObject({exitCode, stderr: expect.stringContaining(message)})

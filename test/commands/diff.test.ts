@@ -16,6 +16,7 @@ describe('diff', () => {
         '/',
         '  ± queue     b                    durable: false → true (cannot change in place)',
         '  + queue     c                    quorum',
+        'Symbols: + create, ~ change, ± replace (delete and declare again), - delete',
         '1 to create, 1 to replace; 1 unchanged.',
         'To apply this, add --replace.',
         '',
@@ -58,6 +59,13 @@ ${production} overrides queue "a" (arguments.x-max-length, arguments.x-overflow)
 ### Plan for mq
 
 1 to create, 1 to replace, 1 to delete; 1 unchanged.
+
+**Risk of message loss**
+
+\`\`\`\`text
+messages are deleted with their queue
+    queue b\`\`\`: loses 19 messages
+\`\`\`\`
 
 **Destructive changes**
 

@@ -39,7 +39,14 @@ export function mockQueueUsage(queues: object[]) {
     '/vhosts': [{name: '/'}],
     '/users/guest/permissions': [{vhost: '/', configure: '.*', write: '.*', read: '.*'}],
   }
-  const emptyLists = ['consumers/%2F', 'policies/%2F', 'operator-policies/%2F', 'connections', 'channels']
+  const emptyLists = [
+    'bindings/%2F',
+    'consumers/%2F',
+    'policies/%2F',
+    'operator-policies/%2F',
+    'connections',
+    'channels',
+  ]
   for (const path of [...emptyLists, 'global-parameters']) responses[`/${path}`] = []
   for (const [path, body] of Object.entries(responses))
     management().persist().get(`/api${path}`).query(true).optionally().reply(200, body)

@@ -125,7 +125,7 @@ describe.concurrent('a converted queue', {timeout: 180_000}, () => {
     const {exitCode, stdout} = await isolatedVhost.convert()
     expect({exitCode, stdout}).toEqual({
       exitCode: 0,
-      stdout: expect.stringMatching(/jobs +declarations with x-queue-type: classic fail with 406/),
+      stdout: expect.stringMatching(/declarations with x-queue-type: classic fail with 406\n +queue jobs/),
     })
     await (await isolatedVhost.connect()).assertQueue('jobs')
     const declaration = (await isolatedVhost.connect()).assertQueue('jobs', {arguments: {'x-queue-type': 'classic'}})
@@ -146,8 +146,8 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
     await isolatedVhost.declare('delay', {'x-message-ttl': 600_000, 'x-dead-letter-exchange': 'shards'})
     await fillQueue(broker, isolatedVhost.vhost, 'delay', 1)
     const {stdout} = await isolatedVhost.convert('--dry-run', 'a', 'delay')
-    expect(stdout).toMatch(/\* queue +a +exchange "shards" will map routing keys to different queues/)
-    expect(stdout).toMatch(/\* queue +delay +the TTL of moved messages is reset/)
+    expect(stdout).toMatch(/exchange "shards" will map routing keys to different queues.*\n +queue a\n/)
+    expect(stdout).toMatch(/the TTL of moved messages is reset.*\n +queue delay\n/)
   })
 
   it('blocks a worker that polls, so that it never misses its queue', async ({isolatedVhost, expect}) => {
@@ -201,7 +201,7 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
     await isolatedVhost.declare('jobs', args)
     expect(await isolatedVhost.convert()).toMatchObject({
       exitCode: 2,
-      stdout: expect.stringMatching(/jobs +may lose messages/),
+      stdout: expect.stringMatching(/Risk of message loss:\n.*\n +queue jobs/),
     })
     expect(await isolatedVhost.typeOf('jobs')).toBe('classic')
   })
@@ -215,7 +215,7 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
     await isolatedVhost.declare('big')
     expect(await isolatedVhost.rmqctl('apply', writeQuorumQueue('big'), '--replace')).toMatchObject({
       exitCode: 2,
-      stdout: expect.stringContaining('may lose messages: max-length changes from none to 5'),
+      stdout: expect.stringContaining('drops its oldest messages (max-length: none → 5)'),
     })
   })
 })

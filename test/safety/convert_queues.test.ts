@@ -135,7 +135,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     await waitForConsumers(broker, 'shared', ['jobs'])
     // Otherwise 3.10.8 leaves the queue as it is.
     const {stdout, stderr} = await convert('shared', '--ignore-clients')
-    expect(stdout).toContain('clients of guest cannot be blocked and may lose messages')
+    expect(stdout).toContain('clients of guest that cannot be blocked and may lose messages')
     expect(stdout).toContain('use another user')
     expect(stdout).not.toContain('temporarily blocks')
     expect(stderr).toContain('it needs --disconnect and --allow-data-loss')

@@ -41,7 +41,10 @@ describe.concurrent('a change of definitions', () => {
       prune({queues: [{name: 'jobs'}]}),
       ['update_policy', 'p', 'dead-letter-exchange=typo'],
     ])
-      expect(await rmqctl(...args)).toMatchObject({exitCode: 2, stdout: expect.stringMatching(/jobs .*unroutable/)})
+      expect(await rmqctl(...args)).toMatchObject({
+        exitCode: 2,
+        stdout: expect.stringMatching(/unroutable.*\n +queue jobs: 10 messages/),
+      })
 
     const rerouted = prune({
       exchanges: [{name: 'new', type: 'fanout'}],
@@ -51,6 +54,16 @@ describe.concurrent('a change of definitions', () => {
     expect(await rmqctl(...rerouted)).toMatchObject({exitCode: 0})
     await rejectAll(broker, vhost, 'jobs', 10)
     await waitForMessages(broker, vhost, 'dead', 10)
+  })
+
+  it('does not make a full queue drop messages instead of rejecting them', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await rmqctl('set_policy', 'p', '^jobs$', '{"max-length":5,"overflow":"reject-publish"}')
+    await declare('jobs')
+    await fillQueue(broker, vhost, 'jobs', 5)
+    expect(await rmqctl('update_policy', 'p', 'overflow=drop-head')).toMatchObject({exitCode: 2})
+    await expect(fillQueue(broker, vhost, 'jobs', 1)).rejects.toThrow('nacked')
+    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(5))
   })
 
   it('does not end at-least-once dead lettering', async ({isolatedVhost: {rmqctl, declare}}) => {
@@ -65,6 +78,20 @@ describe.concurrent('a change of definitions', () => {
 })
 
 describe('a replacement', () => {
+  it('of five queues is planned with at most 45 requests, and one listing of the policies', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await rmqctl('set_policy', 'p', '^[0-3]$', '{"dead-letter-exchange":"amq.fanout","queue-mode":"lazy"}')
+    await Promise.all(ids(5).map((name) => declare(name)))
+    await rmqctl('declare_binding', 'amq.fanout', '4')
+    for (const name of ids(5)) await fillQueue(broker, vhost, name, 3)
+    const requests: string[] = []
+    const record = {test: (request: string) => requests.push(request) > 0}
+    const {output} = await runUntil(broker, ['convert_queues', '-p', vhost, '--dry-run'], record, () => {})
+    expect(output).toContain('5 to replace')
+    expect(requests.length, requests.join('\n')).toBeLessThanOrEqual(45)
+    expect(requests.filter((request) => request.startsWith('GET /api/policies'))).toHaveLength(1)
+  })
+
   it('does not requeue unacknowledged messages into a full queue', async ({isolatedVhost, onTestFinished}) => {
     const {vhost, segment, rmqctl, declare} = isolatedVhost
     await sendRequest(broker, 'PUT', '/users/indirect', {password: 'bunny', tags: ''})
@@ -179,13 +206,15 @@ describe.concurrent('a backup', () => {
     expect([...saved, ...(await drainQueue(broker, vhost, 'jobs'))].sort()).toEqual([...ids(8), ...ids(12)].sort())
   })
 
-  it('is not restored into another queue that is full', async ({isolatedVhost: {vhost, rmqctl, declare}}) => {
+  it('is not restored into a queue that is full or expires it', async ({isolatedVhost: {vhost, rmqctl, declare}}) => {
     await Promise.all([declare('jobs'), declare('full', ...withArguments('max-length=5'))])
+    await declare('brief', ...withArguments('message-ttl=1000'))
     await rmqctl('declare_binding', 'amq.fanout', 'full')
     for (const name of ['jobs', 'full']) await fillQueue(broker, vhost, name, 5)
     const file = newPath()
     await rmqctl('get_messages', 'jobs', '--output-file', file)
     for (const destination of [
+      ['--routing-key', 'brief'],
       ['--routing-key', 'full'],
       ['--exchange', 'amq.fanout'],
     ])

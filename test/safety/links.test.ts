@@ -1,4 +1,5 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
@@ -116,6 +117,16 @@ it('declare_federation_upstream makes an upstream from which every message arriv
     exitCode: 2,
     stdout: expect.stringContaining('links restart'),
   })
+  for (const definitions of [
+    'rmqctl: {absent: {policies: [{name: federate}]}}',
+    'rmqctl: {absent: {parameters: [{component: federation-upstream, name: links-eu}]}}',
+    'parameters: [{component: federation-upstream, name: links-eu, value: {uri: "amqp://"}}]',
+    'parameters: [{component: federation-upstream-set, name: other, value: [{upstream: links-eu}]}]',
+  ])
+    expect(await rmqctl(`apply ${writeDefinitionsFile(definitions)}`)).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringMatching(/links restart.*\n +exchange news\n/),
+    })
   for (const payload of ids)
     await send('POST', `/exchanges/${far}/amq.fanout/publish`, {
       payload,

@@ -228,7 +228,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await expect.poll(isCounted, {timeout: 20_000}).toBe(1)
     await connection.close()
     for (const [name, risk] of [
-      ['busy', 'messages published during the replacement may be lost'],
+      ['busy', 'may lose the messages published during the replacement'],
       ['matched', "cannot be restored: the argument 'any' is null"],
     ]) {
       const file = join(directory, 'risky.json')

@@ -4,10 +4,9 @@ import type {InferredFlags} from '@oclif/core/interfaces'
 import {resolveCluster} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
 import {formatList} from '../../lib/text.js'
-import {queue, vhost as vhosts} from '../../operations/definitions/kinds/index.js'
+import {vhost as vhosts} from '../../operations/definitions/kinds/index.js'
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
-import {recordBehaviour} from '../../operations/definitions/plan/behaviour.js'
 import {Comparison} from '../../operations/definitions/plan/comparison.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 import {fetchMigrationTarget, OldCluster} from '../../operations/migrate/clusters.js'
@@ -15,6 +14,7 @@ import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
 import {fetchLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import {keyOf} from '../../operations/snapshot/snapshot.js'
+import type {ResourceRef} from '../../operations/state/counts.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import {vhost} from '../parser/flags.js'
 import {type PlanFlags, PlanRunner, planExits} from '../plans/plan_runner.js'
@@ -122,12 +122,13 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     const {definitions, notes, queues} = await translateDefinitions(this.clients, target, this.explicitVhost)
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const isExcluded = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
-    const comparison = await Comparison.fromDesiredState(this.client, {...desired, notes}, {isExcluded})
+    const findMigratedQueue = (ref: ResourceRef) => queues.get(keyOf(ref))
+    const comparison = await Comparison.fromDesiredState(
+      this.client,
+      {...desired, notes},
+      {isExcluded, findMigratedQueue},
+    )
     for (const change of comparison.excludedChanges) comparison.notes.push(formatExclusionNote(change))
-    for (const change of comparison.plan.changes.filter(({kind}) => kind === queue)) {
-      const migrated = queues.get(keyOf({vhost: String(change.item.vhost), name: String(change.item.name)}))
-      if (migrated) recordBehaviour(change, migrated.after, migrated.behaviour)
-    }
     return comparison
   }
 }

@@ -1,12 +1,12 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import type {InferredArgs, InferredFlags} from '@oclif/core/interfaces'
-
 import {UsageError} from '../../lib/errors.js'
 import {omitUndefined} from '../../lib/json.js'
 import {expectsString} from '../../operations/definitions/load/schema.js'
 import type {PolicyUpdate} from '../../operations/definitions/plan/policy_update.js'
 import {integer, repeatable} from '../parser/flags.js'
+import {dataLossFlags} from './data_loss.js'
 import {parsePairs} from './pairs.js'
 import {policyArgs} from './policies.js'
 
@@ -24,7 +24,7 @@ export const policyUpdateFlags = {
     summary:
       'New apply-to value: queues, exchanges or all; on 3.12 and later, also classic_queues, quorum_queues or streams',
   }),
-  'allow-data-loss': Flags.boolean({summary: 'Allow a change that loses messages'}),
+  ...dataLossFlags,
   'dry-run': Flags.boolean({summary: 'Print the plan and change nothing'}),
 }
 

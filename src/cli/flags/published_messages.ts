@@ -37,7 +37,7 @@ export const publishFlags = {
   from: Flags.string({helpValue: '<file>', summary: 'Publish messages from JSON lines; - reads standard input'}),
   'allow-data-loss': Flags.boolean({
     summary:
-      'With --from: omit headers that the management API cannot publish, and let a full queue drop its oldest messages',
+      'With --from: omit headers that the management API cannot publish, and publish even if a queue would lose messages',
   }),
   ...timeout,
 }

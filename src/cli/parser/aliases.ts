@@ -28,7 +28,9 @@ export async function expandAlias(
   if (text === undefined) return undefined
   const expansion = splitAlias(text)
   if (!expansion) throw new ConfigError(`The alias ${name} in ${file} has an unterminated quote.`)
-  const [confirmation] = expansion.flatMap((arg) => /^--(?:yes|allow[-_]data[-_]loss)(?==|$)/.exec(arg) ?? [])
+  const [confirmation] = expansion.flatMap(
+    (arg) => /^--(?:yes|allow[-_]data[-_]loss(?:[-_]for)?)(?==|$)/.exec(arg) ?? [],
+  )
   if (confirmation)
     throw new ConfigError(`The alias ${name} in ${file} contains ${confirmation}, which must be on the command line.`)
   if (expansion.some((arg) => /^--via(?:=|$)/.test(arg)))

@@ -2,6 +2,7 @@ import {clock} from '../../lib/clock.js'
 import {formatApproximateDuration} from '../../lib/numbers.js'
 import {concurrency} from '../../lib/parallel.js'
 import {describeItem} from '../../operations/definitions/load/naming.js'
+import type {Outcomes} from '../../operations/definitions/plan/outcomes.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 
 /** An estimate from a shorter time would be mostly noise. */
@@ -13,13 +14,14 @@ export class PlanProgress {
   #start: {time: number; doneCount: number} | undefined
 
   /** Such as `3 of 7 changes done, about 20 seconds left, now queue "orders"`; empty without changes. */
-  describe(changes: readonly Change[]): string {
+  describe(changes: readonly Change[], outcomes: Outcomes): string {
     if (changes.length === 0) return ''
-    const doneCount = changes.filter(({result}) => result !== undefined).length
+    const doneCount = changes.filter((change) => !outcomes.isPending(change)).length
     const parts = [`${doneCount} of ${changes.length} changes done`]
-    const remainingMs = this.#estimateRemainingMs(changes.filter(({action}) => action === 'replace'))
+    const replacements = changes.filter(({action}) => action === 'replace')
+    const remainingMs = this.#estimateRemainingMs(replacements, outcomes)
     if (remainingMs !== undefined) parts.push(`about ${formatApproximateDuration(remainingMs)} left`)
-    const [first, ...others] = changes.filter(({isInFlight}) => isInFlight)
+    const [first, ...others] = changes.filter((change) => outcomes.inFlight.has(change))
     if (first)
       parts.push(
         `now ${others.length < concurrency ? describeItem(first) : `${others.length + 1} ${first.kind.plural}`}`,
@@ -28,9 +30,9 @@ export class PlanProgress {
   }
 
   /** Extrapolates the rate so far. Only replacements count, since other changes take a fraction of their time. */
-  #estimateRemainingMs(replacements: readonly Change[]): number | undefined {
-    if (!replacements.some(({progress}) => progress !== undefined)) return undefined
-    const doneCount = replacements.reduce((sum, {result, progress = 0}) => sum + (result ? 1 : progress), 0)
+  #estimateRemainingMs(replacements: readonly Change[], {shares, isPending}: Outcomes): number | undefined {
+    if (shares.size === 0) return undefined
+    const doneCount = replacements.reduce((sum, change) => sum + (isPending(change) ? (shares.get(change) ?? 0) : 1), 0)
     this.#start ??= {time: clock.now(), doneCount}
     const [elapsedMs, advance] = [clock.now() - this.#start.time, doneCount - this.#start.doneCount]
     if (elapsedMs < minSampleMs || advance <= 0 || doneCount >= replacements.length) return undefined

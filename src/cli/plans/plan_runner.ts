@@ -4,20 +4,24 @@ import {warnOfUnwritable} from '../../client/api/definitions/index.js'
 import * as session from '../../client/api/session/index.js'
 import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
+import {formatList} from '../../lib/text.js'
+import type {Risk} from '../../model/risks/risk.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan} from '../../operations/definitions/apply/expected_plan.js'
-import {addRecoveredChanges, applyRecovery, continuePlan} from '../../operations/definitions/apply/recovery.js'
+import {applyRecovery, continuePlan, withRecoveries} from '../../operations/definitions/apply/recovery.js'
 import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
 import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
-import {type Change, hasWrites, type RequiredFlag} from '../../operations/definitions/plan/plan.js'
+import {Outcomes} from '../../operations/definitions/plan/outcomes.js'
+import {type Change, hasWrites, type Plan, type RequiredFlag} from '../../operations/definitions/plan/plan.js'
 import {predictFailure, preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
-import {listRequiredFlags} from '../../operations/definitions/report/report.js'
+import {listRequiredFlags, type PlanReport} from '../../operations/definitions/report/report.js'
 import {waitForLeaseRelease} from '../../operations/recreate/lease.js'
 import {findTrustProblem} from '../../operations/recreate/recovery.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
+import {type DataLossFlags, dataLossFlags, resolveConsent} from '../flags/data_loss.js'
 import {readDefinitionsText, writeDefinitionsText} from '../flags/definition_files.js'
 import {trustJournalFlag} from '../flags/trust_journal.js'
 import {PlanProgress} from './plan_progress.js'
@@ -28,7 +32,7 @@ export const planFlags = {
   disconnect: Flags.boolean({
     summary: 'Disconnect the clients of a replaced queue, and block their users until it is recreated',
   }),
-  'allow-data-loss': Flags.boolean({summary: 'Allow changes that lose messages'}),
+  ...dataLossFlags,
   'ignore-clients': Flags.boolean({summary: 'Allow changes that are incompatible with connected clients'}),
   'undo-file': Flags.string({
     helpValue: '<file>',
@@ -52,7 +56,8 @@ export const planExits = {
 }
 
 /** The flags that allow destructive changes, the file to save the old state to, and the file with the reviewed plan. */
-export type PlanFlags = Partial<Record<RequiredFlag, boolean>> &
+export type PlanFlags = DataLossFlags &
+  Partial<Record<RequiredFlag, boolean>> &
   Partial<Record<'undo-file' | 'expect', string | undefined>>
 
 interface PlanSteps {
@@ -63,8 +68,8 @@ interface PlanSteps {
   getTrustedChecksums?(): readonly string[]
 }
 
-function formatOutageAdvice({plan: {changes, losses}}: Comparison): string | undefined {
-  const outage = [...changes, ...losses].find((each) => each.outage)?.outage
+function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | undefined {
+  const outage = [...changes.map(({effects}) => effects), ...risks].find((each) => each.outage)?.outage
   return outage && `${outage}, so its message count is unknown: if you can, start the node first.`
 }
 
@@ -74,6 +79,7 @@ function formatOutageAdvice({plan: {changes, losses}}: Comparison): string | und
  */
 export class PlanRunner {
   #comparison: Comparison | undefined
+  readonly #outcomes = new Outcomes()
   readonly #progress = new PlanProgress()
   readonly #command: ConnectedCommand
   readonly #steps: PlanSteps
@@ -85,16 +91,16 @@ export class PlanRunner {
 
   /** Such as `3 of 7 changes done, now queue "orders"`. */
   get progress(): string {
-    return this.#progress.describe(this.#comparison?.plan.changes ?? [])
+    return this.#progress.describe(this.#comparison?.plan.changes ?? [], this.#outcomes)
   }
 
   /** Prints the plan and changes nothing. @throws NothingChanged if the broker could not carry it out */
   async preview(): Promise<void> {
     const comparison = await this.plan()
     const failure = await predictFailure(this.#command.client, comparison.plan, this.#command.io.redactor)
-    await this.print(comparison)
+    await this.print(comparison, {failure: failure?.reason})
     this.#assertTrusted(comparison)
-    if (failure) throw failure
+    if (failure) throw failure.error
     const advice = formatOutageAdvice(comparison)
     if (advice) this.#command.io.warn(`Note: ${advice}`)
   }
@@ -133,32 +139,45 @@ export class PlanRunner {
     const stopDeferring = context.shutdown.defer(() =>
       io.warn('Finishing the changes in flight. Interrupt again to exit immediately.'),
     )
+    const outcomes = this.#outcomes
+    const execution = {
+      client,
+      io,
+      changes,
+      outcomes,
+      username: user.name,
+      isAdministrator: session.isAdministrator(user),
+      allowsLoss: resolveConsent(this.#steps.getFlags(), comparison.plan.risks),
+      signal: context.signal,
+    }
     const isTokenExpiring = await client.login.withExpirySignal(async (expiry) => {
-      await applyChanges(client, changes, {
-        username: user.name,
-        isAdministrator: session.isAdministrator(user),
-        allowsLoss: this.#steps.getFlags()['allow-data-loss'] === true,
-        signal: AbortSignal.any([context.signal, expiry]),
-        io,
-      })
+      await applyChanges({...execution, signal: AbortSignal.any([context.signal, expiry])})
       return expiry.aborted
     })
-    if (needsRecovery) addRecoveredChanges(comparison.plan, initial.plan)
-    await verifyChanges(client, comparison, user.name)
-    redactErrors(io.requestRedactor, changes, comparison.secrets)
-    await this.print(comparison)
+    const plan = needsRecovery ? withRecoveries(comparison.plan, initial.plan, outcomes) : comparison.plan
+    await verifyChanges({...execution, changes: plan.changes}, comparison)
+    redactErrors(execution, comparison.secrets)
+    await this.print({...comparison, plan}, {outcomes})
     stopDeferring()
     context.shutdown.reraise()
-    this.#assertDone(changes, isTokenExpiring)
+    this.#assertDone(plan.changes, isTokenExpiring)
   }
 
-  print(comparison: Comparison): Promise<void> {
+  print(comparison: Comparison, result: Pick<PlanReport, 'failure' | 'outcomes'> = {}): Promise<void> {
     const {io, printer} = this.#command
-    return printer.printResult(renderPlan(io.stdout, comparison, this.#listMissingFlags(comparison), printer.isQuiet))
+    const report = {...comparison, ...result, missingFlags: this.#listMissingFlags(comparison)}
+    return printer.printResult(renderPlan(io.stdout, report, printer.isQuiet))
+  }
+
+  #listRefusedRisks({risks}: Plan): Risk[] {
+    const isAccepted = resolveConsent(this.#steps.getFlags(), risks)
+    return risks.filter((risk) => !isAccepted(risk))
   }
 
   #listMissingFlags({plan}: Comparison): RequiredFlag[] {
-    return listRequiredFlags(plan).filter((name) => !this.#steps.getFlags()[name])
+    return listRequiredFlags(plan).filter((name) =>
+      name === 'allow-data-loss' ? this.#listRefusedRisks(plan).length > 0 : !this.#steps.getFlags()[name],
+    )
   }
 
   /**
@@ -169,13 +188,15 @@ export class PlanRunner {
   async #recover({plan: initial}: Comparison): Promise<Comparison> {
     const {client, io} = this.#command
     const flags = this.#steps.getFlags()
+    const allowsLoss = resolveConsent(flags, initial.risks)
     for (const recovery of initial.recoveries)
-      await applyRecovery(client, recovery, {io, allowsLoss: flags['allow-data-loss'] === true}).catch((error) => {
+      await applyRecovery({client, io, allowsLoss}, recovery).catch((error) => {
         if (!(error instanceof ToolError) || client.changes.effectiveCount === 0) throw error
         throw new ToolError(error.message, 'partial', {cause: error})
       })
-    const comparison = await this.plan()
-    continuePlan(comparison.plan, initial, {isReviewed: flags.expect !== undefined})
+    const next = await this.plan()
+    const comparison = {...next, plan: continuePlan(next.plan, initial, {isReviewed: flags.expect !== undefined})}
+    this.#comparison = comparison
     await this.#assertAllowed(comparison)
     await preflightPlan(client, comparison.plan)
     return comparison
@@ -207,7 +228,12 @@ export class PlanRunner {
   /** @throws ToolError (2) before anything is changed */
   async #assertAllowed(comparison: Comparison): Promise<void> {
     const {changes} = comparison.plan
-    const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
+    // With --allow-data-loss-for, the plan does not show which of its risks remain.
+    const refused = this.#steps.getFlags()['allow-data-loss-for'] && this.#listRefusedRisks(comparison.plan)
+    const names = [...new Set(refused?.map(({name}) => `'${name}'`))]
+    const missingFlags = this.#listMissingFlags(comparison).map((flag) =>
+      flag === 'allow-data-loss' && refused ? `--allow-data-loss-for ${formatList(names, 5)}` : `--${flag}`,
+    )
     const blocker = changes.find((change) => change.blocker !== undefined)?.blocker
     if (blocker === undefined && missingFlags.length === 0 && !this.#findTrustProblem(comparison)) return
     await this.print(comparison)
@@ -220,7 +246,7 @@ export class PlanRunner {
   }
 
   #assertDone(changes: readonly Change[], isTokenExpiring: boolean): void {
-    const pending = changes.filter(({result}) => result !== 'done')
+    const pending = changes.filter((change) => !this.#outcomes.isDone(change))
     if (pending.length === 0) return
     const {completedCount, effectiveCount} = this.#command.client.changes
     const rollback = completedCount > 0 ? ' and were rolled back' : ''

@@ -6,6 +6,7 @@ import {validateList, validateObject} from '../../client/http/validate.js'
 import type {JsonObject} from '../../lib/json.js'
 import {pluralize} from '../../lib/text.js'
 import type {Queue} from '../../model/queue.js'
+import {describeRisk} from '../../model/risks/risk.js'
 import {RecoveryBuffer} from '../../operations/messages/backup/recovery_buffer.js'
 import {planPeek, withPeeks} from '../../operations/messages/peek.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
@@ -70,8 +71,10 @@ export async function getMessages(session: AdminSession, args: readonly string[]
 async function planSafePeek(client: HttpClient, queueRef: ResourceRef) {
   const queue = await client.get<Queue>(path`/queues/${queueRef.vhost}/${queueRef.name}`, {columns: 'type,arguments'})
   const plan = await planPeek(client, {...queue, ...queueRef})
-  if (!plan.dropReason) return plan
-  throw new AdminCommandError(`${plan.dropReason}. To fetch them anyway, run rmqctl get_messages --allow-data-loss.`)
+  if (!plan.risk) return plan
+  throw new AdminCommandError(
+    `${describeRisk(plan.risk)}. To fetch them anyway, run rmqctl get_messages --allow-data-loss.`,
+  )
 }
 
 type FetchMessages = () => Promise<JsonObject[]>

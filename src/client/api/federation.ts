@@ -1,9 +1,7 @@
 import pRetry from 'p-retry'
 import {HttpError, translateStatus} from '../../lib/errors.js'
-import {isObject} from '../../lib/json.js'
 import {LinkNotFound, PluginDisabled} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import * as parameters from './parameters.js'
 
 /** A link from a federated exchange or queue to its upstream. */
 export interface FederationLink {
@@ -60,13 +58,3 @@ export async function restart(client: HttpClient, node: string, id: string): Pro
   const restartPath = path`/federation-links/vhost/${link.vhost}/${id}/${node}/restart`
   await client.delete(restartPath, {outcomeIfLost: 'unknown'}).catch(translateStatus({404: () => new LinkNotFound(id)}))
 }
-
-/**
- * Lists the upstreams whose exchange links delete their queue on the upstream, with its messages, whenever the broker
- * restarts them for a change of settings: `GET /api/parameters`. See rabbit_federation_exchange_link.erl.
- */
-export const listUpstreamsWithCleanup = async (client: HttpClient): Promise<parameters.Parameter[]> =>
-  (await parameters.list(client)).filter(
-    ({component, value}) =>
-      component === 'federation-upstream' && !(isObject(value) && value['resource-cleanup-mode'] === 'never'),
-  )

@@ -1,11 +1,13 @@
 import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
+import {dataLossFlags, resolveConsent} from '../../cli/flags/data_loss.js'
 import {planFlags} from '../../cli/plans/plan_runner.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {isPartialFailure, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
+import type {Risk} from '../../model/risks/risk.js'
 import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
-  findRejectionRisk,
+  findShovelRisks,
   isExpiringDelayQueue,
   listQueuePairs,
   type QueuePair,
@@ -33,7 +35,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       summary:
         'Create a shovel user for each virtual host on the old cluster (default). With --no-create-user, policymakers on the new cluster can read your password',
     }),
-    'allow-data-loss': planFlags['allow-data-loss'],
+    ...dataLossFlags,
     'ignore-clients': planFlags['ignore-clients'],
     'dry-run': planFlags['dry-run'],
   }
@@ -92,9 +94,13 @@ export default class Start extends MigrationCommand<typeof Start> {
     const linked = new Set(links.map(keyOf))
     const queues: QueuePair[] = []
     const blockers: string[] = []
-    for (const queue of await this.#listQueues()) {
+    const pairs = await this.#listQueues()
+    const risks = pairs.flatMap((pair) => findShovelRisks(pair.new.state, pair.old.state, pair.name))
+    const isAccepted = resolveConsent(this.flags, risks)
+    const refusals = new Map(risks.filter((risk) => !isAccepted(risk)).map((risk) => [keyOf(risk), risk]))
+    for (const queue of pairs) {
       const name = `'${queue.name}' in vhost '${queue.vhost}'`
-      const blocker = this.#findBlocker(queue)
+      const blocker = this.#findBlocker(queue, refusals.get(keyOf(queue)))
       if (linked.has(keyOf(queue))) queues.push(queue)
       else if (isExpiringDelayQueue(queue))
         this.io.warn(`Note: ${name} is not connected, because it is an expiring delay queue.`)
@@ -139,14 +145,13 @@ export default class Start extends MigrationCommand<typeof Start> {
     return (await Promise.all(shared.map((name) => listQueuePairs(this.clients, name)))).flat()
   }
 
-  #findBlocker(queue: QueuePair): string | undefined {
+  #findBlocker(queue: QueuePair, risk: Risk | undefined): string | undefined {
     if (queue.new.outage)
       return `was not connected: on the new cluster, ${queue.new.outage}. When it is running, run migrate start again.`
     if (queue.old.isDown)
       return `was not connected: on ${this.old.name}, ${queue.old.outage}. When it is running, run migrate start again.`
     if (queue.new.isUsed)
       return `is in use on the new cluster, so it was not connected: its messages would go to ${this.old.name}. When it is empty and has no consumers, run migrate start again.`
-    const reason = this.flags['allow-data-loss'] ? undefined : findRejectionRisk(queue.new, queue.old)
-    return reason && `was not connected: it ${reason}. Change that, or add --allow-data-loss.`
+    return risk && `was not connected: it ${risk.detail}. Change that, or add --allow-data-loss.`
   }
 }

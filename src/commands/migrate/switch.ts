@@ -1,13 +1,13 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
-import {planFlags} from '../../cli/plans/plan_runner.js'
 import {parseMatchFlag} from '../../cli/views/conditions.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
+import {findRefusal} from '../../model/risks/exemptions.js'
 import {disableDefaultDeliveryLimit} from '../../operations/migrate/delivery_limit.js'
 import {fetchStartedPredicate, isGradual, switchLinks, waitForLinks} from '../../operations/migrate/links.js'
-import {findSwitchBlocker, listQueuePairs, type QueuePair} from '../../operations/migrate/queue_pairs.js'
+import {findSwitchRisks, listQueuePairs, type QueuePair} from '../../operations/migrate/queue_pairs.js'
 import type {MigrationStep} from '../../operations/migrate/requirements.js'
 import type {MigrationLink} from '../../operations/migrate/stored_links.js'
 
@@ -29,7 +29,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     gradual: Flags.boolean({
       summary: 'Give consumers on the old cluster priority, so that application instances can move one at a time',
     }),
-    'allow-data-loss': planFlags['allow-data-loss'],
+    'allow-data-loss': Flags.boolean({summary: 'Switch the queues even if they may lose messages'}),
   }
   static override verifyWith = 'migrate status'
   static override effect = 'write' as const
@@ -91,10 +91,13 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     for (const {name, active} of links) {
       const pair = pairs.find((each) => each.name === name)
       // The shovel of a queue that is missing fails, and its messages stay.
-      const reason = pair && findSwitchBlocker(pair[active], pair[to], gradual)
+      if (!pair) continue
+      const reason = pair[to].isDown
+        ? `'${name}' is not running`
+        : findRefusal('migrate', findSwitchRisks(pair[active].state, pair[to].state, name, gradual))
       if (reason)
         throw new ToolError(
-          `nothing was switched: on the ${to} cluster, '${name}' ${reason}. Change that first, or add --allow-data-loss.`,
+          `nothing was switched: on the ${to} cluster, ${reason}. Change that first, or add --allow-data-loss.`,
           'differs',
         )
     }

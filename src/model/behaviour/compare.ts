@@ -2,13 +2,14 @@ import {groupValues} from '../../lib/collections.js'
 import {type Json, toCanonicalJson} from '../../lib/json.js'
 import {supports} from '../capabilities.js'
 import {retentionLimits} from '../retention.js'
+import {riskCauses} from '../risks/risk.js'
 import type {BehaviourChange} from './change.js'
 import {compareConsumers, compareDeclarations, type DeclarationRules, type QueueActivity} from './clients.js'
 import {type EffectiveSettings, listChangedSettings, listPossibleSettings, type QueueState} from './settings.js'
 
 /**
- * Compares the behaviour of a queue before and after it is replaced or migrated. `convert_queues`, `apply --replace`
- * and `migrate` get all their rules from here, and `check_upgrade` those of `compareSettings`.
+ * Compares the behaviour of a queue before and after it is replaced or migrated. `findChangeRisks` decides whether a
+ * difference loses messages.
  *
  * @see https://www.rabbitmq.com/docs/quorum-queues#feature-matrix
  */
@@ -19,22 +20,20 @@ export const compareBehaviour = (
   declarations: DeclarationRules,
 ): BehaviourChange[] => [
   ...compareSettings(before, after),
-  ...compareTypes(before, after, activity.clients.length > 0),
+  ...compareTypes(before, after),
   ...compareConsumers(before, after, activity),
   ...compareDeclarations(before.queue, after.queue, activity, declarations),
   ...listMoveEffects(before, activity),
 ]
 
-/** Compares the effective settings of a queue. If a policy is ambiguous, the worst case counts. */
+/** Compares the effective settings of a queue. If a policy is ambiguous, any possible difference counts. */
 export function compareSettings(before: QueueState, after: QueueState): BehaviourChange[] {
   const changes = listPossibleSettings(before).flatMap((from) =>
     listPossibleSettings(after).flatMap((to) =>
       listChangedSettings(from, to).flatMap((name) => describeSettingChange(name, from, to, after) ?? []),
     ),
   )
-  return groupValues(changes, ({feature}) => feature).map(
-    (group) => group.find(({impact}) => impact === 'loss') ?? group[0],
-  )
+  return groupValues(changes, ({feature}) => feature).map(([first]) => first)
 }
 
 function describeSettingChange(
@@ -50,31 +49,7 @@ function describeSettingChange(
   const format = (value: Json | undefined) => (value === undefined ? 'none' : toCanonicalJson(value))
   const consequence = describeConsequence(feature, to, after)
   const message = `${feature} changes from ${format(from[feature])} to ${format(to[feature])}${consequence ? `; ${consequence}` : ''}`
-  return {feature, impact: mayLoseMessages(feature, from, to) ? 'loss' : 'notice', message}
-}
-
-function mayLoseMessages(setting: string, from: EffectiveSettings, to: EffectiveSettings): boolean {
-  const isStricter = Number(to[setting] ?? Number.POSITIVE_INFINITY) < Number(from[setting] ?? Number.POSITIVE_INFINITY)
-  switch (setting) {
-    case 'max-length':
-    case 'max-length-bytes':
-      return isStricter && to.overflow === 'drop-head'
-    case 'message-ttl':
-    case 'max-age':
-    case 'expires':
-      return isStricter
-    case 'delivery-limit':
-      return isStricter && to['dead-letter-exchange'] === undefined
-    case 'overflow':
-      // Without reject-publish-dlx, the messages of publishers that ignore rejections are gone.
-      return to.overflow === 'drop-head' || from.overflow === 'reject-publish-dlx'
-    case 'dead-letter-exchange':
-    case 'dead-letter-routing-key':
-    case 'dead-letter-strategy':
-      return setting === 'dead-letter-strategy' ? setting in from : 'dead-letter-exchange' in from
-    default:
-      return false
-  }
+  return {feature, impact: 'notice', message}
 }
 
 function describeConsequence(setting: string, to: EffectiveSettings, after: QueueState): string | undefined {
@@ -97,27 +72,16 @@ const knownSettings = new Set<string>([
   ...['single-active-consumer', 'consumer-timeout', 'federation-upstream', 'federation-upstream-set', 'replication'],
 ])
 
-/**
- * Lists what two queue types do differently with the same settings.
- *
- * @param hasClients whether a client consumes from the queue or polls it
- */
-export function compareTypes(before: QueueState, after: QueueState, hasClients: boolean): BehaviourChange[] {
+/** Lists what two queue types do differently with the same settings. */
+function compareTypes(before: QueueState, after: QueueState): BehaviourChange[] {
   const [from = {}] = listPossibleSettings(before)
   const [to = {}] = listPossibleSettings(after)
   const isTypeChanged = before.queue.type !== after.queue.type
   const becomesQuorum = isTypeChanged && after.queue.type === 'quorum'
   const changes: BehaviourChange[] = []
-  const add = (feature: string, message: string, impact: BehaviourChange['impact'] = 'notice') =>
-    changes.push({feature, impact, message})
+  const add = (feature: string, message: string) => changes.push({feature, impact: 'notice', message})
 
-  // Seen on 3.13.7 and 4.2.5. Publishers keep a delay queue alive by declaring it before each message.
-  if (becomesQuorum && 'expires' in to)
-    add(
-      'expiry-renewal',
-      'a declaration no longer renews expires, so a queue without consumers is deleted with its messages',
-      hasClients ? 'notice' : 'loss',
-    )
+  if (becomesQuorum && 'expires' in to) add('expiry-renewal', riskCauses['expiry-renewal'])
   if (becomesQuorum && to.overflow === 'reject-publish')
     add('length-overshoot', 'some messages beyond the length limit are accepted before publishes are rejected')
   if (!requeuesAtBack(before, from) && requeuesAtBack(after, to))

@@ -41,7 +41,7 @@ export interface TargetVhost {
 export function derivePreservingPolicies(transitions: readonly QueueTransition[], target: TargetVhost): NamedPolicy[] {
   let {rules} = target
   const addIfHarmless = (policies: readonly NamedPolicy[]) => {
-    const extendedRules = withPolicies(rules, policies)
+    const extendedRules = addPolicies(rules, policies)
     const isAffected = (queue: QueueDefinition) =>
       listPossiblePolicies({queue, rules: extendedRules}).some(({policy}) => policy && policies.includes(policy))
     if (policies.length > 0 && !target.existingQueues.some(isAffected)) rules = extendedRules
@@ -94,7 +94,7 @@ function toGoal({before, after}: QueueTransition, rules: PolicyRules): Goal {
 const resolveFor = ({name, type}: QueueDefinition, rules: PolicyRules) =>
   resolveEffectivePolicy({queue: name, type}, rules)
 
-const withPolicies = (rules: PolicyRules, policies: readonly NamedPolicy[]): PolicyRules => ({
+const addPolicies = (rules: PolicyRules, policies: readonly NamedPolicy[]): PolicyRules => ({
   ...rules,
   policies: [...rules.policies, ...policies],
 })
@@ -139,7 +139,7 @@ function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   const considerCopy = (source: NamedPolicy, priority: number, isRequired: boolean) => {
     const draft = {...source, priority, definition: copyDefinition(source, goals[0], version)}
     const copy = completePolicy(draft, after.type, {...target, rules})
-    const extendedRules = withPolicies(rules, [copy])
+    const extendedRules = addPolicies(rules, [copy])
     const isHelped = (goal: Goal) =>
       (goal.source?.name ?? catchAll.name) === source.name && !isMet(goal, rules) && isMet(goal, extendedRules)
     if (!isRequired && !goals.some(isHelped)) return

@@ -11,6 +11,8 @@ export interface Incoming extends Volume {
   routingKey?: string | undefined
   /** What becomes of a message that the queue rejects. By default, its sender keeps it. */
   ifRejected?: 'dropped' | 'retried' | undefined
+  /** Whether an overflow counts even if it is dead-lettered, because the messages belong in this queue. */
+  mustFit?: boolean
 }
 
 /** The queues that dead letters have passed, and how many more may be examined, since paths can be exponential. */
@@ -30,7 +32,11 @@ const startPath = (name: string): Path => ({queues: [name], budget: {queues: 50}
  * @see https://www.rabbitmq.com/docs/ttl
  */
 export const findArrivalRisks = (state: VhostState, name: string, incoming: Incoming): Risk[] =>
-  toQueueRisks(state, name, findArrivalHazards(state, name, incoming, startPath(name)))
+  toQueueRisks(state, name, findArrivalHazards(state, name, incoming, startPath(name))).map((risk) =>
+    risk.detail && state.possibleRetentions(name).length > 1
+      ? {...risk, detail: `${risk.detail}, under one of the policies that may apply`}
+      : risk,
+  )
 
 function findArrivalHazards(state: VhostState, name: string, incoming: Incoming, path: Path): Hazard[] {
   const retentions = state.possibleRetentions(name)
@@ -43,7 +49,9 @@ function findArrivalHazards(state: VhostState, name: string, incoming: Incoming,
     const timeouts = findTimeouts(state, name, retention, incoming.messages)
     // An overflow drops the messages that are already there, whose keys are unknown.
     const dropped = retention.dropsOldest
-      ? overflows.flatMap((hazard) => followDeadLetters(state, name, retention, hazard, undefined, path))
+      ? overflows.flatMap((hazard) =>
+          incoming.mustFit ? hazard : followDeadLetters(state, name, retention, hazard, undefined, path),
+        )
       : overflows.flatMap(() => findRejections(retention, incoming))
     const expired = timeouts.flatMap((hazard) =>
       hazard.cause === 'expires'

@@ -1,4 +1,4 @@
-import type {Risk} from './risk.js'
+import {describeRisk, type Risk} from './risk.js'
 
 /**
  * - `move`: messages are moved, restored or shovelled to a queue.
@@ -71,3 +71,9 @@ const exemptions: Record<Operation, readonly Exemption[]> = {
 /** Whether an operation may take a risk without `--allow-data-loss`. */
 export const isExempt = (operation: Operation, risk: Risk, circumstances: Circumstances = {}): boolean =>
   exemptions[operation].some((exemption) => exemption(risk, circumstances))
+
+/** Describes the first risk for which an operation needs `--allow-data-loss`, as a clause, if there is one. */
+export function findRefusal(operation: Operation, risks: readonly Risk[]): string | undefined {
+  const risk = risks.find((each) => !isExempt(operation, each))
+  return risk && describeRisk(risk)
+}

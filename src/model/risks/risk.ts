@@ -13,6 +13,7 @@ export const riskCauses = {
   expires: 'an unused queue is deleted with its messages',
   'expiry-renewal': 'a declaration no longer renews expires, so a queue without consumers is deleted with its messages',
   'delivery-limit': 'a message that exceeds the delivery limit is dropped',
+  requeue: 'the operation requeues messages, which counts toward the delivery limit',
   rejection: 'the messages that a full queue rejects are dropped',
   flooding: 'a full queue floods its dead-letter queues with copies',
   'dead-letter-exchange': 'rejected and expired messages are no longer dead-lettered',
@@ -20,17 +21,20 @@ export const riskCauses = {
   'dead-letter-queue': 'a dead-letter queue no longer gets its messages',
   'dead-letter-strategy': 'unconfirmed dead letters are discarded',
   'alternate-exchange': 'unroutable messages are no longer kept by an alternate exchange',
-  federation: 'exchange federation links stop or restart, which may delete their buffered messages',
+  federation: 'exchange federation links restart or stop, which may delete their buffered messages',
   replacement: 'messages may be lost during the replacement',
 } as const
 
-export type RiskCause = keyof typeof riskCauses
+type RiskCause = keyof typeof riskCauses
 
-/** One way in which an operation may lose messages of a queue or an exchange. */
-export interface Risk {
+export interface RiskObject {
   kind: 'queue' | 'exchange'
   vhost: string
   name: string
+}
+
+/** One way in which an operation may lose messages of a queue or an exchange. */
+export interface Risk extends RiskObject {
   cause: RiskCause
   /** `now` if the operation itself drops messages, and `later` if that takes time or further traffic. */
   when: 'now' | 'later'
@@ -38,7 +42,7 @@ export interface Risk {
   messages: Count
   /** The settings that change, by policy key. An absent value is not set. */
   fields: readonly {path: string; from?: Json; to?: Json}[]
-  /** What the cause and the fields do not say, as a clause without the name. */
+  /** Replaces the clause of the cause. It follows the name, as in `keeps at most 10 messages`. */
   detail?: string | undefined
   /** The last known number of messages in the queue. */
   backlog?: Count
@@ -56,7 +60,7 @@ export interface Risk {
 export type Hazard = Pick<Risk, 'cause'> & Partial<Risk>
 
 /** Attributes a hazard to an object that need not exist. */
-export function toRisk(object: Pick<Risk, 'kind' | 'vhost' | 'name'>, hazard: Hazard): Risk {
+export function toRisk(object: RiskObject, hazard: Hazard): Risk {
   const {kind, vhost, name} = object
   return {when: 'later', messages: 'unknown', fields: [], ...hazard, kind, vhost, name}
 }
@@ -79,14 +83,17 @@ const bySeverity = (a: Risk, b: Risk): number =>
   Number(a.isDeadLettered === true) - Number(b.isDeadLettered === true) ||
   Number(b.when === 'now') - Number(a.when === 'now')
 
-/** Identifies the queue or exchange of a risk. */
-export const toObjectKey = ({kind, vhost, name}: Record<'kind' | 'vhost' | 'name', unknown>): string =>
-  JSON.stringify([kind, vhost, name])
+/** Identifies a risk, or its JSON form, across plans. */
+export const toRiskKey = ({kind, vhost, name, cause}: Partial<Record<keyof Risk, unknown>>): string =>
+  JSON.stringify([kind, vhost, name, cause])
 
 /** Describes a risk as a clause, such as `'orders' keeps at most 10 messages and would drop 5 of 15`. */
-export function describeRisk({name, cause, fields, detail}: Risk): string {
-  if (detail !== undefined) return `'${name}' ${detail}`
+export const describeRisk = (risk: Risk): string =>
+  `'${risk.name}' ${risk.detail ?? `may lose messages: ${describeCause(risk)}`}`
+
+/** Describes the cause of a risk as a clause, such as `max-length changes from none to 10`. */
+export function describeCause({cause, fields}: Risk): string {
   const format = (value: Json | undefined) => (value === undefined ? 'none' : toCanonicalJson(value))
   const changes = fields.map(({path, from, to}) => `${path} changes from ${format(from)} to ${format(to)}`)
-  return `'${name}' may lose messages: ${changes.join(', ') || riskCauses[cause]}`
+  return changes.join(', ') || riskCauses[cause]
 }

@@ -2,7 +2,7 @@ import type {Connection} from '../../client/api/connections/index.js'
 import {groupBy} from '../../lib/collections.js'
 import type {ClientApplication} from '../../model/application.js'
 import {describeMissing, supports} from '../../model/capabilities.js'
-import {type DeadLetterRoute, findDeadLetterRoute} from '../../model/dead_letters.js'
+import type {DeadLetterRoute} from '../../model/dead_letters.js'
 import {
   type EffectivePolicy,
   findUnknownPolicy,
@@ -11,8 +11,9 @@ import {
 } from '../../model/effective_policy.js'
 import {findPollingChannels} from '../../model/polling.js'
 import {isAvailable} from '../../model/queue_counts.js'
-import {Retention} from '../../model/retention.js'
-import {Routing} from '../../model/routing.js'
+import type {Retention} from '../../model/retention.js'
+import type {Routing} from '../../model/routing.js'
+import {VhostState} from '../../model/vhost_state.js'
 import type {QueueSnapshot} from '../snapshot/history.js'
 import {type ExchangeSnapshot, keyOf, type Snapshot} from '../snapshot/snapshot.js'
 import {groupByApplication} from '../state/clients.js'
@@ -23,8 +24,7 @@ export class ClusterView {
   readonly #connections: Map<string, Connection>
   readonly #exchanges: Map<string, ExchangeSnapshot>
   readonly #queues: Map<string, QueueSnapshot>
-  readonly #routing = new Map<string, Routing>()
-  readonly #deadLetterRoutes = new Map<QueueSnapshot, DeadLetterRoute | undefined>()
+  readonly #states = new Map<string, VhostState>()
   readonly #policies = new Map<string, PolicyRules>()
   /** The consumers of each queue. */
   readonly #consumers: Map<string, Snapshot['consumers'][number][]>
@@ -93,13 +93,7 @@ export class ClusterView {
 
   /** Returns where the dead letters of a queue go, or `undefined` if it has no dead-letter exchange. */
   deadLetterRoute(queue: QueueSnapshot): DeadLetterRoute | undefined {
-    const {vhost, name} = queue
-    if (!this.#deadLetterRoutes.has(queue)) {
-      const exists = (target: string) => this.findQueue({vhost, name: target}) !== undefined
-      const route = findDeadLetterRoute({name, retention: this.retention(queue)}, this.routing(vhost), exists)
-      this.#deadLetterRoutes.set(queue, route)
-    }
-    return this.#deadLetterRoutes.get(queue)
+    return this.state(queue.vhost).deadLetterRoute(queue.name)
   }
 
   /** Returns the queues that may get the dead letters of a queue. */
@@ -107,26 +101,39 @@ export class ClusterView {
     return this.deadLetterRoute(queue)?.queues.flatMap((name) => this.findQueue({vhost: queue.vhost, name}) ?? []) ?? []
   }
 
-  routing(vhost: string): Routing {
-    const cached = this.#routing.get(vhost)
+  /** Returns the model of a virtual host. The policies of its queues are resolved, since the user may not see them. */
+  state(vhost: string): VhostState {
+    const cached = this.#states.get(vhost)
     if (cached) return cached
     const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
-    const {exchanges, bindings, policies, queues, version} = this.snapshot
-    const downQueues = queues.filter((queue) => isInVhost(queue) && queue.type === 'classic' && !isAvailable(queue))
-    const routing = new Routing({
-      exchanges: exchanges.filter(isInVhost),
-      bindings: bindings.filter(isInVhost),
-      policies: policies.filter(isInVhost),
-      queuesWithUnknownBindings: supports(version, 'bindingsOfDownQueues') ? [] : downQueues.map(({name}) => name),
+    const {exchanges, bindings, version} = this.snapshot
+    const queues = [...new Set([...this.snapshot.queues, ...this.queues])].filter(isInVhost)
+    const downQueues = queues.filter((queue) => queue.type === 'classic' && !isAvailable(queue))
+    const resolve = (queue: QueueSnapshot) => queue.effective_policy_definition ?? this.resolvePolicy(queue).definition
+    const state = new VhostState({
+      vhost,
+      rules: this.policyRules(vhost),
+      queues: new Map(queues.map((queue) => [queue.name, queue])),
+      definitions: new Map(queues.map((queue) => [queue.name, resolve(queue)])),
+      hasAllQueues: true,
+      consumers: new Map(queues.map(({name, consumers}) => [name, consumers ?? 'unknown'])),
+      topology: {
+        exchanges: exchanges.filter(isInVhost),
+        bindings: bindings.filter(isInVhost),
+        queuesWithUnknownBindings: supports(version, 'bindingsOfDownQueues') ? [] : downQueues.map(({name}) => name),
+      },
     })
-    this.#routing.set(vhost, routing)
-    return routing
+    this.#states.set(vhost, state)
+    return state
+  }
+
+  routing(vhost: string): Routing {
+    return this.state(vhost).routing
   }
 
   /** Returns the limits of a queue, from its arguments and policies. */
   retention(queue: QueueSnapshot): Retention {
-    const {effective_policy_definition: definition} = queue
-    return new Retention(queue, definition ? {definition} : this.resolvePolicy(queue), this.snapshot.version)
+    return this.state(queue.vhost).retention(queue.name)
   }
 
   /**

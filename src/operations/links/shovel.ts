@@ -9,8 +9,11 @@ import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type Messages, toBoundMessages} from '../../model/binding_match.js'
+import {findArrivalRisks} from '../../model/risks/arrivals.js'
+import {findRefusal} from '../../model/risks/exemptions.js'
+import {unknownVolume} from '../../model/vhost_state.js'
 import {toMap} from '../definitions/kinds/values.js'
-import {fetchDeadLetterPredicate, fetchQueueLimits} from '../messages/move/capacity.js'
+import {loadVhost} from '../state/load.js'
 import type {Link, LinkKind} from './declare.js'
 
 /** The keys of RabbitMQ 3.6, which later versions still accept. */
@@ -144,23 +147,16 @@ async function findDestinationRisk(client: HttpClient, link: Link): Promise<stri
   const {localVhost: vhost, queue, exchange = ''} = toEnd(link, 'dest')
   if (vhost === undefined) return undefined
   const messages = queue === undefined ? await findForwardedMessages(client, link) : {routingKey: queue}
-  const routing = await fetchRouting(client, vhost)
-  const names = routing.findReachableQueues(exchange, messages)
-  await assertAvailable(client, vhost, [...names])
-  const routed = routing.reachesQueue(exchange, messages)
+  const queueNames = exchange === '' && messages.routingKey ? [messages.routingKey] : []
+  const state = await loadVhost(client, vhost, {queues: queueNames, exchanges: [exchange]})
+  const receivers = state.findReceivers(exchange, messages)
+  await assertAvailable(client, vhost, receivers)
+  const routed = state.routing.reachesQueue(exchange, messages, (name) => receivers.includes(name))
   if (routed !== 'certainly')
     return `exchange '${exchange}' ${routed === 'never' ? 'would drop all' : 'may drop some'} messages as unroutable (see describe_exchange)`
-  const receivers = (await queues.list(client, vhost, ['name', 'type', 'arguments'])).filter(({name}) =>
-    names.has(name),
+  const incoming = {...unknownVolume, ifRejected: 'retried'} as const
+  return findRefusal(
+    'move',
+    receivers.flatMap((name) => findArrivalRisks(state, name, incoming)),
   )
-  const limited = (await fetchQueueLimits(client, vhost, receivers)).flatMap((receiver) =>
-    receiver.retention.listDroppingLimits().map((limit) => ({receiver, limit})),
-  )
-  if (limited.length === 0) return undefined
-  const keepsDeadLetters = await fetchDeadLetterPredicate(client, vhost)
-  // The messages of a queue that expires are not dead-lettered.
-  const risk = limited.find(({receiver, limit}) => limit === 'expires' || !keepsDeadLetters(receiver))
-  if (!risk) return undefined
-  const {receiver, limit} = risk
-  return `queue '${receiver.name}' may drop messages, because of ${limit} ${receiver.retention.limit(limit)}`
 }

@@ -1,6 +1,5 @@
-import * as federation from '../../client/api/federation.js'
-import {PluginDisabled} from '../../client/broker_errors.js'
-import {ignoreError, ignoreStatus} from '../../lib/errors.js'
+import {describeRisk} from '../../model/risks/risk.js'
+import {fetchUpstreamRisks} from '../state/risks.js'
 import type {LinkKind} from './declare.js'
 
 /** @see https://www.rabbitmq.com/docs/federation-reference#upstreams */
@@ -10,16 +9,9 @@ export const upstream: LinkKind = {
   plugin: 'rabbitmq_federation',
   defaults: {'ack-mode': 'on-confirm', 'prefetch-count': 1000, 'max-hops': 1, 'trust-user-id': false},
 
-  /** The broker restarts the links of all upstreams with this name, even in other virtual hosts (seen on 4.2.5). */
   async check(client, {vhost, name}) {
-    const namesakes = (await federation.listUpstreamsWithCleanup(client)).filter((each) => each.name === name)
-    if (namesakes.length === 0) return undefined
-    const links = await federation.list(client, 'all').catch(ignoreError(PluginDisabled)).catch(ignoreStatus(401, 403))
-    const exchangeLinks = links?.filter((link) => link.upstream === name && link.type === 'exchange')
-    const affected = namesakes.find((each) => exchangeLinks?.some((link) => link.vhost === each.vhost) ?? true)
-    if (!affected) return undefined
-    const owner =
-      affected.vhost === vhost ? 'the upstream' : `the upstream of the same name in vhost '${affected.vhost}'`
-    return `the broker would restart ${links ? 'the' : 'any'} exchange links of ${owner}, which may delete their buffered messages`
+    const [risk] = await fetchUpstreamRisks(client, [{vhost, name, component: upstream.component}])
+    const owner = risk?.vhost === vhost ? 'the upstream' : `the upstream of the same name in vhost '${risk?.vhost}'`
+    return risk && `${owner} is in use, and exchange ${describeRisk(risk)}`
   },
 }

@@ -8,6 +8,7 @@ import {
   type DeliveryLimitPlan,
   planDeliveryLimit,
   raiseDeliveryLimit,
+  toRiskyPlan,
 } from './move/delivery_limit.js'
 import {withRouteCleanup} from './move/route.js'
 
@@ -21,7 +22,7 @@ export type Peek = <T>(request: () => Promise<T>) => Promise<T>
 export async function planPeek(client: HttpClient, queue: Queue): Promise<DeliveryLimitPlan> {
   const plan = await planDeliveryLimit(client, queue)
   const reason = plan.temporaryPolicy && (await checkTag(client, {purpose: 'raise it meanwhile', tag: 'policymaker'}))
-  return reason ? {dropReason: `'${queue.name}' may drop requeued messages at its delivery limit, and ${reason}`} : plan
+  return reason ? toRiskyPlan(queue, `and ${reason}`) : plan
 }
 
 /** The broker requeues messages before it responds, but may hold those of an abandoned request indefinitely. */

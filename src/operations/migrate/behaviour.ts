@@ -1,26 +1,23 @@
 import * as overview from '../../client/api/overview.js'
-import {fetchPolicyRules} from '../../client/api/policies/rules.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {BehaviourChange} from '../../model/behaviour/change.js'
 import {compareBehaviour} from '../../model/behaviour/compare.js'
 import {derivePreservingPolicies} from '../../model/behaviour/policies.js'
-import type {QueueState} from '../../model/behaviour/settings.js'
-import type {PolicyRules} from '../../model/effective_policy.js'
+import {listPossibleSettings} from '../../model/behaviour/settings.js'
 import type {NamedPolicy} from '../../model/policy.js'
-import {operatorPolicy, policy, queue} from '../definitions/kinds/index.js'
-import type {DefinitionItem, Kind} from '../definitions/kinds/kind.js'
+import {findChangeRisks} from '../../model/risks/changes.js'
+import {isExempt} from '../../model/risks/exemptions.js'
+import {VhostState} from '../../model/vhost_state.js'
+import {queue} from '../definitions/kinds/index.js'
+import type {DefinitionItem} from '../definitions/kinds/kind.js'
 import {toPolicyRules} from '../definitions/kinds/policies.js'
 import {toQueueDefinition} from '../definitions/kinds/queues.js'
-import {fetchDefaultType} from '../definitions/plan/behaviour.js'
+import {fetchClientFacts} from '../definitions/plan/behaviour.js'
+import type {MigratedQueue} from '../definitions/plan/comparison.js'
+import {predictState} from '../definitions/plan/risks.js'
 import {keyOf} from '../snapshot/snapshot.js'
-import {fetchActivity, fetchHasRelaxedChecks, fetchQueueStates, withoutTemporaryPolicies} from '../state/activity.js'
+import {fetchHasRelaxedChecks} from '../state/activity.js'
+import {loadWholeVhost} from '../state/load.js'
 import type {ClusterClients} from './sides.js'
-
-/** How a queue will behave on the new cluster. */
-interface MigratedQueue {
-  after: QueueState
-  behaviour: BehaviourChange[]
-}
 
 export interface PreservedBehaviour {
   /** The policies that the new cluster needs besides the translated ones. */
@@ -41,7 +38,7 @@ export interface TranslatedVhost {
 
 /**
  * Compares the queues that the new cluster is about to get with those of the old one, and derives the policies that
- * preserve their settings. What the new cluster has already stays as it is; `findSwitchBlocker` checks those queues.
+ * preserve their settings. What the new cluster has already stays as it is; `findSwitchRisks` checks those queues.
  */
 export async function preserveBehaviour(
   clusters: ClusterClients,
@@ -56,58 +53,46 @@ export async function preserveBehaviour(
 }
 
 async function preserveInVhost(clusters: ClusterClients, translated: TranslatedVhost): Promise<PreservedBehaviour> {
-  const {name, items} = translated
-  const itemsOf = (selectedKind: Kind) => items.flatMap(({kind, item}) => (kind === selectedKind ? [item] : []))
-  const existing = await fetchExisting(clusters.new, translated)
-  const newQueues = itemsOf(queue).filter((item) => !existing.queues.has(String(item.name)))
+  const {name: vhost, items} = translated
+  const existing = await loadExisting(clusters.new, translated)
+  const newQueues = items
+    .flatMap(({kind, item}) => (kind === queue ? toQueueDefinition(item) : []))
+    .filter(({name}) => !existing.findQueue(name))
   if (newQueues.length === 0) return {policies: [], queues: new Map()}
-  const [oldStates, activities, oldDefaultType, hasRelaxedChecks] = await Promise.all([
-    fetchQueueStates(clusters.old, name),
-    fetchActivity(clusters.old, name),
-    fetchDefaultType(clusters.old, name),
-    fetchHasRelaxedChecks(clusters.new),
-  ])
-  const transitions = newQueues.map(toQueueDefinition).flatMap((after) => {
-    const before = oldStates.get(after.name)
-    return before ? [{before, after}] : []
-  })
-  const translatedRules = toPolicyRules(itemsOf(policy), itemsOf(operatorPolicy), existing.rules.version)
-  const rules = addMissingPolicies(existing.rules, translatedRules)
-  const existingQueues = [...existing.queues.values()].map((state) => state.queue)
-  const policies = derivePreservingPolicies(transitions, {
-    vhost: name,
-    rules,
-    existingQueues,
-    includesFutureQueues: true,
-  })
+  const loaded = await loadWholeVhost(clusters.old, vhost)
+  const {activities, defaultType: oldDefaultType} = await fetchClientFacts(clusters.old, loaded)
+  const hasRelaxedChecks = await fetchHasRelaxedChecks(clusters.new)
+  const before = loaded.withConsumers((name) => activities.get(name)?.clients)
+  const transitions = newQueues.flatMap((after) =>
+    before.findQueue(after.name) ? {before: before.queueState(after.name), after} : [],
+  )
+  const copied = predictState(
+    existing,
+    items.map((each) => ({...each, action: 'create'})),
+  )
+  const {rules} = copied.facts
+  const target = {vhost, rules, existingQueues: existing.queues, includesFutureQueues: true}
+  const policies = derivePreservingPolicies(transitions, target)
+  const after = copied.withChanges({rules: {...rules, policies: [...rules.policies, ...policies]}})
 
-  const finalRules = {...rules, policies: [...rules.policies, ...policies]}
   const declarations = {defaultType: {before: oldDefaultType, after: translated.defaultType}, hasRelaxedChecks}
   const queues = new Map<string, MigratedQueue>()
-  for (const transition of transitions) {
-    const after = {queue: transition.after, rules: finalRules}
-    const activity = activities.get(after.queue.name)
+  for (const {name} of newQueues) {
+    const activity = activities.get(name)
     if (!activity) continue
+    const [from, to] = [before.queueState(name), after.queueState(name)]
     // Messages move when the queue is switched, and the present count says nothing about then.
-    const behaviour = compareBehaviour(transition.before, after, {...activity, messages: 'unknown'}, declarations)
-    queues.set(keyOf({vhost: name, name: after.queue.name}), {after, behaviour})
+    const behaviour = compareBehaviour(from, to, {...activity, messages: 'unknown'}, declarations)
+    const risks = findChangeRisks(before, after, name).filter((risk) => !isExempt('migrate', risk))
+    queues.set(keyOf({vhost, name}), {effects: {behaviour, expectedSettings: listPossibleSettings(to)}, risks})
   }
   return {policies, queues}
 }
 
-async function fetchExisting(client: HttpClient, {name, exists}: TranslatedVhost) {
-  if (!exists) {
-    const {rabbitmq_version: version} = await overview.get(client)
-    return {queues: new Map<string, QueueState>(), rules: toPolicyRules([], [], version)}
-  }
-  const [queues, rules] = await Promise.all([fetchQueueStates(client, name), fetchPolicyRules(client, name)])
-  return {queues, rules: withoutTemporaryPolicies(rules)}
-}
-
-function addMissingPolicies(existing: PolicyRules, translated: PolicyRules): PolicyRules {
-  const merge = (key: 'policies' | 'operatorPolicies') => [
-    ...existing[key],
-    ...translated[key].filter(({name}) => !existing[key].some((policy) => policy.name === name)),
-  ]
-  return {...existing, policies: merge('policies'), operatorPolicies: merge('operatorPolicies')}
+async function loadExisting(client: HttpClient, {name: vhost, exists}: TranslatedVhost): Promise<VhostState> {
+  if (exists) return loadWholeVhost(client, vhost)
+  const rules = toPolicyRules([], [], (await overview.get(client)).rabbitmq_version)
+  const types = {direct: 'direct', fanout: 'fanout', topic: 'topic', headers: 'headers', match: 'headers'}
+  const exchanges = Object.entries(types).map(([name, type]) => ({name: `amq.${name}`, type, arguments: {}}))
+  return new VhostState({vhost, rules, queues: new Map(), hasAllQueues: true, topology: {exchanges, bindings: []}})
 }

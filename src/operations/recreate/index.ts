@@ -24,13 +24,15 @@ import {
   QueueVanishedError,
 } from './rollback.js'
 import {ReplacementRun} from './run.js'
-import {assertShovelsWork, finishPendingMoves, listShovelsToStop, restoreShovels, type Shovel} from './shovels.js'
+import {finishPendingMoves, listShovelsToStop, proveShovels, restoreShovels, type Shovel} from './shovels.js'
 
 export interface ReplaceOptions extends ProgressOptions {
   /** Users whose clients are disconnected and blocked until the run has finished. */
   blockedUsers?: readonly string[]
   /** The shovels that may be deleted meanwhile, because the command's files can restore them after an interruption. */
   shovels?: readonly ResourceRef[]
+  /** Whether the plan has found only queues that need no temporary queue, and so no shovel plugin. */
+  movesNothing?: boolean
   /** The default queue type to set on the virtual host if all queues are replaced. */
   defaultType?: string | undefined
 }
@@ -68,7 +70,7 @@ export async function replaceAll(
   }
   const run = await ReplacementRun.start(client, journal)
   const replace = async () => {
-    const error = await stopClients(run, items, shovels)
+    const error = await stopClients(run, items, shovels, options)
     if (error) {
       for (const item of items) onItemDone(item, error)
       return false
@@ -114,7 +116,7 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
     journal.hasStoppedShovels ||= shovels.length > 0
     if (items.length === 0) return
     await run.saveJournal()
-    const error = await stopClients(run, changedItems, shovels)
+    const error = await stopClients(run, changedItems, shovels, options)
     if (error) throw await rollBackAfter(run, error)
     await replaceItems(run, {onItemDone})
     await deletionMarks.clear(run.client, ({vhost, name}) => vhost === journal.vhost && isTemporary(name))
@@ -134,11 +136,16 @@ async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<Too
 }
 
 /** Stops the shovels and blocks the users, once it is certain that messages can be moved. @returns the error, if any */
-async function stopClients(run: ReplacementRun, changedItems: readonly ItemRef[], shovels: readonly Shovel[]) {
+async function stopClients(
+  run: ReplacementRun,
+  changedItems: readonly ItemRef[],
+  shovels: readonly Shovel[],
+  options: ReplaceOptions,
+) {
   const {client, journal} = run
   try {
     const queue = changedItems.find(({kind}) => kind === 'queue')
-    if (queue) await assertShovelsWork(client, queue)
+    if (queue && !options.movesNothing) await proveShovels(run, queue)
     await raiseDeliveryLimits(run, changedItems)
     for (const shovel of shovels) await removeShovel(client, shovel)
     await finishPendingMoves(client, journal.items)

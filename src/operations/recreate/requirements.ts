@@ -1,11 +1,10 @@
 import type {Requirements} from '../preflight.js'
 
-/** The messages wait in a quorum queue, and shovels move them. */
+/** The messages wait in a quorum queue. If there can be any, the shovel plugin is needed too. */
 export const queueReplacementRequirements: Requirements = {
   purpose: 'replace queues',
   features: ['quorumQueues', 'currentCounts'],
   tag: 'policymaker',
-  plugins: ['rabbitmq_shovel'],
   needsStatistics: true,
   needsMajority: true,
   needsOneVersion: true,

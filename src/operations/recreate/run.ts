@@ -33,6 +33,8 @@ export class ReplacementRun {
   readonly isRecovered: boolean
   /** Set if something is left for a later run, although this one succeeds. */
   keepsJournal = false
+  /** Settles when the broker has run a test shovel. */
+  shovelProof: Promise<void> | undefined
   readonly #checksums: ChecksumWriter
   #lastWrite: Promise<unknown> = Promise.resolve()
   #isWriteQueued = false

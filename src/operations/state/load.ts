@@ -8,20 +8,16 @@ import {fetchPolicyRules} from '../../client/api/policies/rules.js'
 import * as queues from '../../client/api/queues/index.js'
 import {listUnavailable} from '../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {groupBy} from '../../lib/collections.js'
 import {InvalidName, ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
-import {awaitAll, consumeConcurrently} from '../../lib/parallel.js'
+import {awaitAll} from '../../lib/parallel.js'
 import type {QueueDefinition} from '../../model/behaviour/settings.js'
 import {affectsRoutes, federates} from '../../model/policy.js'
 import type {Queue} from '../../model/queue.js'
 import {availabilityFields, type Count, QueueUnavailable} from '../../model/queue_counts.js'
 import {timeLimits} from '../../model/retention.js'
-import type {Risk} from '../../model/risks/risk.js'
 import type {Binding, Exchange} from '../../model/topology.js'
 import {type QueueRecord, VhostState} from '../../model/vhost_state.js'
 import {isPolicyOverride, migrationPrefix} from '../temporary.js'
-import {fetchVolume} from './counts.js'
 
 /** The part of a virtual host that a decision depends on. */
 export interface Needs {
@@ -142,9 +138,8 @@ async function fetchRecord(client: HttpClient, vhost: string, name: string): Pro
   return queue && toRecord(queue)
 }
 
-/** The policies are resolved from the rules, because the statistics of a queue lag. */
-const toRecord = ({effective_policy_definition: _, policy, ...queue}: Queue): QueueRecord =>
-  policy ? {...queue, policy} : queue
+/** A queue for which the broker reports no policy, such as one that is down, may still have one. */
+const toRecord = ({policy, ...queue}: Queue): QueueRecord => (policy ? {...queue, policy} : queue)
 
 async function countConsumers(client: HttpClient, vhost: string, name: string): Promise<Count> {
   const queue = await queues.get(client, vhost, name, ['name', 'consumers']).catch(ignoreError(QueueUnavailable))
@@ -162,35 +157,6 @@ async function withOutages(client: HttpClient, state: VhostState): Promise<Vhost
   return state.withFacts({queues: records})
 }
 
-/**
- * Finds risks, and if one of them depends on a volume that is unknown, measures it and finds them again. That takes
- * about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
- *
- * @param since the `clock` time after which the volumes must have been measured
- */
-export async function measureRisks(
-  client: HttpClient,
-  state: VhostState,
-  findRisks: (state: VhostState) => Risk[],
-  since = clock.now(),
-): Promise<{state: VhostState; risks: Risk[]}> {
-  const risks = findRisks(state)
-  const isMeasurable = ({cause, name, outage}: Risk) =>
-    cause.startsWith('max-length') && !outage && state.findQueue(name)?.type !== 'stream'
-  const open = risks.filter(isMeasurable).filter(({cause, name}) => {
-    const {messages, bytes} = state.volume(name)
-    return (cause === 'max-length' ? messages : bytes) === 'unknown'
-  })
-  if (open.length === 0) return {state, risks}
-  const volumes = new Map(state.facts.volumes)
-  await consumeConcurrently([...groupBy(open, ({name}) => name)], async ([name, group]) => {
-    const needsBytes = group.some(({cause}) => cause === 'max-length-bytes')
-    volumes.set(name, await fetchVolume(client, {vhost: state.facts.vhost, name}, {needsBytes, since}))
-  })
-  const measured = state.withFacts({volumes})
-  return {state: measured, risks: findRisks(measured)}
-}
-
 /** Omits the policies and operator policies that exist only during a move, a replacement or a migration. */
 export function withoutTemporaryPolicies(state: VhostState): VhostState {
   const {policies, operatorPolicies, version} = state.facts.rules
@@ -201,3 +167,7 @@ export function withoutTemporaryPolicies(state: VhostState): VhostState {
   }
   return state.withFacts({rules})
 }
+
+/** Like `loadVhost`, for all queues and routes, under the policies that are there to stay. */
+export const loadWholeVhost = async (client: HttpClient, vhost: string): Promise<VhostState> =>
+  withoutTemporaryPolicies(await loadVhost(client, vhost, {queues: 'all', exchanges: 'all'}))

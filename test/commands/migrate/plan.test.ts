@@ -92,8 +92,10 @@ describe('migrate plan', () => {
       green: {'/api/vhosts': [{name: '/'}]},
     })
     const {stdout} = await runMigrate('plan', '--queue-type', 'quorum')
-    expect(stdout).toMatch(/\* queue +jobs +max-priority changes from 5 to none; quorum queues have two priorities/)
-    expect(stdout).toMatch(/! queue +jobs +may break clients: declarations with x-max-priority fail with 406.* shop/)
+    expect(stdout).toMatch(/max-priority changes from 5 to none; quorum queues have two priorities.*\n +queue jobs\n/)
+    expect(stdout).toMatch(
+      /Risk of breaking clients:\n +declarations with x-max-priority fail with 406.* shop.*\n +queue jobs/,
+    )
     expect(await runMigrate('start', '--queue-type', 'quorum', '--create-user')).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining('it needs --ignore-clients'),

@@ -64,11 +64,16 @@ describe('migrate switch', () => {
   const brief = {'x-message-ttl': 5000}
   it.each([
     ['may lose messages: message-ttl changes from none to 5000', {}, {arguments: brief}],
-    ['overflow changes from "reject-publish" to "drop-head"', refusing, {type: 'quorum', arguments: refusing}],
+    ['overflow changes from "reject-publish-dlx" to "drop-head"', refusing, {type: 'quorum', arguments: refusing}],
     ['delivery-limit changes from none to 20', {}, {type: 'quorum'}],
     ['is not running', {}, {state: 'down'}],
-    ["does not dead-letter to 'failed'", deadLetterArgs, {}],
-    ['has no consumer yet, and drops messages with message-ttl 5000', brief, {arguments: brief}],
+    ['dead-letter-exchange changes from "" to none', deadLetterArgs, {}],
+    [
+      "does not dead-letter to 'failed'",
+      deadLetterArgs,
+      {arguments: {...deadLetterArgs, 'x-dead-letter-routing-key': 'typo'}},
+    ],
+    ['has no consumer and deletes messages after 5 seconds', brief, {arguments: brief}],
     ['has overflow reject-publish-dlx', {}, {arguments: {...refusing, ...deadLetterArgs}}],
   ])('switches even an empty queue only with --allow-data-loss if the other one %s', async (reason, before, after) => {
     const failed = {vhost: '/', name: 'failed', type: 'classic', arguments: {}, messages: 0}

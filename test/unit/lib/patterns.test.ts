@@ -1,11 +1,12 @@
 import {describe, expect, it, onTestFinished, vi} from 'vitest'
 import {matchBinding} from '../../../src/model/binding_match.js'
 import {compileBytePattern, compileBytePatterns, isValidBytePattern} from '../../../src/model/byte_pattern.js'
-import {resolveEffectivePolicy, resolvePossiblePolicies} from '../../../src/model/effective_policy.js'
+import {resolveEffectivePolicy} from '../../../src/model/effective_policy.js'
 import type {NamedPolicy} from '../../../src/model/policy.js'
 import type {Queue} from '../../../src/model/queue.js'
+import {findChangeRisks} from '../../../src/model/risks/changes.js'
 import {Routing} from '../../../src/model/routing.js'
-import {findQueueLoss} from '../../../src/operations/definitions/plan/queue_losses.js'
+import {VhostState} from '../../../src/model/vhost_state.js'
 
 const name = `${'a'.repeat(50)}-b`
 const times = <T>(length: number, create: (index: number) => T) => Array.from({length}, (_, index) => create(index))
@@ -62,9 +63,14 @@ describe('a policy whose pattern cannot be evaluated', () => {
 
   it('may lose messages if only its pattern changes', () => {
     const queue = {vhost: '/', name, type: 'classic', state: 'running', arguments: {}, messages: 5} as unknown as Queue
-    const withPattern = (pattern: string) => ({queue, policies: resolvePossiblePolicies(target, toRules(pattern))})
-    const options = {version, isSetByPlan: () => true}
-    expect(findQueueLoss(withPattern('^b++'), withPattern('^a++'), options)).toMatchObject({messages: 5})
+    const before = new VhostState({
+      vhost: '/',
+      rules: toRules('^b++'),
+      queues: new Map([[name, queue]]),
+      hasAllQueues: true,
+    })
+    const after = before.withChanges({rules: toRules('^a++')})
+    expect(findChangeRisks(before, after, name)).toMatchObject([{cause: 'max-length', when: 'now', backlog: 5}])
   })
 })
 

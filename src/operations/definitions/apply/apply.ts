@@ -2,25 +2,18 @@ import pRetry from 'p-retry'
 import * as bulk from '../../../client/api/definitions/bulk.js'
 import {waitForOtherCreators} from '../../../client/api/permissions/creators.js'
 import {isNotFound} from '../../../client/broker_errors.js'
-import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
-import {kinds, operatorPolicy, permission, policy, queue, user, vhost, vhostLimits} from '../kinds/index.js'
+import {binding, kinds, permission, policy, queue, user, vhost, vhostLimits} from '../kinds/index.js'
 import {type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
-import type {Change} from '../plan/plan.js'
-import {orderPolicyChanges} from './policy_order.js'
-import {applyReplacements, type ReplacementOptions} from './replacements.js'
-import {assertVhostUnused, recordFailure, revalidateChanges, revalidateQueueLosses} from './revalidate.js'
+import {type Change, isPolicyKind, replacesQueue} from '../plan/plan.js'
+import {orderPolicyChanges, selectNewRoutes} from './policy_order.js'
+import {applyReplacements} from './replacements.js'
+import {checkObjects, checkRisks, type Execution, revalidate} from './revalidate.js'
 import {createWithSpreadLeaders} from './spread_leaders.js'
-
-/** The user who applies a plan, and what that user has allowed. */
-export interface ApplyOptions extends ReplacementOptions {
-  username: string
-  isAdministrator: boolean
-}
 
 /** The number of objects in the first import, and the maximum in any import: brokers limit the request body size. */
 const initialImportSize = 200
@@ -30,16 +23,15 @@ const maxImportSize = 5000
 const targetImportDurationMs = 2000
 
 /**
- * Applies the changes of a plan in stages and records the result in each change. If a change fails, the other changes
- * of its stage are still applied, and the later stages are skipped. A ToolError is recorded in its change instead of
- * being thrown.
+ * Applies the changes of a plan in stages and records their outcomes. If a change fails, the other changes
+ * of its stage are still applied, and the later stages are skipped. A ToolError is recorded instead of being thrown.
  */
-export async function applyChanges(client: HttpClient, changes: Change[], options: ApplyOptions): Promise<void> {
-  for (const stage of buildStages(client, changes, options)) {
+export async function applyChanges(execution: Execution): Promise<void> {
+  const {changes, outcomes, signal} = execution
+  for (const stage of buildStages(execution)) {
     await stage()
-    if (changes.some(({result}) => result === 'failed') || options.signal.aborted) break
+    if (changes.some(outcomes.hasFailed) || signal.aborted) break
   }
-  for (const change of changes) change.result ??= 'skipped'
 }
 
 type Stage = () => Promise<void>
@@ -48,8 +40,9 @@ type Stage = () => Promise<void>
  * Orders the stages: creations and updates in the order of the kinds, then deletions in reverse order, and the current
  * user last. Old policies are deleted as soon as the new ones exist.
  */
-function buildStages(client: HttpClient, changes: readonly Change[], options: ApplyOptions): Stage[] {
-  const isCurrentUser = ({kind, item}: Change) => kind === user && item.name === options.username
+function buildStages(execution: Execution): Stage[] {
+  const {changes, username} = execution
+  const isCurrentUser = ({kind, item}: Change) => kind === user && item.name === username
   // A limit that could block new queues is removed before they are created.
   const isLimitRemoval = ({kind, action}: Change) => kind === vhostLimits && action === 'delete'
   const defaultTypeChanges = changes.filter((change) => isDefaultTypeSwitch(change, changes))
@@ -72,18 +65,20 @@ function buildStages(client: HttpClient, changes: readonly Change[], options: Ap
   const isGrantInNewVhost = ({kind, item}: Change) => kind === permission && newVhosts.has(item.vhost)
   const createStage = (stageChanges: readonly Change[]): Stage => {
     const changesToRevalidate = stageChanges.filter((change) => !isGrantInNewVhost(change))
-    return () => applyStage(client, stageChanges, options, changesToRevalidate)
+    return () => applyStage(execution, stageChanges, changesToRevalidate)
   }
-  const isPolicyKind = (kind: Kind) => kind === policy || kind === operatorPolicy
-  const [vhostStage, ...otherStages] = kinds.map((kind) =>
+  const routes = selectNewRoutes(changes)
+  const routeStages = [queue, binding].map((kind) => createStage(routes.filter((change) => change.kind === kind)))
+  const [vhostStage, ...otherStages] = kinds.flatMap((kind) => [
+    ...(kind === policy ? routeStages : []),
     isPolicyKind(kind)
-      ? () => applyPolicyChanges(client, [...selectChanges(kind, false), ...selectChanges(kind, true)], options)
+      ? () => applyPolicyChanges(execution, [...selectChanges(kind, false), ...selectChanges(kind, true)])
       : createStage(selectChanges(kind, false)),
-  )
+  ])
   return [
     vhostStage as Stage,
     createStage(changes.filter(isLimitRemoval)),
-    () => raiseLimits(client, selectChanges(vhostLimits, false)),
+    () => raiseLimits(execution, selectChanges(vhostLimits, false)),
     ...otherStages,
     ...kinds
       .filter((kind) => !isPolicyKind(kind))
@@ -98,89 +93,79 @@ const isDefaultTypeSwitch = ({kind, action, item, differences}: Change, allChang
   kind === vhost &&
   action === 'update' &&
   differences.every(({path}) => path === 'default_queue_type') &&
-  allChanges.some((other) => other.kind === queue && other.action === 'replace' && other.item.vhost === item.name)
+  allChanges.some((other) => replacesQueue(other) && other.item.vhost === item.name)
 
 /** Raises limits before creating the queues that would exceed them. Limits are lowered later, in their own stage. */
-async function raiseLimits(client: HttpClient, changes: readonly Change[]): Promise<void> {
+async function raiseLimits(execution: Execution, changes: readonly Change[]): Promise<void> {
+  const {client, outcomes} = execution
   const increases = new Map<Change, JsonObject>()
   for (const change of changes) {
     const limits = change.live && mergeRaisedLimits(change.item, change.live)
     if (limits) increases.set(change, limits)
   }
-  await revalidate(client, [...increases.keys()])
+  await revalidate(execution, [...increases.keys()], checkObjects)
   for (const [change, limits] of increases) {
-    if (change.result !== undefined || !(await tryChange(change, () => vhostLimits.create(client, limits), false)))
-      continue
-    change.live = limits
+    if (!outcomes.isPending(change)) continue
+    await vhostLimits.create(client, limits).catch((error) => outcomes.failWith(change, error))
+    outcomes.interimItems.set(change, limits)
   }
 }
-
-/** Runs a check that records a result for the changes that no longer match the plan. If it throws, all of them fail. */
-async function revalidate(client: HttpClient, changes: readonly Change[], check = revalidateChanges): Promise<void> {
-  if (changes.length === 0) return
-  await check(client, changes).catch((error) => {
-    for (const change of changes) recordFailure(change, error)
-  })
-}
-
-const withoutResult = (changes: readonly Change[]) => changes.filter(({result}) => result === undefined)
 
 /** Stops at the first failed step, so that every queue has either its old policy or its new one. */
-async function applyPolicyChanges(client: HttpClient, changes: Change[], options: ApplyOptions): Promise<void> {
-  if (!options.allowsLoss) await revalidate(client, changes, revalidateQueueLosses)
-  const {steps, temporaryPolicies} = orderPolicyChanges(withoutResult(changes))
+async function applyPolicyChanges(execution: Execution, changes: Change[]): Promise<void> {
+  const {outcomes} = execution
+  await revalidate(execution, changes, checkRisks)
+  const {steps, temporaryPolicies} = orderPolicyChanges(changes.filter(outcomes.isPending))
   for (const step of steps) {
-    await applyStage(client, step, options)
-    if (step.some(({result}) => result !== 'done')) break
+    await applyStage(execution, step)
+    if (!step.every(outcomes.isDone)) break
   }
   for (const {change, creation, removal} of temporaryPolicies) {
-    const isLeftBehind = creation.result === 'done' && removal.result !== 'done'
-    if (creation.result === 'failed') Object.assign(change, {result: 'failed', error: creation.error})
-    if (isLeftBehind && change.result === 'done')
-      Object.assign(change, {result: 'failed', error: `its previous version still exists as ${creation.item.name}`})
+    const {error} = outcomes.get(creation)
+    if (error !== undefined) outcomes.fail(change, error)
+    if (outcomes.isDone(creation) && !outcomes.isDone(removal) && outcomes.isDone(change))
+      outcomes.fail(change, `its previous version still exists as ${creation.item.name}`)
   }
 }
 
-async function applyStage(
-  client: HttpClient,
-  changes: readonly Change[],
-  options: ApplyOptions,
-  changesToRevalidate = changes,
-): Promise<void> {
-  const {isAdministrator, signal} = options
+async function applyStage(execution: Execution, changes: readonly Change[], changesToRevalidate = changes) {
+  const {client, outcomes, username, isAdministrator, signal} = execution
+  const listPending = (isSelected: (change: Change) => unknown) => changes.filter(outcomes.isPending).filter(isSelected)
   const grantedVhosts = changes
-    .filter(({kind, action, item}) => kind === permission && action === 'create' && item.user === options.username)
+    .filter(({kind, action, item}) => kind === permission && action === 'create' && item.user === username)
     .map(({item}) => String(item.vhost))
-  await revalidate(client, changes, () => waitForOtherCreators(client, grantedVhosts, options.username))
-  await revalidate(client, changesToRevalidate)
-  await createWithSpreadLeaders(client, changes, signal)
+  await revalidate(execution, changes, () => waitForOtherCreators(client, grantedVhosts, username))
+  await revalidate(execution, changesToRevalidate, checkObjects)
   const isReplaced = (change: Change) => change.action === 'replace' || isDefaultTypeSwitch(change, changes)
-  const isImportable = (change: Change) =>
-    isAdministrator && change.kind.isImportable && change.action !== 'delete' && !isReplaced(change)
-  const importableChanges = changes.filter((change) => change.result === undefined && isImportable(change))
+  // The risks of the other changes are checked closer to their requests, or before their first step.
+  const isCheckedHere = (change: Change) => !isReplaced(change) && change.kind !== vhost && !isPolicyKind(change.kind)
+  await revalidate(execution, listPending(isCheckedHere), checkRisks)
+  await createWithSpreadLeaders(execution, changes.filter(outcomes.isPending))
+  const importableChanges = listPending(
+    (change) => isAdministrator && change.kind.isImportable && change.action !== 'delete' && !isReplaced(change),
+  )
   let importSize = initialImportSize
   while (importableChanges.length > 0 && !signal.aborted) {
     const startedAt = clock.now()
-    await importChanges(client, importableChanges.splice(0, importSize))
+    await importChanges(execution, importableChanges.splice(0, importSize))
     const durationMs = Math.max(1, clock.now() - startedAt)
     importSize = Math.min(maxImportSize, Math.ceil((importSize * targetImportDurationMs) / durationMs))
   }
-  const replacements = changes.filter((change) => change.result === undefined && isReplaced(change))
-  const queueReplacements = replacements.filter(({kind}) => kind === queue)
-  if (!options.allowsLoss) await revalidate(client, queueReplacements, revalidateQueueLosses)
-  await applyReplacements(client, withoutResult(replacements), options)
-  const remainingChanges = changes.filter((change) => change.result === undefined && !isReplaced(change))
+  await applyReplacements(execution, listPending(isReplaced))
   let isBrokerUnreachable = false
   const applyOne = async (change: Change) => {
-    if (!(await tryChange(change, () => applyChange(client, change, isAdministrator)))) isBrokerUnreachable = true
+    // The API has no conditional deletion for virtual hosts.
+    if (change.kind === vhost) await revalidate(execution, [change], checkRisks)
+    if (outcomes.isPending(change) && !(await tryChange(execution, change))) isBrokerUnreachable = true
   }
+  const remainingChanges = listPending((change) => !isReplaced(change))
   await consumeConcurrently(remainingChanges, applyOne, () => !isBrokerUnreachable && !signal.aborted)
 }
 
 /** Changes that the broker rejects get no result, so that they are retried individually to obtain the reason. */
-async function importChanges(client: HttpClient, changes: readonly Change[]): Promise<void> {
+async function importChanges({client, outcomes}: Execution, changes: readonly Change[]): Promise<void> {
   const [{kind}] = changes as [Change, ...Change[]]
-  for (const change of changes) change.isInFlight = true
+  for (const change of changes) outcomes.inFlight.add(change)
   try {
     const items = changes.map(({item}) => toDefinition(kind, item))
     const send = async () => {
@@ -191,45 +176,48 @@ async function importChanges(client: HttpClient, changes: readonly Change[]): Pr
       })
     }
     await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => bulk.isVhostPossiblyStarting(error)})
-    for (const change of changes) change.result = 'done'
+    for (const change of changes) outcomes.complete(change)
   } catch (error) {
     const vhosts = [...new Set(changes.map(({item}) => String(item.vhost)))]
     const liveItems = isDataError(error) ? await kind.list(client, vhosts).catch(() => undefined) : undefined
-    if (!liveItems) for (const change of changes) recordFailure(change, error)
+    if (!liveItems) for (const change of changes) outcomes.failWith(change, error)
     const keys = new Set(liveItems?.map((item) => keyOf(kind, item)))
     const created = changes.filter(({action, item}) => action === 'create' && keys.has(keyOf(kind, item)))
-    for (const change of created) change.result = 'done'
+    for (const change of created) outcomes.complete(change)
     // The broker has rejected the import only after these objects.
     if (created.length > 0) client.changes.effectiveCount++
   } finally {
-    for (const change of changes) change.isInFlight = false
+    for (const change of changes) outcomes.inFlight.delete(change)
   }
 }
 
 /** @returns whether the broker is still reachable */
-async function tryChange(change: Change, operation: () => Promise<unknown>, completesChange = true): Promise<boolean> {
-  change.isInFlight = true
+async function tryChange(execution: Execution, change: Change): Promise<boolean> {
+  const {outcomes} = execution
+  outcomes.inFlight.add(change)
   try {
-    await operation()
-    if (completesChange) change.result = 'done'
+    await applyChange(execution, change)
+    outcomes.complete(change)
     return true
   } catch (error) {
-    if (change.action === 'delete' && isNotFound(error)) change.result = 'done'
-    else recordFailure(change, error)
+    if (change.action === 'delete' && isNotFound(error)) outcomes.complete(change)
+    else outcomes.failWith(change, error)
     return error instanceof ToolError && !isTransient(error)
   } finally {
-    change.isInFlight = false
+    outcomes.inFlight.delete(change)
   }
 }
 
-async function applyChange(client: HttpClient, change: Change, isAdministrator: boolean): Promise<unknown> {
-  const {kind, action, item, live, needs} = change
-  const isLossAllowed = needs.includes('allow-data-loss')
-  if (kind === vhost && action === 'delete' && !isLossAllowed) await assertVhostUnused(client, String(item.name))
+async function applyChange({client, outcomes, isAdministrator}: Execution, change: Change): Promise<unknown> {
+  const {kind, action, item, live, effects} = change
   // An administrator uses an import, which needs no permissions in the virtual host.
   if (action === 'create' && isAdministrator && kind.isImportable)
     return bulk.create(client, kind.category, [toDefinition(kind, item)])
   if (action === 'create') return kind.create(client, item)
-  if (action === 'delete') return kind.remove(client, item, isLossAllowed)
-  return (kind.update as NonNullable<Kind['update']>)(client, item, live as JsonObject)
+  if (action === 'delete') return kind.remove(client, item, effects.hasRisk === true)
+  return (kind.update as NonNullable<Kind['update']>)(
+    client,
+    item,
+    outcomes.interimItems.get(change) ?? (live as JsonObject),
+  )
 }

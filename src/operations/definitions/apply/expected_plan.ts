@@ -1,5 +1,6 @@
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
-import {type Json, type JsonObject, omitFields, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
+import {type JsonObject, omitFields, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
+import {toRiskKey} from '../../../model/risks/risk.js'
 import type {Comparison} from '../plan/comparison.js'
 import {toPlanJson} from '../report/report.js'
 
@@ -18,30 +19,24 @@ export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: 
     throw new ToolError('the --expect file is not a plan: create one with diff --formatter json.', 'dataError')
   }
 
-  const expectedLossKeys = new Set(((expected.losses ?? []) as JsonObject[]).map(toQueueKey))
-  const actual = toPlanJson(cluster, plan)
+  const actual = toPlanJson({cluster, plan, missingFlags: []})
   // `outage` is compared, so that a plan that was reviewed as preserving a queue's messages cannot discard them.
   const isSamePlan = toCanonicalJson(toComparablePlan(expected)) === toCanonicalJson(toComparablePlan(actual))
   const reviewedRisks = new Set(listRisks(expected))
   const hasNewRisk = listRisks(actual).some((risk) => !reviewedRisks.has(risk))
-  if (
-    isSamePlan &&
-    !hasNewRisk &&
-    (actual.losses as JsonObject[]).every((loss) => expectedLossKeys.has(toQueueKey(loss)))
-  )
-    return
+  if (isSamePlan && !hasNewRisk) return
   throw new NothingChanged('the plan differs from the --expect file. Run diff to see it.')
 }
 
-const toQueueKey = ({vhost, name}: JsonObject) => toCanonicalJson([vhost, name] as Json)
-
-/** Identifies the changes of behaviour that lose messages or break clients. */
-const listRisks = ({changes}: JsonObject): string[] =>
-  (changes as JsonObject[]).flatMap(({vhost = '', name = '', behaviour = []}) =>
+/** Identifies the risks of message loss, and the changes of behaviour that break clients. */
+const listRisks = ({changes, losses = []}: JsonObject): string[] => [
+  ...(losses as JsonObject[]).map(toRiskKey),
+  ...(changes as JsonObject[]).flatMap(({vhost = '', name = '', behaviour = []}) =>
     (behaviour as JsonObject[])
       .filter(({impact}) => impact !== 'notice')
       .map(({feature = ''}) => toCanonicalJson([vhost, name, feature])),
-  )
+  ),
+]
 
 const toComparablePlan = ({cluster, changes, recoveries = []}: JsonObject): JsonObject => ({
   recoveries,

@@ -1,11 +1,12 @@
-import type {HttpClient} from '../../../client/http/client.js'
 import {NothingChanged} from '../../../lib/errors.js'
 import {resumeRun} from '../../recreate/index.js'
 import type {ReplacementItem} from '../../recreate/item.js'
 import {byKindAndName} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
-import type {Change, Plan, Recovery} from '../plan/plan.js'
-import {type ReplacementOptions, toReplacementItem} from './replacements.js'
+import type {Outcomes} from '../plan/outcomes.js'
+import {type Change, listNeeds, movesMessages, type Plan, type Recovery, withEffects} from '../plan/plan.js'
+import {toReplacementItem} from './replacements.js'
+import type {Execution} from './revalidate.js'
 
 /**
  * Ends an interrupted run as its plan says.
@@ -13,9 +14,8 @@ import {type ReplacementOptions, toReplacementItem} from './replacements.js'
  * @throws ToolError as `resumeRun` does
  */
 export async function applyRecovery(
-  client: HttpClient,
+  {client, io, allowsLoss}: Pick<Execution, 'client' | 'io' | 'allowsLoss'>,
   recovery: Recovery,
-  {io, allowsLoss}: Omit<ReplacementOptions, 'signal'>,
 ): Promise<void> {
   const {run, changes, blockedUsers, defaultType} = recovery
   const items = run.objects.map(({item, isReplaced}): ReplacementItem => {
@@ -23,45 +23,47 @@ export async function applyRecovery(
     const live = change?.live ?? change?.kind.normalize(item.from) ?? {}
     const planned = change && toReplacementItem({...change, live})
     const to = planned?.to ?? (isReplaced ? item.to : item.from)
-    return {...item, to, allowsLoss, discardsIfUnavailable: planned?.discardsIfUnavailable ?? false}
+    return {...item, to, allowsLoss: allowsLoss(item), discardsIfUnavailable: planned?.discardsIfUnavailable ?? false}
   })
-  const shovels = [...changes.values()].flatMap((change) => change.shovels ?? [])
-  await resumeRun(client, io, run, {items, changedItems: [...changes.keys()], blockedUsers, shovels, defaultType})
-  recovery.result = 'done'
+  const shovels = [...changes.values()].flatMap((change) => change.effects.shovels ?? [])
+  const movesNothing =
+    !run.objects.some((each) => each.hasTemporaryObject) && ![...changes.values()].some(movesMessages)
+  const changedItems = [...changes.keys()]
+  await resumeRun(client, io, run, {items, changedItems, blockedUsers, shovels, defaultType, movesNothing})
 }
 
 const toKey = ({action, kind, item}: Change) => `${action} ${keyOf(kind, item)}`
 
 /**
- * Prepares the plan that was made after the recoveries of `initial`.
+ * Completes the plan that was made after the recoveries of `initial`.
  *
- * @param isReviewed whether it may have only the changes and losses of `initial`, as with `--expect`
+ * @param isReviewed whether it may have only the changes and risks of `initial`, as with `--expect`
  * @throws NothingChanged, which is reported as a partial change (3), if it has others or another recovery
  */
-export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewed: boolean}): void {
+export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewed: boolean}): Plan {
   const initialChanges = new Map(initial.changes.map((change) => [toKey(change), change]))
   const isExpected = (change: Change) => {
     const expected = initialChanges.get(toKey(change))
-    return expected && change.needs.every((flag) => expected.needs.includes(flag))
+    return expected && listNeeds(change).every((flag) => listNeeds(expected).includes(flag))
   }
   const isSubset =
     plan.changes.every(isExpected) &&
-    plan.losses.every(({vhost, name}) => initial.losses.some((loss) => loss.vhost === vhost && loss.name === name))
+    plan.risks.every(({vhost, name}) => initial.risks.some((risk) => risk.vhost === vhost && risk.name === name))
   if (plan.recoveries.length > 0 || (isReviewed && !isSubset))
     throw new NothingChanged('the plan has changed with the recovery of an interrupted run. Review it again.')
   // The statistics do not show the clients yet that the recovery has just unblocked.
-  for (const change of plan.changes) {
-    const users = initialChanges.get(toKey(change))?.blockedUsers
-    if (users) change.blockedUsers = [...new Set([...users, ...(change.blockedUsers ?? [])])]
-  }
+  const changes = plan.changes.map((change) => {
+    const users = initialChanges.get(toKey(change))?.effects.blockedUsers
+    const blockedUsers = users && [...new Set([...users, ...(change.effects.blockedUsers ?? [])])]
+    return blockedUsers ? withEffects(change, {blockedUsers}) : change
+  })
+  return {...plan, changes}
 }
 
-/** Adds the recoveries of `initial`, and the changes that they have made, to the results of the plan that followed. */
-export function addRecoveredChanges(plan: Plan, initial: Plan): void {
+/** Adds the recoveries of `initial`, and the changes that they have made, to the plan that followed and its outcomes. */
+export function withRecoveries(plan: Plan, {changes, recoveries, unchanged}: Plan, outcomes: Outcomes): Plan {
   const laterKeys = new Set(plan.changes.map(({kind, item}) => keyOf(kind, item)))
-  for (const change of initial.changes)
-    if (!laterKeys.has(keyOf(change.kind, change.item))) plan.changes.push({...change, result: 'done'})
-  plan.changes.sort(byKindAndName)
-  plan.recoveries = initial.recoveries
-  plan.unchanged = initial.unchanged
+  const recovered = changes.filter(({kind, item}) => !laterKeys.has(keyOf(kind, item)))
+  for (const change of recovered) outcomes.complete(change)
+  return {...plan, changes: [...plan.changes, ...recovered].sort(byKindAndName), recoveries, unchanged}
 }

@@ -1,74 +1,73 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {groupBy} from '../../../lib/collections.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {omitFields} from '../../../lib/json.js'
-import type {Io} from '../../../output/io.js'
+import {groupValues} from '../../../lib/collections.js'
+import {type JsonObject, omitFields} from '../../../lib/json.js'
 import {replaceAll} from '../../recreate/index.js'
 import type {ReplacementItem, ResourceDefinition} from '../../recreate/item.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
-import type {Change} from '../plan/plan.js'
-import {vhostNameOf} from '../plan/plan.js'
-import {recordFailure} from './revalidate.js'
-
-export interface ReplacementOptions {
-  /** Whether queues may lose messages, because the user has seen the plan and allowed it. */
-  allowsLoss: boolean
-  /** Once it is aborted, no further change is begun. */
-  signal: AbortSignal
-  io: Io
-}
+import {type Change, movesMessages, vhostNameOf} from '../plan/plan.js'
+import {toRiskObject} from '../plan/risks.js'
+import {checkRisks, type Execution, revalidate} from './revalidate.js'
 
 /**
- * Replaces queues and exchanges, one virtual host at a time, and records the result in each change. A new default queue
+ * Replaces queues and exchanges, one virtual host at a time, and records the outcomes. A new default queue
  * type is applied together with the queues; otherwise, clients that omit the type could declare neither the old nor the
  * new queues.
  */
-export async function applyReplacements(
-  client: HttpClient,
-  changes: Change[],
-  options: ReplacementOptions,
-): Promise<void> {
-  for (const vhostChanges of groupBy(changes, vhostNameOf).values())
-    if (!options.signal.aborted) await replaceInVhost(client, vhostChanges, options)
+export async function applyReplacements(execution: Execution, changes: Change[]): Promise<void> {
+  for (const group of groupValues(changes, vhostNameOf)) {
+    if (execution.signal.aborted) return
+    await revalidate(execution, group, checkRisks)
+    // The default queue type changes only with all queues.
+    const isIntact = group.every(execution.outcomes.isPending)
+    await replaceInVhost(
+      execution,
+      group.filter(execution.outcomes.isPending).filter(({kind}) => isIntact || kind !== vhost),
+    )
+  }
 }
 
-async function replaceInVhost(client: HttpClient, changes: Change[], {io, signal, allowsLoss}: ReplacementOptions) {
+async function replaceInVhost({client, io, outcomes, signal, allowsLoss}: Execution, changes: Change[]) {
   const vhostChange = changes.find(({kind}) => kind === vhost)
   const replacements = changes.filter(({kind}) => kind !== vhost)
   const changesByItem = new Map<ReplacementItem, Change>(
-    replacements.map((change) => [{...toReplacementItem(change), allowsLoss}, change]),
+    replacements.map((change) => [
+      {...toReplacementItem(change), allowsLoss: allowsLoss(toRiskObject(change))},
+      change,
+    ]),
   )
-  const users = new Set(replacements.flatMap(({blockedUsers = []}) => blockedUsers))
-  for (const change of replacements) change.isInFlight = change.kind !== queue
+  const users = new Set(replacements.flatMap(({effects}) => effects.blockedUsers ?? []))
+  for (const change of replacements) if (change.kind !== queue) outcomes.inFlight.add(change)
   try {
     const isComplete = await replaceAll(client, io, [...changesByItem.keys()], {
       blockedUsers: [...users],
-      shovels: replacements.flatMap(({shovels = []}) => shovels),
+      shovels: replacements.flatMap(({effects}) => effects.shovels ?? []),
+      movesNothing: !replacements.some(movesMessages),
       defaultType: vhostChange?.item.default_queue_type as string | undefined,
       signal,
-      onItemProgress: (item, progress) =>
-        Object.assign(changesByItem.get(item) as Change, {isInFlight: true, progress}),
+      onItemProgress(item, share) {
+        const change = changesByItem.get(item) as Change
+        outcomes.inFlight.add(change)
+        outcomes.shares.set(change, share)
+      },
       onItemDone(item, error) {
         const change = changesByItem.get(item) as Change
-        change.isInFlight = false
-        if (error) recordFailure(change, error)
-        else change.result = 'done'
+        outcomes.inFlight.delete(change)
+        if (error) outcomes.failWith(change, error)
+        else outcomes.complete(change)
       },
     })
-    if (vhostChange && isComplete) vhostChange.result = 'done'
+    if (vhostChange && isComplete) outcomes.complete(vhostChange)
   } catch (error) {
     // If everything was replaced, users or shovels could not be restored. The next run restores them.
-    const pendingChanges = changes.filter(({result}) => result === undefined)
-    for (const change of changes.every(({result}) => result === 'done') ? changes : pendingChanges)
-      recordFailure(change, error)
+    const pendingChanges = changes.filter(outcomes.isPending)
+    for (const change of changes.every(outcomes.isDone) ? changes : pendingChanges) outcomes.failWith(change, error)
   } finally {
-    for (const change of changes) change.isInFlight = false
+    for (const change of changes) outcomes.inFlight.delete(change)
   }
 }
 
 /** A queue whose file specifies no type keeps its current type. */
-export function toReplacementItem({kind, item, live = {}, outage}: Change): ReplacementItem {
+export function toReplacementItem({kind, item, live = {}, effects: {outage}}: Change): ReplacementItem {
   const toResourceDefinition = (source: JsonObject) => {
     const definition = toDefinition(kind, {...source, type: source.type ?? live.type ?? null})
     const {type, ...properties} = omitFields(definition, ['vhost', 'name'])

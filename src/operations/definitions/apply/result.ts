@@ -1,36 +1,59 @@
 import type {HttpClient} from '../../../client/http/client.js'
+import {groupBy} from '../../../lib/collections.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import type {Redactor} from '../../../output/redactor.js'
+import {formatList} from '../../../lib/text.js'
+import {
+  type EffectiveSettings,
+  listChangedSettings,
+  listPossibleSettings,
+  type QueueState,
+} from '../../../model/behaviour/settings.js'
 import {user} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import {redactReason} from '../load/secrets.js'
-import {verifyBehaviour} from '../plan/behaviour.js'
 import type {Comparison} from '../plan/comparison.js'
-import type {Change} from '../plan/plan.js'
+import {vhostNameOf} from '../plan/plan.js'
+import {loadPlanState} from '../plan/risks.js'
+import type {Execution} from './revalidate.js'
 
 /**
  * Plans again and marks applied changes as failed if their objects still differ from the desired state, or their queues
  * from the planned behaviour. Does nothing if the broker cannot be read.
- *
- * @param username the user that rmqctl authenticates as, whose password the plan may have changed
  */
-export async function verifyChanges(client: HttpClient, comparison: Comparison, username: string): Promise<void> {
-  const {changes} = comparison.plan
-  const currentUserChange = changes.find(
-    ({kind, item, result}) => kind === user && item.name === username && result === 'done',
-  )
-  const currentClient = currentUserChange ? withNewPassword(client, currentUserChange.item) : client
-  await verifyBehaviour(currentClient, changes).catch(ignoreError(ToolError))
-  const remainingPlan = await comparison.replan(currentClient).catch(ignoreError(ToolError))
-  if (!remainingPlan) return
-  const keys = new Set(remainingPlan.changes.map(({kind, item}) => keyOf(kind, item)))
-  for (const change of changes) {
-    if (change.result !== 'done' || !keys.has(keyOf(change.kind, change.item))) continue
-    change.result = 'failed'
-    change.error =
-      'the broker accepted the change, but the object does not match the desired state. Run diff to see the differences.'
+export async function verifyChanges(execution: Execution, {replan}: Comparison): Promise<void> {
+  const {changes, outcomes, username} = execution
+  const ownChange = changes.filter(outcomes.isDone).find(({kind, item}) => kind === user && item.name === username)
+  const client = ownChange ? withNewPassword(execution.client, ownChange.item) : execution.client
+  await verifyBehaviour({...execution, client}).catch(ignoreError(ToolError))
+  const remainingPlan = await replan(client).catch(ignoreError(ToolError))
+  const keys = new Set(remainingPlan?.changes.map(({kind, item}) => keyOf(kind, item)))
+  const reason = 'the broker accepted the change, but the object does not match the desired state'
+  for (const change of changes.filter(outcomes.isDone))
+    if (keys.has(keyOf(change.kind, change.item))) outcomes.fail(change, `${reason}. Run diff to see the differences.`)
+}
+
+/** Fails the changes whose queue has other settings than predicted, for example because someone has changed a policy. */
+async function verifyBehaviour({client, changes, outcomes}: Execution): Promise<void> {
+  const doneChanges = changes.filter(outcomes.isDone).filter(({effects}) => effects.expectedSettings)
+  for (const [vhost, group] of groupBy(doneChanges, vhostNameOf)) {
+    const state = await loadPlanState(client, vhost, [])
+    for (const change of group.filter(({item}) => state.findQueue(String(item.name)))) {
+      const unexpected = findUnexpectedSettings(
+        state.queueState(String(change.item.name)),
+        change.effects.expectedSettings ?? [],
+      )
+      if (!unexpected) continue
+      const reason = `the queue exists, but its ${formatList(unexpected)} is not as planned`
+      outcomes.fail(change, `${reason}. Run describe_queue to see its policy.`)
+    }
   }
+}
+
+function findUnexpectedSettings({queue, rules}: QueueState, expected: readonly EffectiveSettings[]) {
+  const actual = listPossibleSettings({queue: {policy: null, ...queue}, rules})
+  const differences = actual.flatMap((settings) => expected.map((each) => listChangedSettings(each, settings)))
+  return differences.some(({length}) => length === 0) ? undefined : differences[0]
 }
 
 /** Returns a client that authenticates with the current user's new password, if it has one. */
@@ -38,14 +61,16 @@ const withNewPassword = (client: HttpClient, {name, password}: JsonObject) =>
   password === undefined ? client : client.withCredentials({username: String(name), password: String(password)})
 
 /** Redacts secrets from the errors of changes, as `redactReason` does. */
-export function redactErrors(redactor: Redactor, changes: readonly Change[], secrets: ReadonlySet<string>): void {
+export function redactErrors({io, changes, outcomes}: Execution, secrets: ReadonlySet<string>): void {
+  const redactor = io.requestRedactor
   const redactableSecrets = [...secrets].filter(({length}) => length > 3)
   for (const change of changes) {
-    if (change.error === undefined) continue
+    const {error} = outcomes.get(change)
+    if (error === undefined) continue
     const redactedError = redactableSecrets.reduce(
       (text, secret) => text.replaceAll(secret, '****'),
-      redactor.text(change.error),
+      redactor.text(error),
     )
-    change.error = redactReason(redactor, redactedError)
+    outcomes.fail(change, redactReason(redactor, redactedError))
   }
 }

@@ -1,34 +1,68 @@
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {groupBy} from '../../../lib/collections.js'
-import {HttpError, ToolError} from '../../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {queue, vhost} from '../kinds/index.js'
+import {type Risk, type RiskObject, toRiskKey} from '../../../model/risks/risk.js'
+import type {VhostState} from '../../../model/vhost_state.js'
+import type {Io} from '../../../output/io.js'
+import {fetchUpstreamRisks, measureRisks} from '../../state/risks.js'
+import {parameter, vhost} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 import {describeItem, quote} from '../load/naming.js'
 import {fetchVhostContents} from '../plan/live_state.js'
-import type {Change} from '../plan/plan.js'
-import {addPolicyEffects} from '../plan/policy_effects.js'
-import {fetchQueueUsage, mayLoseData, type QueueUsage} from '../plan/usage.js'
+import type {Outcomes} from '../plan/outcomes.js'
+import {type Change, isPolicyKind, isRiskOf, vhostNameOf} from '../plan/plan.js'
+import {findPlanRisks, loadPlanState, needsState, predictState} from '../plan/risks.js'
+
+/** One run of a plan. */
+export interface Execution {
+  client: HttpClient
+  io: Io
+  /** All changes of the plan. */
+  changes: readonly Change[]
+  outcomes: Outcomes
+  /** The user who applies the plan. */
+  username: string
+  isAdministrator: boolean
+  /** Whether the command line allows a queue or an exchange to lose messages. */
+  allowsLoss: (object: RiskObject) => boolean
+  /** Once it is aborted, no further change is begun. */
+  signal: AbortSignal
+}
+
+type Check = (execution: Execution, changes: readonly Change[]) => Promise<void>
+
+/** Runs a check that records an outcome for the changes that no longer match the plan. If it throws, all of them fail. */
+export async function revalidate(execution: Execution, changes: readonly Change[], check: Check): Promise<void> {
+  const {outcomes} = execution
+  const pending = changes.filter(outcomes.isPending)
+  if (pending.length === 0) return
+  await check(execution, pending).catch((error) => {
+    for (const change of pending) outcomes.failWith(change, error)
+  })
+}
 
 /**
  * Fetches objects again immediately before they are changed. A change fails if its object no longer matches the plan,
- * or has gained contents. It is marked as done if someone else has already applied it.
+ * or has gained contents. It is done if someone else has already applied it.
  */
-export async function revalidateChanges(client: HttpClient, changes: readonly Change[]): Promise<void> {
+export const checkObjects: Check = async ({client, outcomes}, changes) => {
   for (const [kind, group] of groupBy(changes.filter(mayOverwrite), (change) => change.kind)) {
     const vhosts = [...new Set(group.map(({item}) => String(item.vhost)))]
     const liveItems = new Map((await kind.list(client, vhosts)).map((item) => [keyOf(kind, item), item]))
     for (const change of group) {
       const liveItem = liveItems.get(keyOf(kind, change.item))
-      if (toCanonicalJson(liveItem) === toCanonicalJson(change.live)) continue
-      if (isAlreadyApplied(change, liveItem)) change.result = 'done'
-      else failChange(change, 'it has changed since the plan was made')
+      if (toCanonicalJson(liveItem) === toCanonicalJson(outcomes.interimItems.get(change) ?? change.live)) continue
+      if (isAlreadyApplied(change, liveItem)) outcomes.complete(change)
+      else outcomes.fail(change, withAdvice('it has changed since the plan was made'))
     }
   }
-  const deletions = changes.filter(({action, result}) => action === 'delete' && result === undefined)
-  await revalidateQueueDeletions(client, deletions)
-  await revalidateVhostDeletions(client, deletions)
+  for (const change of changes.filter(({effects}) => effects.contents).filter(outcomes.isPending)) {
+    const contents = await fetchVhostContents(client, String(change.item.name))
+    const newItem = contents.find(({kind, item}) => !change.effects.contents?.has(keyOf(kind, item)))
+    if (newItem) outcomes.fail(change, withAdvice(`it has gained the ${describeItem(newItem)} since the plan was made`))
+  }
 }
 
 /** The broker rejects creating a queue, an exchange or a binding that already exists. */
@@ -39,65 +73,64 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
   return compare(kind.align?.(item, liveItem) ?? item, liveItem).length === 0
 }
 
-async function revalidateQueueDeletions(client: HttpClient, deletions: readonly Change[]): Promise<void> {
-  const losslessDeletions = deletions.filter(({kind, needs}) => kind === queue && !needs.includes('allow-data-loss'))
-  for (const [name, group] of groupBy(losslessDeletions, ({item}) => String(item.vhost))) {
-    const usage = await fetchQueueUsage(client, name)
-    for (const change of group) {
-      const currentUsage = usage.get(String(change.item.name))
-      if (currentUsage && mayLoseData(currentUsage))
-        failChange(change, describeLoss(currentUsage, 'it has come into use since the plan was made'))
+/**
+ * Loads the virtual hosts again immediately before changes, and finds the risks of the rest of the plan. One that the
+ * command line does not allow fails the change of its object, or else all of these changes in its virtual host.
+ */
+export const checkRisks: Check = async (execution, changes) => {
+  const {client, outcomes, allowsLoss} = execution
+  const parameterChanges = changes.filter(({kind}) => kind === parameter)
+  const [linkRisk] = (
+    await fetchUpstreamRisks(
+      client,
+      parameterChanges.map(({item}) => item),
+    )
+  ).filter((risk) => !allowsLoss(risk))
+  if (linkRisk) for (const change of parameterChanges) outcomes.fail(change, describeNewRisk(change, linkRisk))
+
+  const since = clock.now()
+  for (const [name, group] of groupBy(changes.filter(needsState), vhostNameOf)) {
+    const planned = execution.changes.filter((change) => vhostNameOf(change) === name)
+    const isRefused = (risk: Risk) => {
+      if (risk.cause !== 'deletion') return !allowsLoss(risk)
+      // A deletion is checked when it is due, and loses messages only if the plan has said so.
+      const owner = group.find((change) => isRiskOf(change, risk))
+      return owner !== undefined && !(owner.effects.hasRisk && allowsLoss(risk))
+    }
+    const findRisks = (state: VhostState) => findRemainingRisks(state, planned, outcomes).filter(isRefused)
+    const state = await loadPlanState(client, name, planned)
+    // A queue that stays because its deletion has failed may depend on an object that is still to be deleted.
+    while (group.some(outcomes.isPending)) {
+      const {risks} = await measureRisks(client, state, findRisks, since)
+      const pending = group.filter(outcomes.isPending)
+      if (risks.length === 0) break
+      for (const risk of risks) {
+        const owners = pending.filter((change) => isRiskOf(change, risk))
+        for (const change of owners.length > 0 ? owners : pending) outcomes.fail(change, describeNewRisk(change, risk))
+      }
     }
   }
 }
 
-async function revalidateVhostDeletions(client: HttpClient, deletions: readonly Change[]): Promise<void> {
-  for (const change of deletions.filter(({kind}) => kind === vhost)) {
-    const contents = await fetchVhostContents(client, String(change.item.name))
-    const newItem = contents.find(({kind, item}) => !change.contents?.has(keyOf(kind, item)))
-    if (newItem) failChange(change, `it has gained the ${describeItem(newItem)} since the plan was made`)
-  }
+/** A limit that the plan moves from a policy to an argument is absent for a moment. Its return is no new risk. */
+function findRemainingRisks(state: VhostState, changes: readonly Change[], outcomes: Outcomes): Risk[] {
+  const pending = changes.filter(outcomes.isPending)
+  const risks = findPlanRisks(state, pending)
+  const applied = changes.filter((change) => isPolicyKind(change.kind) && outcomes.isDone(change))
+  if (risks.length === 0 || applied.length === 0) return risks
+  const original = predictState(
+    state,
+    applied.map(({kind, item, live}) => ({kind, item: live ?? item, action: live ? 'update' : 'delete'})),
+  )
+  const overall = new Set(findPlanRisks(original, [...applied, ...pending]).map(toRiskKey))
+  return risks.filter((risk) => risk.when === 'now' || overall.has(toRiskKey(risk)))
 }
 
-/**
- * Counts the messages in a virtual host immediately before it is deleted. The API has no conditional deletion for
- * virtual hosts.
- *
- * @throws ToolError (2) if a queue may contain messages or has consumers
- */
-export async function assertVhostUnused(client: HttpClient, name: string): Promise<void> {
-  const usedQueue = [...(await fetchQueueUsage(client, name)).values()].find(mayLoseData)
-  if (!usedQueue) return
-  const reason = describeLoss(usedQueue, 'its queues have come into use since the plan was made')
-  throw new ToolError(`${reason}. Run the command again.`, 'differs')
+function describeNewRisk({kind}: Change, {outage, cause, ...object}: Risk): string {
+  if (outage) return withAdvice(`${outage}, so its message count is unknown`)
+  if (cause === 'deletion')
+    return withAdvice(`${kind === vhost ? 'its queues have' : 'it has'} come into use since the plan was made`)
+  return withAdvice(`the ${object.kind} ${quote(object.name)} would now lose messages`)
 }
 
-const describeLoss = ({outage}: Pick<QueueUsage, 'outage'>, defaultReason: string): string =>
-  outage ? `${outage}, so its message count is unknown` : defaultReason
-
-/**
- * Fetches queues again immediately before they are replaced or their policies change. Fails the changes that would lose
- * messages that arrived after the plan was created.
- */
-export async function revalidateQueueLosses(client: HttpClient, changes: readonly Change[]): Promise<void> {
-  for (const [name, group] of groupBy(changes, ({item}) => String(item.vhost)))
-    for (const loss of await addPolicyEffects(client, name, group))
-      for (const change of group)
-        if (change.kind !== queue || change.item.name === loss.name)
-          failChange(change, describeLoss(loss, `the queue ${quote(loss.name)} would now lose messages`))
-}
-
-function failChange(change: Change, reason: string): void {
-  change.result = 'failed'
-  change.error = `${reason}. Run the command again.`
-}
-
-/**
- * Marks a change as failed and records the reason. Rethrows any error other than a ToolError, because that is a bug.
- */
-export function recordFailure(change: Change, error: unknown): void {
-  if (!(error instanceof ToolError)) throw error
-  change.result = 'failed'
-  // The broker's reason is more specific than the request, which may have included other objects.
-  change.error = error instanceof HttpError && error.reason !== '' ? error.reason : error.message
-}
+const withAdvice = (reason: string) => `${reason}. Run the command again.`

@@ -1,5 +1,4 @@
 import * as queues from '../../../client/api/queues/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
@@ -8,19 +7,19 @@ import {queue} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
 import {toQueueDefinition} from '../kinds/queues.js'
 import {type Change, vhostNameOf} from '../plan/plan.js'
+import type {Execution} from './revalidate.js'
 
 /**
  * On a cluster, creates new quorum queues one by one on chosen nodes, because an import puts all their leaders on the
- * serving node. A change that this does not complete keeps no result, and is applied in the ordinary way: a declaration
+ * serving node. A change that this does not complete stays pending, and is applied in the ordinary way: a declaration
  * needs permissions in the virtual host, and an import does not.
  */
 export async function createWithSpreadLeaders(
-  client: HttpClient,
+  {client, outcomes, signal}: Execution,
   changes: readonly Change[],
-  signal: AbortSignal,
 ): Promise<void> {
   const creations = changes.filter(
-    ({kind, action, item, result}) => kind === queue && action === 'create' && item.type === 'quorum' && !result,
+    ({kind, action, item}) => kind === queue && action === 'create' && item.type === 'quorum',
   )
   for (const [vhost, group] of groupBy(creations, vhostNameOf)) {
     let hasFailed = false
@@ -31,7 +30,7 @@ export async function createWithSpreadLeaders(
       const {name, durable, auto_delete, arguments: args} = toQueueDefinition(toDefinition(queue, change.item))
       try {
         await queues.declare(client, vhost, name, {durable, auto_delete, arguments: args, node})
-        change.result = 'done'
+        outcomes.complete(change)
       } catch (error) {
         if (!(error instanceof ToolError)) throw error
         hasFailed = true

@@ -2,8 +2,7 @@ import * as overview from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {binding, exchange, permission, topicPermission, user, vhost} from '../kinds/index.js'
-import type {DefinitionItem} from '../kinds/kind.js'
-import {type Category, categories, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {type Category, categories, type DefinitionItem, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {fetchVhostContents, listVhostNames} from '../plan/live_state.js'
 import type {Change} from '../plan/plan.js'
 
@@ -15,9 +14,9 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
   const {rabbitmq_version} = await overview.get(client)
   const previousItems = new Map<string, DefinitionItem>()
   const remember = (kind: Kind, item: JsonObject) => previousItems.set(keyOf(kind, item), {kind, item})
-  for (const {kind, action, live, bindings = []} of changes) {
+  for (const {kind, action, live, effects} of changes) {
     if (live) remember(kind, live)
-    for (const dependent of bindings) remember(binding, dependent)
+    for (const dependent of effects.bindings ?? []) remember(binding, dependent)
     if (action !== 'delete' || !live) continue
     if (kind === vhost)
       for (const entry of await fetchVhostContents(client, String(live.name))) remember(entry.kind, entry.item)

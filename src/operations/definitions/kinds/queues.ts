@@ -116,7 +116,7 @@ export const queue: FindableKind = {
 }
 
 /** The reported type counts: 3.6 stores the argument `x-queue-type` and ignores it. */
-const toLiveItem = (liveQueue: queues.Queue, vhost: string): JsonObject => ({
+export const toLiveItem = (liveQueue: QueueDefinition, vhost: string): JsonObject => ({
   ...queue.normalize({...liveQueue, vhost}),
   type: liveQueue.type,
 })

@@ -6,19 +6,21 @@ import {findNullEntry, withNullsAsText} from '../../../client/table_values.js'
 import {ConfigError} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import {isNewerSetting} from '../../../model/queue_arguments.js'
+import type {Risk} from '../../../model/risks/risk.js'
+import type {VhostState} from '../../../model/vhost_state.js'
 import {listEncodings} from '../../../output/redactor.js'
 import type {Selection} from '../../recreate/recovery.js'
+import type {ResourceRef} from '../../state/counts.js'
 import {kinds, queue} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
-import type {Difference} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
 import {type LoadOptions, loadDesiredState} from '../load/reader.js'
-import {addEffects} from './effects.js'
+import {analyseChanges, type LoadedVhost} from './effects.js'
 import {ItemFilter} from './item_filter.js'
-import {fetchLiveState, type LiveState} from './live_state.js'
-import {type Change, createPlan, type Plan, type PruneOptions} from './plan.js'
-import {addShovelEffects} from './shovel_effects.js'
+import {fetchLiveState, type LiveState, toResourceRef} from './live_state.js'
+import {type Change, createPlan, type Effects, isRiskOf, type Plan, type PruneOptions, withEffects} from './plan.js'
+import {analyseShovels} from './shovel_effects.js'
 import {planRecoveries} from './unfinished_runs.js'
 
 export interface ComparisonOptions extends PruneOptions {
@@ -28,6 +30,15 @@ export interface ComparisonOptions extends PruneOptions {
   isExcluded?: (change: Change) => boolean
   /** The queues and exchanges that the command line names. Default: those of the desired state. */
   selection?: Selection
+  /** All virtual hosts of the desired state, if the command has just read them. */
+  loaded?: ReadonlyMap<string, LoadedVhost>
+  findMigratedQueue?: (queue: ResourceRef) => MigratedQueue | undefined
+}
+
+/** How a new queue differs from its counterpart on another cluster. */
+export interface MigratedQueue {
+  effects: Effects
+  risks: Risk[]
 }
 
 /** The result of comparing the desired state with the live state of a broker. */
@@ -74,32 +85,59 @@ export class Comparison {
     if (desired.cluster !== undefined && desired.cluster !== cluster)
       throw new ConfigError(`the files are for the cluster ${quote(desired.cluster)}, and this is ${quote(cluster)}.`)
     const replan = (client: HttpClient) => fetchPlan(client, desired, options, filter)
-    const plan = await replan(client)
-    const {isExcluded = () => false} = options
-    const excludedChanges = plan.changes.filter(isExcluded)
-    plan.changes = plan.changes.filter((change) => !isExcluded(change))
-    await addEffects(client, plan)
-    const encodedSecrets = [...desired.secrets].flatMap((secret) => [...listEncodings(secret)])
-    const quotesSecret = (text: string) => encodedSecrets.some((secret) => text.includes(secret))
-    // The limit in a live policy may also have come from a reference.
-    const isPublic = ({from, to}: Difference) =>
-      ![from, to].some((value) =>
-        typeof value === 'string' ? quotesSecret(value) : desired.secrets.has(String(value)),
-      )
-    for (const loss of plan.losses)
-      loss.fields = loss.fields.map((field) => (isPublic(field) ? field : {path: field.path}))
-    for (const each of plan.changes.flatMap(({behaviour = []}) => behaviour))
-      if (quotesSecret(each.message)) each.message = `${each.feature} changes`
+    const {isExcluded = () => false, loaded, findMigratedQueue} = options
+    const draft = await fetchPlan(
+      client,
+      desired,
+      options,
+      filter,
+      loaded && [...loaded.values()].map(({state}) => state),
+    )
     const listedItems = [...desired.present.values(), ...desired.absent.values()].filter(({kind, item}) =>
       filter.matches(kind, item),
     )
-    const shovelNotes = await addShovelEffects(client, listedItems, plan.changes)
-    const {recoveries, notes: journalNotes} = await planRecoveries(client, listedItems, plan, options.selection)
-    plan.recoveries = recoveries
+    const analysis = await analyseChanges(
+      client,
+      draft.changes.filter((change) => !isExcluded(change)),
+      loaded,
+    )
+    const {changes, notes: shovelNotes} = await analyseShovels(client, listedItems, analysis.changes)
+    const {recoveries, notes: journalNotes} = await planRecoveries(
+      client,
+      listedItems,
+      {...draft, changes},
+      options.selection,
+    )
+    const migrated = changes.map(({kind, item}) =>
+      kind === queue ? findMigratedQueue?.(toResourceRef(item)) : undefined,
+    )
+    const risks = [analysis, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
+    const complete = (change: Change, index: number) =>
+      withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
+    const plan = withoutSecrets({...draft, changes: changes.map(complete), recoveries, risks}, desired.secrets)
     const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
     const notes = [...new Set([...desired.notes, ...argumentNotes, ...shovelNotes, ...journalNotes])]
-    return new Comparison(cluster, plan, desired.secrets, notes, replan, excludedChanges)
+    return new Comparison(cluster, plan, desired.secrets, notes, replan, draft.changes.filter(isExcluded))
   }
+}
+
+/** Removes referenced values from risks and behaviour. The limit in a live policy may also have come from a reference. */
+function withoutSecrets(plan: Plan, secrets: ReadonlySet<string>): Plan {
+  const encodedSecrets = [...secrets].flatMap((secret) => [...listEncodings(secret)])
+  const isSecret = (value: unknown) =>
+    typeof value === 'string' ? encodedSecrets.some((secret) => value.includes(secret)) : secrets.has(String(value))
+  const risks = plan.risks.map((risk) => ({
+    ...risk,
+    detail: isSecret(risk.detail) ? undefined : risk.detail,
+    fields: risk.fields.map((field) => (isSecret(field.from) || isSecret(field.to) ? {path: field.path} : field)),
+  }))
+  const changes = plan.changes.map((change) => {
+    const behaviour = change.effects.behaviour?.map((each) =>
+      isSecret(each.message) ? {...each, message: `${each.feature} changes`} : each,
+    )
+    return behaviour ? withEffects(change, {behaviour}) : change
+  })
+  return {...plan, risks, changes}
 }
 
 const describeIgnoredArguments = ({changes}: Plan, version: string): string[] =>
@@ -108,13 +146,19 @@ const describeIgnoredArguments = ({changes}: Plan, version: string): string[] =>
     .filter((name) => isNewerSetting(name, version))
     .map((name) => `the queue argument ${name} has no effect on RabbitMQ ${version}`)
 
-async function fetchPlan(client: HttpClient, desired: DesiredState, options: PruneOptions, filter: ItemFilter) {
+async function fetchPlan(
+  client: HttpClient,
+  desired: DesiredState,
+  options: PruneOptions,
+  filter: ItemFilter,
+  states?: readonly VhostState[],
+) {
   const categories = new Set([
     ...desired.scopes.map(({category}) => category),
     ...[...desired.absent.values()].map(({kind}) => kind.category),
   ])
   const comparedKinds = kinds.filter((kind) => categories.has(kind.category) && filter.matchesKind(kind))
-  const live = await fetchLiveState(client, comparedKinds, desired.vhosts)
+  const live = await fetchLiveState(client, comparedKinds, desired.vhosts, states)
   const [caller, nodeVersions] = await Promise.all([session.whoami(client), versions.list(client)])
   return createPlan(withLiveNulls(desired, live), live, {
     ...options,

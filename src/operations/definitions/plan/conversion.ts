@@ -1,11 +1,9 @@
 import * as overview from '../../../client/api/overview.js'
-import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {formatList} from '../../../lib/text.js'
-import {resolveDefaultType} from '../../../model/behaviour/clients.js'
 import {compareBehaviour} from '../../../model/behaviour/compare.js'
 import {
   derivePreservingPolicies,
@@ -14,15 +12,18 @@ import {
 } from '../../../model/behaviour/policies.js'
 import {supports} from '../../../model/capabilities.js'
 import {classicArguments} from '../../../model/queue_arguments.js'
+import type {VhostState} from '../../../model/vhost_state.js'
 import {type Journal, listJournals} from '../../recreate/journal.js'
 import {describeOrphans} from '../../recreate/lost_journal.js'
 import {type Selection, selectsRun} from '../../recreate/recovery.js'
-import {fetchActivity, fetchHasRelaxedChecks, fetchQueueStates, withoutTemporaryPolicies} from '../../state/activity.js'
+import {loadWholeVhost} from '../../state/load.js'
 import {isTemporary} from '../../temporary.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
-import {isPluginQueue, toQueueDefinition} from '../kinds/queues.js'
+import {isPluginQueue, toLiveItem, toQueueDefinition} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
+import {type ClientFacts, fetchClientFacts} from './behaviour.js'
+import type {LoadedVhost} from './effects.js'
 import {toResourceRef} from './live_state.js'
 
 export interface ConversionOptions {
@@ -38,6 +39,8 @@ export interface ConversionOptions {
 export interface QuorumConversion {
   definitions: JsonObject
   notes: string[]
+  /** What has been read, by virtual host, so that the plan need not read it again. */
+  loaded: Map<string, LoadedVhost>
 }
 
 /**
@@ -51,16 +54,20 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
   const [{rabbitmq_version: version}, liveVhosts] = await Promise.all([overview.get(client), vhost.list(client, [])])
   const journals = await listJournals(client)
   const conversions = []
+  const loaded = new Map<string, LoadedVhost>()
   for (const name of options.vhosts) {
-    const defaultType = resolveDefaultType(liveVhosts.find((item) => item.name === name)?.default_queue_type, version)
     const unfinished = journals
       .map(({journal}) => journal)
       .filter((journal) => journal.vhost === name && selectsRun(options.selection, journal))
     // The users of a run must be unblocked even if its virtual host has been deleted.
     if (unfinished.length > 0 && !liveVhosts.some((item) => item.name === name)) continue
-    conversions.push(await planVhostConversion(client, {name, defaultType, version, unfinished}, options))
+    const state = await loadWholeVhost(client, name)
+    const clients = await fetchClientFacts(client, state)
+    loaded.set(name, {state, clients})
+    conversions.push(planVhostConversion({name, version, unfinished, state, ...clients}, options))
   }
   return {
+    loaded,
     definitions: {
       // Marks the definitions as an export, so that they are not interpolated.
       rabbitmq_version: version,
@@ -74,32 +81,27 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
   }
 }
 
-interface VhostInfo {
+interface VhostInfo extends ClientFacts {
   name: string
-  defaultType: string | undefined
+  state: VhostState
   version: string
   /** The journals that have a selected queue. The plan is applied only if they are verified or confirmed. */
   unfinished: readonly Journal[]
 }
 
-async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, options: ConversionOptions) {
-  const {name, version, defaultType: before} = vhostInfo
-  const [liveQueues, states, rules, activity, hasRelaxedChecks] = await Promise.all([
-    listQueues(client, vhostInfo),
-    fetchQueueStates(client, name),
-    fetchPolicyRules(client, name).then(withoutTemporaryPolicies),
-    fetchActivity(client, name),
-    fetchHasRelaxedChecks(client),
-  ])
+function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
+  const {name, version, state, activities, hasRelaxedChecks, defaultType: before} = vhostInfo
+  const {rules} = state.facts
+  const liveQueues = listQueues(vhostInfo)
   const isSelected = createQueueSelector(liveQueues, name, options)
   const classicQueues = liveQueues.filter((item) => item.type === 'classic' && !isTemporary(String(item.name)))
   const convertibleQueues = classicQueues.filter((item) => findConversionBlocker(item) === undefined)
   const toTransition = (item: JsonObject): QueueTransition => ({
-    before: states.get(String(item.name)) ?? {queue: toQueueDefinition(item), rules},
+    before: {queue: state.findQueue(String(item.name)) ?? toQueueDefinition(item), rules},
     after: toQueueDefinition(toQuorumQueue(item)),
   })
   const findBrokenClients = (item: JsonObject, after: string | undefined): string | undefined => {
-    const queueActivity = activity.get(String(item.name))
+    const queueActivity = activities.get(String(item.name))
     if (options.ignoresClients || !queueActivity?.clients.length) return undefined
     const transition = toTransition(item)
     const declarations = {defaultType: {before, after}, hasRelaxedChecks}
@@ -138,8 +140,8 @@ async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, opt
 }
 
 /** Lists the queues of a virtual host, and those that an interrupted run has deleted but not declared again. */
-async function listQueues(client: HttpClient, {name, unfinished}: VhostInfo): Promise<JsonObject[]> {
-  const queuesByName = new Map((await queue.list(client, [name])).map((item) => [item.name, item]))
+function listQueues({name, state, unfinished}: VhostInfo): JsonObject[] {
+  const queuesByName = new Map(state.queues.map((each) => [each.name, toLiveItem(each, name)]))
   for (const item of unfinished.flatMap(({items}) => items))
     if (item.kind === 'queue' && !queuesByName.has(item.name))
       queuesByName.set(item.name, queue.normalize({...item.from, vhost: name, name: item.name}))

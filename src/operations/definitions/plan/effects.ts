@@ -1,159 +1,188 @@
 import * as exchanges from '../../../client/api/exchanges/index.js'
-import * as federation from '../../../client/api/federation.js'
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions/index.js'
-import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
-import * as queues from '../../../client/api/queues/index.js'
 import {listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
 import {hasRates} from '../../../client/api/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {describeUnwritable} from '../../../client/table_values.js'
 import {clock} from '../../../lib/clock.js'
-import {groupBy} from '../../../lib/collections.js'
+import {countBy, groupBy} from '../../../lib/collections.js'
 import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
-import type {PolicyRules} from '../../../model/effective_policy.js'
-import {describeOutage, sumOf} from '../../../model/queue_counts.js'
-import {emptyVolume, fetchQueueLimits, findLossReason, type QueueLimits} from '../../messages/move/capacity.js'
+import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
+import {countOf, describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
+import {type Risk, toRisk} from '../../../model/risks/risk.js'
+import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
 import {listBlockedUsers} from '../../recreate/block_clients.js'
 import {listJournals} from '../../recreate/journal.js'
-import {planReplacementLimits} from '../../recreate/queues/delivery_limits.js'
 import {findStaleReplicaRisk, listDownNodes} from '../../recreate/queues/members.js'
-import * as clients from '../../state/clients.js'
-import {fetchMessageBytes} from '../../state/counts.js'
-import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
+import {listDefaultExchangePublishers} from '../../state/clients.js'
+import {fetchUpstreamRisks, measureRisks} from '../../state/risks.js'
+import {binding, byKindAndName, exchange, operatorPolicy, parameter, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
-import {addBehaviour} from './behaviour.js'
-import {findDeadLetterLosses} from './dead_letter_effects.js'
+import {type ClientFacts, fetchClientFacts, predictBehaviour} from './behaviour.js'
 import {fetchVhostContents, toResourceRef} from './live_state.js'
-import {type Change, keepsMessages, type Plan, vhostNameOf} from './plan.js'
-import {addPolicyEffects} from './policy_effects.js'
-import {fetchQueueUsage, mayLoseData, type QueueUsage} from './usage.js'
+import {
+  type Change,
+  type Effects,
+  isPolicyKind,
+  keepsMessages,
+  type Plan,
+  replacesQueue,
+  vhostNameOf,
+  withEffects,
+} from './plan.js'
+import {duringReplacement, findPlanRisks, loadPlanState, needsState, predictState, toRiskObject} from './risks.js'
 
-/**
- * Queries the broker for the side effects of a plan, such as lost messages, blocked users and deleted bindings. Records
- * them in the plan, together with the flags that they require.
- */
-export async function addEffects(client: HttpClient, {changes, losses}: Plan): Promise<void> {
-  for (const [vhostName, vhostChanges] of groupBy(changes, vhostNameOf)) {
-    const queueRemovals = vhostChanges.filter(
-      ({kind, action}) => kind === queue && ['replace', 'delete'].includes(action),
-    )
-    const isVhostDeleted = vhostChanges.some(({kind, action}) => kind === vhost && action === 'delete')
-    const isVhostCreated = vhostChanges.some(({kind, action}) => kind === vhost && action === 'create')
-    if (queueRemovals.length > 0 || isVhostDeleted) {
-      const usage = await fetchQueueUsage(client, vhostName)
-      await ignorePendingDeletions(client, vhostName, usage)
-      for (const change of queueRemovals) addLosses(change, usage.get(String(change.item.name)))
-      const replacements = queueRemovals.filter(({action}) => action === 'replace')
-      // Without statistics, the plan can be shown, and its preflight refuses the replacements.
-      if (replacements.length > 0) {
-        await addReplicaBlockers(client, replacements)
-        await addBlockedUsers(client, vhostName, replacements).catch(ignoreError(StatisticsDisabled))
-        await addBehaviour(client, vhostName, vhostChanges).catch(ignoreError(StatisticsDisabled))
-      }
-      for (const change of vhostChanges)
-        if (change.kind === vhost && isVhostDeleted) await addVhostContents(client, change, [...usage.values()])
-    }
-    const affectsQueueSettings = vhostChanges.some(
-      ({kind, action}) => kind === policy || kind === operatorPolicy || (kind === queue && action === 'replace'),
-    )
-    if (affectsQueueSettings && !isVhostDeleted && !isVhostCreated)
-      losses.push(...(await addPolicyEffects(client, vhostName, vhostChanges)))
-    if (!isVhostDeleted && !isVhostCreated)
-      losses.push(...(await findDeadLetterLosses(client, vhostName, vhostChanges)))
-    await addFederationRisks(client, vhostName, vhostChanges)
-    const topologyChanges = vhostChanges.filter(
-      ({kind, action}) => action !== 'create' && (kind === exchange || kind === queue),
-    )
-    if (topologyChanges.length > 0) await addBindings(client, vhostName, topologyChanges)
-    if (!isVhostCreated) await addOutageBlockers(client, vhostName, vhostChanges)
-    const replacements = vhostChanges.filter(({action}) => action === 'replace')
-    if (replacements.length > 0) await addRisks(client, vhostName, replacements)
+type Analysis = Pick<Plan, 'changes' | 'risks'>
+
+/** What a command has already read about a virtual host, in order to work out the desired state. */
+export interface LoadedVhost {
+  state: VhostState
+  clients: ClientFacts
+}
+
+/** Reads each affected virtual host once, and returns the changes with their effects and blockers, and the risks. */
+export async function analyseChanges(
+  client: HttpClient,
+  changes: readonly Change[],
+  loaded?: ReadonlyMap<string, LoadedVhost>,
+): Promise<Analysis> {
+  const analyses: Analysis[] = []
+  const since = clock.now()
+  for (const [name, group] of groupBy(changes, vhostNameOf)) {
+    const isNew = group.some(({kind, action}) => kind === vhost && action === 'create')
+    const analysis =
+      isNew || !group.some(needsState) ? undefined : await analyseVhost(client, group, since, loaded?.get(name))
+    const analysed = analysis?.changes ?? group
+    analyses.push({
+      changes: isNew ? group : await withOutageBlockers(client, name, analysed),
+      risks: analysis?.risks ?? [],
+    })
   }
+  const parameters = changes.flatMap(({kind, item}) => (kind === parameter ? [item] : []))
+  return {
+    changes: analyses.flatMap((each) => each.changes).sort(byKindAndName),
+    risks: [...analyses.flatMap((each) => each.risks), ...(await fetchUpstreamRisks(client, parameters))],
+  }
+}
+
+async function analyseVhost(
+  client: HttpClient,
+  planned: [Change, ...Change[]],
+  since: number,
+  loaded: LoadedVhost | undefined,
+): Promise<Analysis> {
+  const name = vhostNameOf(planned[0])
+  const before = await ignorePendingDeletions(client, loaded?.state ?? (await loadPlanState(client, name, planned)))
+  const after = predictState(before, planned)
+  const caller = await session.whoami(client)
+  const findStateEffects = indexStateEffects(before, after)
+  // Without statistics, the plan can be shown, and its preflight refuses the replacements.
+  const findClientEffects = planned.some(replacesQueue)
+    ? await fetchClientEffects(client, before, after, planned, loaded?.clients).catch(ignoreError(StatisticsDisabled))
+    : undefined
+  const replacesQuorumQueue = (change: Change) => keepsMessages(change) && change.live?.type === 'quorum'
+  const downNodes = planned.some(replacesQuorumQueue) ? await listDownNodes(client) : []
+
+  const changes: Change[] = []
+  const clientRisks: Risk[] = []
+  for (const each of planned) {
+    const {users = [], ...behaviour} = (replacesQueue(each) && findClientEffects?.(each)) || {}
+    const contents = each.kind === vhost && each.action === 'delete' && (await fetchVhostContents(client, name))
+    const change = withEffects(each, {
+      ...findStateEffects(each),
+      ...behaviour,
+      ...(users.length > 0 && {blockedUsers: users.filter((user) => user !== caller.name)}),
+      ...(contents && {contents: new Set(contents.map(({kind, item}) => keyOf(kind, item)))}),
+    })
+    const ref = toResourceRef(change.item)
+    const staleReplica = replacesQuorumQueue(change) ? await findStaleReplicaRisk(client, ref, downNodes) : undefined
+    changes.push({...change, blocker: change.blocker ?? staleReplica ?? findUnwritableBinding(change)})
+    const detail = change.action === 'replace' && (await describeUnblockedClients(client, change, users))
+    if (detail) clientRisks.push(toRisk(toRiskObject(change), duringReplacement(detail)))
+  }
+  const {risks} = await measureRisks(client, before, (state) => findPlanRisks(state, changes), since)
+  return {changes, risks: [...risks, ...clientRisks]}
 }
 
 /** A quorum queue that a killed run has half deleted looks unavailable. The recovery checks it, and discards nothing. */
-async function ignorePendingDeletions(client: HttpClient, vhost: string, usage: Map<string, QueueUsage>) {
-  if (![...usage.values()].some(({outage}) => outage)) return
-  for (const item of (await listJournals(client)).flatMap(({journal}) => journal.items))
-    if (item.vhost === vhost && item.pending?.action === 'delete') delete usage.get(item.pending.queue)?.outage
-}
-
-/** @param usage `undefined` if the queue was deleted after the plan was created; it may be declared again */
-function addLosses(change: Change, usage: QueueUsage | undefined): void {
-  const effectiveUsage = usage ?? {isStale: true, messages: 'unknown', consumers: 0}
-  const {messages, consumers, outage, isStale} = effectiveUsage
-  Object.assign(change, {messages, consumers, hasStaleCounts: isStale}, outage && {outage})
-  if (!keepsMessages(change) && mayLoseData(effectiveUsage)) change.needs.push('allow-data-loss')
-}
-
-/** Any update of the policy of a federated exchange restarts its links (seen on 4.2.5). */
-async function addFederationRisks(client: HttpClient, vhostName: string, changes: readonly Change[]): Promise<void> {
-  const federates = ({live}: Change) =>
-    Object.keys(live?.definition ?? {}).some((key) => key.startsWith('federation-upstream'))
-  const updates = changes.filter((change) => change.kind === policy && change.action === 'update' && federates(change))
-  if (updates.length === 0) return
-  const [liveExchanges, upstreams] = await Promise.all([
-    exchanges.list(client, vhostName, ['name', 'policy']),
-    federation.listUpstreamsWithCleanup(client).catch(ignoreStatus(401, 403)),
-  ])
-  if (upstreams?.every((upstream) => upstream.vhost !== vhostName)) return
-  for (const change of updates.filter(({item}) => liveExchanges.some((each) => each.policy === item.name))) {
-    change.risks = ['its exchange federation links restart, which may delete their buffered messages']
-    change.needs.push('allow-data-loss')
+async function ignorePendingDeletions(client: HttpClient, state: VhostState): Promise<VhostState> {
+  if (state.queues.every(isAvailable)) return state
+  const queues = new Map(state.facts.queues)
+  for (const {vhost, pending} of (await listJournals(client)).flatMap(({journal}) => journal.items)) {
+    const record = vhost === state.facts.vhost && pending?.action === 'delete' && queues.get(pending.queue)
+    if (!record || isAvailable(record)) continue
+    const {state: _state, online: _online, messages: _messages, ...definition} = record
+    queues.set(record.name, definition)
   }
+  return state.withFacts({queues})
 }
 
-async function addReplicaBlockers(client: HttpClient, replacements: readonly Change[]): Promise<void> {
-  const quorumQueues = replacements.filter((change) => keepsMessages(change) && change.live?.type === 'quorum')
-  const downNodes = quorumQueues.length > 0 ? await listDownNodes(client) : []
-  for (const change of quorumQueues) {
-    const risk = await findStaleReplicaRisk(client, toResourceRef(change.item), downNodes)
-    if (risk) change.blocker ??= risk
+/** Returns a function that finds the queues, messages and bindings that a change affects. */
+function indexStateEffects(before: VhostState, after: VhostState): (change: Change) => Effects {
+  const {vhost: vhostName, topology} = before.facts
+  const bindingEnds = (topology?.bindings ?? []).flatMap((each) => {
+    const ends = new Set([`exchange ${each.source}`, `${each.destination_type} ${each.destination}`])
+    return [...ends].map((end) => ({end, item: binding.normalize({...each, vhost: vhostName})}))
+  })
+  const bindingsByEnd = groupBy(bindingEnds, ({end}) => end)
+  const listPolicyKeys = (state: VhostState, name: string) => {
+    const {queue: record, rules} = state.queueState(name)
+    const [effective] = resolvePossiblePolicies({queue: name, type: record.type}, rules)
+    return [
+      effective?.policy && `${policy.name} ${effective.policy.name}`,
+      effective?.operatorPolicy && `${operatorPolicy.name} ${effective.operatorPolicy.name}`,
+    ]
   }
-}
-
-/** Rejects changes that involve a queue whose node is down, on RabbitMQ versions that hide such a queue. */
-async function addOutageBlockers(client: HttpClient, vhost: string, changes: readonly Change[]): Promise<void> {
-  const affected = changes.filter(({kind, action, outage}) =>
-    kind === exchange ? action !== 'create' : kind === binding || (kind === queue && outage),
+  const policyKeys = before.queues.flatMap(({name}) =>
+    after.findQueue(name) ? [...new Set([...listPolicyKeys(before, name), ...listPolicyKeys(after, name)])] : [],
   )
-  if (affected.length === 0) return
-  const queuesWithHiddenBindings = await listWithUnknownBindings(client, vhost)
-  const [firstQueue] = queuesWithHiddenBindings
-  if (!firstQueue) return
-  const {rabbitmq_version: version} = await overview.get(client)
-  for (const change of affected) {
-    const {kind, item} = change
-    const ownQueue = queuesWithHiddenBindings.find(
-      ({name}) => name === nameOf(item) && item.destination_type !== 'exchange',
-    )
-    const hidingQueue = kind === exchange ? firstQueue : ownQueue
-    if (hidingQueue && kind !== queue)
-      change.blocker ??= `RabbitMQ ${version} does not list all bindings while ${describeOutage(hidingQueue)}`
-    else if (hidingQueue) change.blocker ??= `RabbitMQ ${version} cannot delete a queue while its node is down`
+  const queueCounts = countBy(policyKeys, (key) => key)
+  const toUsage = (queues: readonly QueueRecord[]): Effects => {
+    const unavailable = queues.find((each) => !isAvailable(each))
+    return {
+      messages: sumOf(queues.map((each) => countOf(each))),
+      consumers: sumOf(queues.map(({name}) => before.consumers(name))),
+      outage: unavailable && describeOutage({...unavailable, vhost: vhostName}),
+    }
+  }
+  return ({kind, action, item}) => {
+    const key = `${kind.name} ${item.name}`
+    if (isPolicyKind(kind)) return {queues: queueCounts.get(key) ?? 0}
+    if (kind === vhost && action === 'delete') return {queues: before.queues.length, ...toUsage(before.queues)}
+    if (action === 'create' || (kind !== queue && kind !== exchange)) return {}
+    const record = kind === queue && before.findQueue(String(item.name))
+    return {bindings: bindingsByEnd.get(key)?.map((each) => each.item) ?? [], ...(record && toUsage([record]))}
   }
 }
 
 /**
- * A client that stays connected while its queue is replaced may lose messages: its unacknowledged deliveries, and
- * messages that it publishes directly to the queue.
+ * Returns a function that finds the new behaviour of a replaced queue, and the users to block. A client that stays
+ * connected may lose its unacknowledged deliveries, and messages that it publishes directly to the queue.
  */
-async function addBlockedUsers(client: HttpClient, vhostName: string, changes: readonly Change[]): Promise<void> {
-  const [receiversByQueue, directPublishers, absentUsers] = await Promise.all([
-    clients.listReceiversByQueue(client, vhostName),
-    clients.listDefaultExchangePublishers(client, vhostName),
-    listUsersBlockedByOtherRuns(client, vhostName),
+async function fetchClientEffects(
+  client: HttpClient,
+  before: VhostState,
+  after: VhostState,
+  changes: readonly Change[],
+  loaded: ClientFacts | undefined,
+) {
+  const [{activities, defaultType, hasRelaxedChecks}, directPublishers, absentUsers] = await Promise.all([
+    loaded ?? fetchClientFacts(client, before),
+    listDefaultExchangePublishers(client, before.facts.vhost),
+    listUsersBlockedByOtherRuns(client, before.facts.vhost),
   ])
-  for (const change of changes) {
-    const users = [...(receiversByQueue.get(String(change.item.name)) ?? []), ...directPublishers, ...absentUsers].map(
-      ({user}) => user,
-    )
-    if (users.length === 0) continue
-    change.blockedUsers = [...new Set(users)]
-    change.needs.push('disconnect')
+  const otherUsers = [...directPublishers, ...absentUsers].map(({user}) => user)
+  const plannedType = changes.find(({kind}) => kind === vhost)?.item.default_queue_type?.toString()
+  const declarations = {defaultType: {before: defaultType, after: plannedType ?? defaultType}, hasRelaxedChecks}
+  return ({item}: Change): Effects & {users: string[]} => {
+    const name = String(item.name)
+    const activity = activities.get(name)
+    return {
+      users: [...new Set([...(activity?.users ?? []), ...otherUsers])],
+      ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),
+    }
   }
 }
 
@@ -165,119 +194,43 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
   return blocked.filter(({user}) => grants?.some((grant) => grant.user === user) ?? true)
 }
 
-/** Records the risks of a replacement that blocking clients cannot prevent. */
-async function addRisks(client: HttpClient, name: string, changes: readonly Change[]): Promise<void> {
-  const [caller, liveQueues, rules] = await Promise.all([
-    session.whoami(client),
-    queues.list(client, name, ['name', 'type', 'arguments']),
-    fetchPolicyRules(client, name),
-  ])
-  const {name: username} = caller
-  const limits = await fetchQueueLimits(client, name, liveQueues)
-  const expiringQueues = new Set(
-    limits.filter(({retention}) => Number.isFinite(retention.limit('expires'))).map((each) => each.name),
-  )
-  const deadLetterTargets = limits.map(({retention}) => ({
-    exchange: retention.get('dead-letter-exchange'),
-    key: retention.get('dead-letter-routing-key'),
-  }))
-  const alternateExchanges = changes.some(({kind}) => kind === exchange)
-    ? await listAlternateExchanges(client, name)
-    : new Set()
-  const mayHavePublishers = async ({kind, item}: Change) =>
-    kind === exchange &&
-    ((await exchanges.find(client, name, String(item.name)))?.message_stats?.publish_in !== undefined ||
-      !(await hasRates(client)))
-  const queuesByName = new Map(liveQueues.map((liveQueue) => [liveQueue.name, liveQueue]))
-  const startedAt = clock.now()
-  for (const change of changes) {
-    const blocksCurrentUser = change.blockedUsers?.includes(username)
-    const receivesDeadLetters = deadLetterTargets.some(({exchange: deadLetterExchange, key}) =>
-      change.kind === exchange
-        ? deadLetterExchange === change.item.name
-        : deadLetterExchange === '' && key === change.item.name,
+/** Returns the `detail` of a risk if clients that cannot be blocked may use an object while it is replaced. */
+async function describeUnblockedClients(client: HttpClient, {kind, item}: Change, users: readonly string[]) {
+  if (kind === exchange) {
+    const {message_stats: stats} = (await exchanges.find(client, String(item.vhost), String(item.name))) ?? {}
+    const mayHavePublishers = stats?.publish_in !== undefined || !(await hasRates(client))
+    return mayHavePublishers ? 'may lose the messages published during the replacement' : undefined
+  }
+  const caller = await session.whoami(client)
+  if (users.includes(caller.name))
+    return `has clients of ${caller.name} that cannot be blocked and may lose messages, because you log in as ${caller.name} too: use another user`
+  return session.canMonitor(caller)
+    ? undefined
+    : `may have clients that lose messages, because ${caller.name} cannot list their connections: use a user with the monitoring tag`
+}
+
+function findUnwritableBinding({action, effects: {bindings = []}}: Change): string | undefined {
+  const found = action === 'replace' ? bindings.find((each) => describeUnwritable(each.arguments)) : undefined
+  return found && `a binding from '${found.source}' cannot be restored: ${describeUnwritable(found.arguments)}`
+}
+
+/** Rejects changes that involve a queue whose node is down, on RabbitMQ versions that hide such a queue. */
+async function withOutageBlockers(client: HttpClient, vhost: string, changes: readonly Change[]) {
+  const isAffected = ({kind, action, effects}: Change) =>
+    kind === exchange ? action !== 'create' : kind === binding || (kind === queue && effects.outage)
+  const hidingQueues = changes.some(isAffected) ? await listWithUnknownBindings(client, vhost) : []
+  if (hidingQueues.length === 0) return changes
+  const {rabbitmq_version: version} = await overview.get(client)
+  return changes.map((change) => {
+    const {kind, item} = change
+    const hidingQueue = hidingQueues.find(
+      ({name}) => kind === exchange || (name === nameOf(item) && item.destination_type !== 'exchange'),
     )
-    const risks = receivesDeadLetters ? ['messages dead-lettered during the replacement may be lost'] : []
-    if (change.kind === exchange && alternateExchanges.has(change.item.name))
-      risks.push('messages routed during the replacement may be lost, because it is an alternate exchange')
-    else if (await mayHavePublishers(change)) risks.push('messages published during the replacement may be lost')
-    for (const liveBinding of change.bindings ?? []) {
-      const reason = describeUnwritable(liveBinding.arguments)
-      if (reason) change.blocker ??= `a binding from '${liveBinding.source}' cannot be restored: ${reason}`
-    }
-    if (change.kind === queue && change.blockedUsers && expiringQueues.has(String(change.item.name)))
-      risks.push('it may expire with its messages and bindings while its clients are blocked')
-    const overflow = await findRequeueOverflow(client, change, limits, startedAt)
-    if (overflow) risks.push(`disconnecting its consumers requeues their unacknowledged messages, but ${overflow}`)
-    const deliveryLimitRisk = findDeliveryLimitRisk(change, queuesByName.get(String(change.item.name)), rules)
-    if (deliveryLimitRisk) risks.push(deliveryLimitRisk)
-    if (change.kind === queue && !session.canMonitor(caller))
-      risks.push(
-        `clients may lose messages, because ${username} cannot list their connections: use a user with the monitoring tag`,
-      )
-    if (blocksCurrentUser)
-      risks.push(
-        `clients of ${username} cannot be blocked and may lose messages, because you log in as ${username} too: use another user`,
-      )
-    change.risks = risks
-    if (blocksCurrentUser) change.blockedUsers = change.blockedUsers?.filter((user) => user !== username) ?? []
-    if (change.risks.length > 0 && !change.needs.includes('allow-data-loss')) change.needs.push('allow-data-loss')
-  }
+    if (!hidingQueue || !isAffected(change) || change.blocker) return change
+    const problem =
+      kind === queue
+        ? 'cannot delete a queue while its node is down'
+        : `does not list all bindings while ${describeOutage(hidingQueue)}`
+    return {...change, blocker: `RabbitMQ ${version} ${problem}`}
+  })
 }
-
-/** Returns, as a clause, why a delivery limit that the replacement cannot raise may drop messages. */
-function findDeliveryLimitRisk(change: Change, liveQueue: queues.Queue | undefined, rules: PolicyRules) {
-  if (change.kind !== queue || !liveQueue || !keepsMessages(change) || change.messages === 0) return undefined
-  return planReplacementLimits({...liveQueue, vhost: vhostNameOf(change)}, rules).dropReason
-}
-
-/**
- * Length limits count only ready messages, so a queue can overflow when its unacknowledged messages are requeued.
- *
- * @param since see `fetchMessageBytes`
- */
-async function findRequeueOverflow(
-  client: HttpClient,
-  {kind, item, blockedUsers, messages}: Change,
-  allLimits: readonly QueueLimits[],
-  since: number,
-): Promise<string | undefined> {
-  if (kind !== queue || !blockedUsers || !messages) return undefined
-  const limits = allLimits.find(({name}) => name === item.name)
-  if (!limits) return undefined
-  const volume = {messages, bytes: () => fetchMessageBytes(client, limits, since)}
-  return findLossReason(client, limits, volume, {...emptyVolume, isIdle: false})
-}
-
-/** Returns the names of the exchanges that are another exchange's alternate exchange. */
-async function listAlternateExchanges(client: HttpClient, vhost: string): Promise<Set<unknown>> {
-  const liveExchanges = await exchanges.list(client, vhost, ['name', 'arguments', 'policy'])
-  const lookups = liveExchanges.map((liveExchange) => exchanges.findAlternateExchange(client, vhost, liveExchange))
-  return new Set(await Promise.all(lookups))
-}
-
-async function addVhostContents(client: HttpClient, change: Change, queueUsages: readonly QueueUsage[]): Promise<void> {
-  const contents = await fetchVhostContents(client, String(change.item.name))
-  change.contents = new Set(contents.map(({kind, item}) => keyOf(kind, item)))
-  change.queues = queueUsages.length
-  change.messages = sumOf(queueUsages.map(({messages}) => messages))
-  const outage = queueUsages.find((usage) => usage.outage)?.outage
-  if (outage) change.outage = outage
-  change.consumers = sumOf(queueUsages.map(({consumers}) => consumers))
-  if (queueUsages.some(mayLoseData)) change.needs.push('allow-data-loss')
-}
-
-async function addBindings(client: HttpClient, vhostName: string, changes: readonly Change[]): Promise<void> {
-  const bindingsByEnd = new Map<string, JsonObject[]>(
-    changes.map(({kind, item}) => [toEndKey(kind.name, item.name), []]),
-  )
-  for (const liveBinding of await binding.list(client, [vhostName])) {
-    const {source, destination, destination_type: type} = liveBinding
-    for (const endKey of new Set([toEndKey('exchange', source), toEndKey(type, destination)]))
-      bindingsByEnd.get(endKey)?.push(liveBinding)
-  }
-  for (const change of changes) change.bindings = bindingsByEnd.get(toEndKey(change.kind.name, change.item.name)) ?? []
-}
-
-/** Distinguishes a queue from an exchange of the same name. */
-const toEndKey = (type: unknown, name: unknown) => `${type} ${name}`

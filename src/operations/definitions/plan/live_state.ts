@@ -1,10 +1,11 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
+import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {isRmqctlObject} from '../../temporary.js'
-import {binding, exchange, kinds, permission, queue, user, vhost} from '../kinds/index.js'
-import type {DefinitionItem} from '../kinds/kind.js'
-import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'
+import {binding, exchange, kinds, permission, policy, queue, user, vhost} from '../kinds/index.js'
+import {type DefinitionItem, isInVhost, type Kind, keyOf} from '../kinds/kind.js'
+import {toLiveItem} from '../kinds/queues.js'
 
 /** The objects on a broker, for some kinds and virtual hosts, indexed by kind and key. */
 export class LiveState {
@@ -32,11 +33,14 @@ const listDependencyKinds = (kind: Kind): Kind[] =>
 /**
  * Fetches the objects of the requested kinds, and of the kinds that they depend on, in the given virtual hosts. The
  * list of virtual hosts is always fetched. Nonexistent virtual hosts and rmqctl's internal objects are skipped.
+ *
+ * @param states all of these virtual hosts, if they have just been loaded
  */
 export async function fetchLiveState(
   client: HttpClient,
   requestedKinds: readonly Kind[],
   vhosts: Iterable<string>,
+  states?: readonly VhostState[],
 ): Promise<LiveState> {
   const requiredKinds = new Set(requestedKinds.flatMap((kind) => [kind, ...listDependencyKinds(kind)]))
   const liveVhosts = await vhost.list(client, [])
@@ -45,12 +49,18 @@ export async function fetchLiveState(
   const fetchKind = async (kind: Kind): Promise<[Kind, Map<string, JsonObject>]> => {
     if (kind === vhost) return [kind, indexByKey(kind, liveVhosts)]
     const shouldFetch = requiredKinds.has(kind) && (existingVhosts.length > 0 || !isInVhost(kind))
-    const items = shouldFetch ? await kind.list(client, existingVhosts) : []
+    const items = shouldFetch ? ((states && listLoaded(kind, states)) ?? (await kind.list(client, existingVhosts))) : []
     if (kind === queue) internalQueues = items.filter(isInternalItem).map(toResourceRef)
     const visibleItems = items.filter((item) => !isInternalItem(item))
     return [kind, indexByKey(kind, visibleItems)]
   }
   return new LiveState(new Map(await Promise.all(kinds.map(fetchKind))), internalQueues)
+}
+
+function listLoaded(kind: Kind, states: readonly VhostState[]): JsonObject[] | undefined {
+  if (kind === policy) return states.flatMap(({facts}) => facts.rules.policies.map((each) => policy.normalize(each)))
+  if (kind === queue) return states.flatMap(({queues, facts}) => queues.map((each) => toLiveItem(each, facts.vhost)))
+  return undefined
 }
 
 /**

@@ -5,25 +5,27 @@ import type {EffectiveSettings} from '../../../model/behaviour/settings.js'
 import {describeMissing} from '../../../model/capabilities.js'
 import type {Count} from '../../../model/queue_counts.js'
 import {listItemFeatures} from '../../../model/required_features.js'
+import type {Risk} from '../../../model/risks/risk.js'
 import type {ItemRef} from '../../recreate/item.js'
 import type {UnfinishedRun} from '../../recreate/recovery.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {binding, byKindAndName, permission, user, vhost} from '../kinds/index.js'
+import {binding, byKindAndName, operatorPolicy, permission, policy, queue, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, nameOf, toDefinition} from '../kinds/kind.js'
 import {compare, type Difference} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import type {Override} from '../load/overrides.js'
 import {createMissingDependencyError, DependencyResolver, listDependencies} from './dependencies.js'
 import type {LiveState} from './live_state.js'
-import type {QueueLoss} from './queue_losses.js'
 
 export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
 
-/** A flag that a change requires before it is applied. */
-export type RequiredFlag = 'replace' | 'disconnect' | 'allow-data-loss' | 'ignore-clients'
+/** The flags that a change can require before it is applied. */
+export const requiredFlags = ['replace', 'disconnect', 'allow-data-loss', 'ignore-clients'] as const
 
-/** One change that moves the live state toward the desired state. */
-export interface Change {
+export type RequiredFlag = (typeof requiredFlags)[number]
+
+/** One change that moves the live state toward the desired state. `Outcomes` has what becomes of it. */
+export type Change = Readonly<{
   action: ChangeAction
   kind: Kind
   /** The desired item, or the live item for a deletion. */
@@ -31,16 +33,20 @@ export interface Change {
   redactedItem?: DefinitionItem['redactedItem']
   /** The item as it is on the broker. */
   live?: JsonObject
-  differences: Difference[]
+  differences: readonly Difference[]
   isSecret: DesiredItem['isSecret']
-  needs: RequiredFlag[]
+  /** The reason why the broker would reject the change. */
+  blocker?: string | undefined
+  effects: Effects
+}>
+
+/** What a change does besides changing its object. Empty until the plan has been analysed. */
+export type Effects = Readonly<{
   /** The messages in the affected queue or virtual host. */
   messages?: Count
-  /** Whether that count may be seconds old. */
-  hasStaleCounts?: boolean
   consumers?: Count
   /** Set if the queue, or a queue in the virtual host, is unavailable: see `describeOutage`. */
-  outage?: string
+  outage?: string | undefined
   /** The keys of all objects in a virtual host that is being deleted. */
   contents?: ReadonlySet<string>
   /** The number of queues that a policy applies to, or that a deleted virtual host contains. */
@@ -52,28 +58,56 @@ export interface Change {
   blockedUsers?: string[]
   /** The shovels that are deleted while a queue is replaced, and then restored. */
   shovels?: ResourceRef[]
-  /** What may be lost while the object is replaced or updated, as clauses. */
-  risks?: string[]
+  /** Whether the plan has a risk for the object, or for one in the deleted virtual host. */
+  hasRisk?: boolean
   /** How a replaced or migrated queue will behave differently, beyond what `differences` shows. */
   behaviour?: BehaviourChange[]
   /** The settings that such a queue is expected to have. There are several if its policy is ambiguous. */
   expectedSettings?: EffectiveSettings[]
   /** The bindings that are deleted with the object. They are restored if it is replaced. */
   bindings?: JsonObject[]
-  /** The reason why the broker would reject the change. */
-  blocker?: string
-  isInFlight?: boolean
-  /** The estimated share of the work that is done, from 0 to 1. Only for a queue whose replacement has begun. */
-  progress?: number
-  result?: 'done' | 'failed' | 'skipped'
-  error?: string
+}>
+
+/** Returns a change with further effects. */
+export const withEffects = (change: Change, effects: Effects): Change => ({
+  ...change,
+  effects: {...change.effects, ...effects},
+})
+
+/** Lists the flags that a change requires. */
+export function listNeeds({action, effects}: Change): RequiredFlag[] {
+  const isNeeded = {
+    replace: action === 'replace',
+    disconnect: effects.blockedUsers !== undefined,
+    'allow-data-loss': effects.hasRisk,
+    'ignore-clients': effects.behaviour?.some(({impact}) => impact === 'clients'),
+  }
+  return requiredFlags.filter((flag) => isNeeded[flag])
 }
+
+/** Whether a change deletes a queue and declares it again. */
+export const replacesQueue = ({kind, action}: Change): boolean => kind === queue && action === 'replace'
+
+/** Whether a replacement needs a temporary queue and shovels. An empty classic queue without bindings does not. */
+export function movesMessages(change: Change): boolean {
+  const {live, effects} = change
+  return replacesQueue(change) && (live?.type !== 'classic' || effects.messages !== 0 || effects.bindings?.length !== 0)
+}
+
+/** Whether a kind is that of policies or of operator policies. */
+export const isPolicyKind = (kind: Kind): boolean => kind === policy || kind === operatorPolicy
+
+/** Whether a risk concerns the object of a change, or one in the virtual host that it deletes. */
+export const isRiskOf = ({kind, action, item}: Change, risk: Risk): boolean =>
+  kind === vhost
+    ? action === 'delete' && item.name === risk.vhost
+    : item.name === risk.name && item.vhost === risk.vhost && kind.name === risk.kind
 
 /**
  * Whether a change replaces a queue and preserves its messages. A shovel cannot drain a stream or an unavailable queue.
  */
-export const keepsMessages = ({action, live, outage}: Change): boolean =>
-  action === 'replace' && live?.type !== 'stream' && outage === undefined
+export const keepsMessages = ({action, live, effects}: Change): boolean =>
+  action === 'replace' && live?.type !== 'stream' && effects.outage === undefined
 
 /** Returns the virtual host that a change affects. */
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
@@ -93,17 +127,18 @@ export interface Recovery {
   /** Its writes besides those of `changes`, as clauses without control characters. */
   steps: string[]
   needs: RequiredFlag[]
-  result?: 'done'
+  /** Those of the messages in its temporary queues. */
+  risks: Risk[]
 }
 
-export interface Plan {
+export type Plan = Readonly<{
   /** The interrupted runs that are ended first. */
   recoveries: Recovery[]
   /** The queues of rmqctl in the compared virtual hosts. */
   internalQueues: readonly ResourceRef[]
-  changes: Change[]
-  /** The data that queues lose because their policies or arguments change. */
-  losses: QueueLoss[]
+  changes: readonly Change[]
+  /** The risks that need `--allow-data-loss`. */
+  risks: readonly Risk[]
   unchanged: number
   /**
    * The number of live objects, in the categories and virtual hosts of the files, that no file lists and that are kept.
@@ -119,9 +154,7 @@ export interface Plan {
   dangling: number
   /** The changes made by `--override` files. */
   overrides: Override[]
-  /** Why the plan cannot be applied, as redacted sentences. Set by `predictFailure`. */
-  failure?: string
-}
+}>
 
 /** Whether applying a plan would write to the broker. */
 export const hasWrites = ({recoveries, changes}: Plan): boolean => recoveries.length + changes.length > 0
@@ -142,8 +175,8 @@ interface PlanOptions extends PruneOptions {
 }
 
 /**
- * Compares the desired state with the live state and returns the changes. `addEffects` adds their side effects and
- * fills `losses`.
+ * Compares the desired state with the live state and returns the changes. `analyseChanges` finds their effects
+ * and risks.
  *
  * @throws ToolError (65) if an object depends on one that is neither in the files nor on the broker, such as the
  *   virtual host of a queue
@@ -172,7 +205,7 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
     recoveries: [],
     internalQueues: live.internalQueues,
     changes: allChanges.sort(byKindAndName),
-    losses: [],
+    risks: [],
     unchanged: comparisons.length - changes.length,
     unmanaged: unmanaged.length - prunedItems.length,
     isPrunable:
@@ -191,7 +224,7 @@ const toDeletion = ({kind, item}: DefinitionItem): Change => ({
   live: item,
   differences: [],
   isSecret: () => false,
-  needs: [],
+  effects: {},
 })
 
 function planChange(
@@ -207,12 +240,12 @@ function planChange(
     ...features.map((feature) => describeMissing(versions, feature)),
     ...versions.map((version) => kind.findBlocker?.(item, live, version)),
   ].find((reason) => reason !== undefined)
-  const commonFields = {kind, item, redactedItem, isSecret, ...(blocker !== undefined && {blocker})}
-  if (!live) return {...commonFields, action: 'create', differences: listInitialFields(kind, item), needs: []}
+  const commonFields = {kind, item, redactedItem, isSecret, blocker, effects: {}}
+  if (!live) return {...commonFields, action: 'create', differences: listInitialFields(kind, item)}
   const differences = compare(kind.align?.(item, live) ?? item, live)
   if (differences.length === 0) return undefined
-  if (kind.update) return {...commonFields, action: 'update', live, differences, needs: []}
-  return {...commonFields, action: 'replace', live, differences, needs: ['replace']}
+  if (kind.update) return {...commonFields, action: 'update', live, differences}
+  return {...commonFields, action: 'replace', live, differences}
 }
 
 /** Lists the fields of a new object, except its identity fields and default values. */

@@ -10,7 +10,7 @@ import {preflight, type Requirements, type ResourceAccess} from '../../preflight
 import {temporaryObjectName} from '../../recreate/item.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../recreate/requirements.js'
 import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind} from '../kinds/index.js'
-import type {Change, Plan, Recovery} from './plan.js'
+import {type Change, movesMessages, type Plan, type Recovery} from './plan.js'
 
 /**
  * Checks that the broker and the user can carry out the changes of a plan. The features that single objects need are
@@ -34,7 +34,7 @@ export async function preflightPlan(client: HttpClient, plan: Plan): Promise<voi
 }
 
 /**
- * Returns the error with which `apply` would refuse a plan whatever its options, and records the reason in the plan.
+ * Returns the error with which `apply` would refuse a plan whatever its options, and its reason as redacted sentences.
  *
  * @param redactor knows the referenced values in the names that a reason may quote
  */
@@ -42,7 +42,7 @@ export async function predictFailure(
   client: HttpClient,
   plan: Plan,
   redactor: Redactor,
-): Promise<ToolError | undefined> {
+): Promise<{error: ToolError; reason: string} | undefined> {
   try {
     await preflightPlan(client, plan)
     const blocker = plan.changes.find((change) => change.blocker !== undefined)?.blocker
@@ -50,13 +50,13 @@ export async function predictFailure(
     return undefined
   } catch (error) {
     if (!(error instanceof ToolError)) throw error
-    plan.failure = redactor.text(error instanceof NothingChanged ? error.reason : error.message)
-    return error
+    return {error, reason: redactor.text(error instanceof NothingChanged ? error.reason : error.message)}
   }
 }
 
 const toRecoveryRequirements = ({run: {journal, objects}, blockedUsers}: Recovery): Requirements => ({
   ...(objects.some(({item}) => item.kind === 'queue') && queueReplacementRequirements),
+  plugins: objects.some((each) => each.item.kind === 'queue' && each.hasTemporaryObject) ? ['rabbitmq_shovel'] : [],
   ...(journal.blockedUsers.length > 0 && {tag: 'administrator'}),
   purpose: 'finish an interrupted replacement',
   blockedUsers,
@@ -86,7 +86,7 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
       countAdditionalQueues(count) - (existingCounts.get(vhost) ?? 0),
     ]),
   )
-  const blockedUsers = [...new Set(replacements.flatMap((change) => change.blockedUsers ?? []))]
+  const blockedUsers = [...new Set(replacements.flatMap((change) => change.effects.blockedUsers ?? []))]
   const hasShovel = changes.some(
     ({kind, action, item}) => kind === parameter && action !== 'delete' && item.component === 'shovel',
   )
@@ -95,7 +95,11 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
       purpose: `change ${plural}`,
       tag: access,
     })),
-    additionalQueues.size > 0 && {...queueReplacementRequirements, additionalQueues},
+    additionalQueues.size > 0 && {
+      ...queueReplacementRequirements,
+      additionalQueues,
+      plugins: changes.some(movesMessages) ? ['rabbitmq_shovel'] : [],
+    },
     // The temporary exchange holds the topic permissions of other users.
     replacements.some(({kind}) => kind === exchange) && {
       purpose: 'replace exchanges',
@@ -103,7 +107,7 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
       needsStatistics: true,
     },
     blockedUsers.length > 0 && {purpose: 'disconnect clients', tag: 'administrator', blockedUsers},
-    replacements.some(({shovels}) => shovels) && {
+    replacements.some(({effects}) => effects.shovels) && {
       purpose: 'restart the shovels of a replaced queue',
       tag: 'administrator',
     },
@@ -121,7 +125,7 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
 }
 
 /** The API deletes queues, exchanges and bindings as a client would. */
-function listResourceAccess({kind, action, item, bindings = []}: Change): ResourceAccess[] {
+function listResourceAccess({kind, action, item, effects: {bindings = []}}: Change): ResourceAccess[] {
   const vhost = String(item.vhost)
   if (action === 'replace') {
     const name = String(item.name)

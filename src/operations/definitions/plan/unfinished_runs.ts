@@ -1,14 +1,16 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {formatList} from '../../../lib/text.js'
 import {compileBytePattern} from '../../../model/byte_pattern.js'
+import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import {type ItemRef, temporaryObjectName} from '../../recreate/item.js'
 import {describeJournal, isVerified, type Journal, quoteName, readJournals} from '../../recreate/journal.js'
 import {describeOrphans} from '../../recreate/lost_journal.js'
 import {inspectRun, listRecoverySteps, type Selection, selectsRun, type UnfinishedRun} from '../../recreate/recovery.js'
 import {usesItem} from '../../recreate/shovels.js'
-import {binding, exchange, operatorPolicy, parameter, policy, queue, user, vhost} from '../kinds/index.js'
+import {binding, exchange, parameter, queue, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
-import type {Change, Plan, Recovery, RequiredFlag} from './plan.js'
+import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.js'
+import {duringReplacement} from './risks.js'
 
 const toKey = ({kind, vhost, name}: ItemRef) => keyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 
@@ -49,16 +51,19 @@ export async function planRecoveries(
 function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery {
   const changesByKey = new Map(allChanges.map((change) => [keyOf(change.kind, change.item), change]))
   const changes: Recovery['changes'] = new Map()
+  const risks: Risk[] = []
   const needs = new Set<RequiredFlag>()
   for (const {item, isReplaced, hasTemporaryObject} of run.objects) {
     const change = changesByKey.get(toKey(item))
     if (change && change.action !== 'delete') changes.set(item, change)
     // A change does not count the messages in a temporary queue. The journal can ask for the flag, but not grant it.
-    const mayLoseMessages = change?.action === 'delete' || (item.allowsLoss && (change || isReplaced))
-    if (item.kind === 'queue' && hasTemporaryObject && mayLoseMessages) needs.add('allow-data-loss')
+    const isLossy = change?.action === 'delete' || (item.allowsLoss && (change || isReplaced))
+    if (item.kind === 'queue' && hasTemporaryObject && isLossy)
+      risks.push(toRisk(item, duringReplacement('may lose the messages in the temporary queue of an interrupted run')))
   }
+  if (risks.length > 0) needs.add('allow-data-loss')
   const journaledUsers = changes.size > 0 ? run.journal.blockedUsers.map(({user}) => user) : []
-  const connectedUsers = [...changes.values()].flatMap((change) => change.blockedUsers ?? [])
+  const connectedUsers = [...changes.values()].flatMap((change) => change.effects.blockedUsers ?? [])
   const blockedUsers = [...new Set([...journaledUsers, ...connectedUsers])]
   const steps = listRecoverySteps(run, (item) => changes.has(item))
   if (changes.size > 0) needs.add('replace')
@@ -67,12 +72,12 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
     steps.unshift(`temporarily blocks clients of ${formatList(journaledUsers.map(quoteName))}`)
   const plannedType = changesByKey.get(keyOf(vhost, {name: run.journal.vhost}))?.item.default_queue_type
   const defaultType = plannedType === run.journal.defaultType ? run.journal.defaultType : undefined
-  return {run, changes, blockedUsers, defaultType, steps, needs: [...needs]}
+  return {run, changes, blockedUsers, defaultType, steps, risks, needs: [...needs]}
 }
 
 /** Whether a plan changes or blocks a user whom an unfinished replacement has blocked. */
 export const concernsUsers = (journal: Journal, changes: readonly Change[]): boolean =>
-  changes.some(({kind, item, blockedUsers}) =>
+  changes.some(({kind, item, effects: {blockedUsers}}) =>
     journal.blockedUsers.some((blocked) =>
       kind === user ? blocked.user === item.name : blockedUsers?.includes(blocked.user),
     ),
@@ -107,7 +112,7 @@ function refersToItem(journal: Journal, {kind, item}: DefinitionItem): boolean {
 function affects(journal: Journal, change: Change): boolean {
   const {kind, action, item, live} = change
   if (kind === vhost) return item.name === journal.vhost && action !== 'update'
-  if (kind !== policy && kind !== operatorPolicy) return refersToItem(journal, change)
+  if (!isPolicyKind(kind)) return refersToItem(journal, change)
   const names = journal.items.flatMap((replaced) => [replaced.name, temporaryObjectName(replaced)])
   const patterns = [item, live ?? item].map(({pattern}) => String(pattern))
   return item.vhost === journal.vhost && patterns.some((pattern) => mayMatch(pattern, names))

@@ -5,7 +5,6 @@ import {pluralize} from '../../../lib/text.js'
 import {describeMessages} from '../../../model/queue_counts.js'
 import {type Difference, formatValue, mapScalars} from '../kinds/values.js'
 import {type Change, keepsMessages} from '../plan/plan.js'
-import type {QueueLoss} from '../plan/queue_losses.js'
 
 /** Redacts the values of a difference. Returns only the path if the field is secret, or if only secrets differ. */
 export function redactDifference({isSecret, item}: Change, {path, from, to}: Difference): Difference {
@@ -44,26 +43,19 @@ function formatField(change: Change, difference: Difference): string {
     : formatDifference(redactedDifference)
 }
 
-const formatDifference = ({path, from, to}: Difference) =>
+/** Formats a difference, such as `max-length: 100 → 1`. */
+export const formatDifference = ({path, from, to}: Difference) =>
   from === undefined && to === undefined ? path : `${path}: ${formatOptionalValue(from)} → ${formatOptionalValue(to)}`
 
 const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 'none' : formatValue(value))
 
-/** Describes what a queue loses and which settings cause the loss. */
-export function describeQueueLoss({messages, fields, outage}: QueueLoss): string {
-  const losses = messages === undefined ? [] : [`loses ${describeMessages(messages)}`]
-  if (fields.some(({path}) => path === 'expires')) losses.push('is deleted when unused')
-  return [losses.join(', ') || 'may lose messages', ...fields.map(formatDifference), ...formatOutage(outage)].join('; ')
-}
-
-const formatOutage = (outage: string | undefined): string[] => (outage ? [outage] : [])
-
 /** Describes the side effects of a change. */
 function describeEffects(change: Change): string[] {
-  const {action, kind, live, queues = 0, messages, consumers, bindings = [], blockedUsers = [], risks = []} = change
-  const preservesMessages = keepsMessages(change)
+  const {action, kind} = change
+  const {queues = 0, messages, consumers, outage, bindings = [], blockedUsers = [], shovels = []} = change.effects
+  const verb = change.effects.hasRisk ? 'moves' : 'keeps'
   const losses: string[] = []
-  if (messages) losses.push(`${preservesMessages ? 'keeps' : 'loses'} ${describeMessages(messages)}`)
+  if (messages) losses.push(`${keepsMessages(change) ? verb : 'loses'} ${describeMessages(messages)}`)
   if (consumers === 'unknown')
     losses.push(`may disconnect consumers, which are unknown because ${statisticsDisabledReason}`)
   else if (consumers) losses.push(`disconnects ${pluralize(consumers, 'consumer')}`)
@@ -71,16 +63,10 @@ function describeEffects(change: Change): string[] {
   const effects: string[] = []
   if (queues > 0) effects.push(`${kind.name === 'vhost' ? 'deletes' : 'in effect on'} ${pluralize(queues, 'queue')}`)
   if (losses.length > 0) effects.push(losses.join(', '))
-  effects.push(...formatOutage(change.outage))
-  if (kind.name === 'queue' && !preservesMessages && live && messages === 0 && change.hasStaleCounts)
-    effects.push(
-      live.type === 'classic'
-        ? 'may hold messages, because counts can be stale before 3.8'
-        : `may hold messages, as a ${live.type} queue`,
-    )
+  if (outage) effects.push(outage)
   if (bindings.length > 0)
     effects.push(`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`)
   if (blockedUsers.length > 0) effects.push(`temporarily blocks clients of ${blockedUsers.join(', ')}`)
-  for (const {name} of change.shovels ?? []) effects.push(`temporarily deletes shovel ${name}`)
-  return [...effects, ...risks]
+  for (const {name} of shovels) effects.push(`temporarily deletes shovel ${name}`)
+  return effects
 }

@@ -1,13 +1,15 @@
 import {atom, type Row} from '../../../lib/erlang/term.js'
+import type {Risk} from '../../../model/risks/risk.js'
 import {green, red, yellow} from '../../../output/colors.js'
 import {fromJson} from '../../../output/columns.js'
 import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdown.js'
 import type {Output} from '../../../output/io.js'
 import {escapeLineForTerminal, foldText} from '../../../output/terminal.js'
 import {mapScalars} from '../kinds/values.js'
-import type {Comparison} from '../plan/comparison.js'
-import type {Change, Recovery, RequiredFlag} from '../plan/plan.js'
+import type {Outcome} from '../plan/outcomes.js'
+import {type Change, listNeeds, type Recovery} from '../plan/plan.js'
 import * as report from './report.js'
+import {describeSharedCause, listPlanSections, type PlanSection, redactRisks} from './risks.js'
 
 const colors = {create: green, update: yellow, replace: yellow, delete: red, failed: red}
 const failureTitle = 'Applying this plan would fail'
@@ -15,28 +17,36 @@ const failureTitle = 'Applying this plan would fail'
 /**
  * Renders a plan, or its results, for every formatter: as text, Markdown, an object and rows.
  *
- * @param missingFlags the flags that are still required to apply the plan
  * @param isQuiet whether to omit the summary from the text and the Markdown
  */
-export function renderPlan(
-  stdout: Output,
-  {cluster, plan}: Comparison,
-  missingFlags: readonly RequiredFlag[],
-  isQuiet: boolean,
-) {
-  const groups = report.groupPlanEntries(plan)
-  const summary = isQuiet ? [] : report.formatSummary(plan, missingFlags)
-  const failures = plan.failure === undefined ? [] : [escapeLineForTerminal(plan.failure)]
-  const closingLines = [...summary, ...failures.map((reason) => `${failureTitle}: ${reason}`)]
-  const lines = [...formatPlanLines(stdout, groups), ...closingLines.map((line) => foldText(line, wrapWidth(stdout)))]
+export function renderPlan(stdout: Output, planReport: report.PlanReport, isQuiet: boolean) {
+  const {cluster, plan, failure, outcomes} = planReport
+  const groups = report.groupPlanEntries(planReport)
+  const sections = listPlanSections(plan)
+  const summary = isQuiet ? [] : report.formatSummary(planReport)
+  const failures = failure === undefined ? [] : [escapeLineForTerminal(failure)]
+  const fold = (line: string) => foldText(line, wrapWidth(stdout))
+  const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
+  // The other symbols are those of a diff.
+  const hasLegend = !isQuiet && plan.changes.some(({action}) => action === 'replace')
+  const lines = [
+    ...groups.flatMap(([heading, entries]) => [heading, ...formatLines(stdout, entries.flatMap(formatEntry))]),
+    ...(hasLegend ? [fold(report.legend)] : []),
+    ...sections.flatMap((section) => ['', `${section.title}:`, ...formatLines(stdout, toSectionLines(section))]),
+    ...(sections.length > 0 && !isQuiet ? [''] : []),
+    ...[...summary, ...failures.map((reason) => `${failureTitle}: ${reason}`)].map(fold),
+  ]
   return {
     text: lines.map((line) => `${line}\n`).join(''),
-    markdown: formatPlanMarkdown(cluster, groups, summary, failures),
+    markdown: formatPlanMarkdown(cluster, groups, sections, summary, failures),
     // Formatters print `nil` as null, and `null` as an empty string.
-    object: fromJson(
-      mapScalars(report.toPlanJson(cluster, plan), (scalar) => (scalar === null ? atom('nil') : scalar)),
-    ),
-    rows: [...plan.recoveries.map(toRecoveryRow), ...plan.changes.map(toRow), ...failures.map(toFailureRow)],
+    object: fromJson(mapScalars(report.toPlanJson(planReport), (scalar) => (scalar === null ? atom('nil') : scalar))),
+    rows: [
+      ...plan.recoveries.map((recovery) => toRecoveryRow(recovery, outcomes && 'done')),
+      ...plan.changes.map((change) => toRow(change, outcomes?.get(change))),
+      ...redactRisks(plan).map(toRiskRow),
+      ...failures.map((error) => toCells({action: 'apply', kind: 'plan', result: 'would fail', error})),
+    ],
     isRedacted: true,
   }
 }
@@ -44,53 +54,56 @@ export function renderPlan(
 /** Long lines are wrapped only in an interactive terminal. */
 const wrapWidth = (stdout: Output) => (stdout.isInteractive ? stdout.columns || undefined : undefined)
 
-/** Formats the changes of a plan, grouped by virtual host. */
-function formatPlanLines(stdout: Output, groups: readonly report.PlanGroup[]): string[] {
-  const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
-  const wrapAndColor = ({tone, indent, text}: report.PlanLine) =>
+const formatLines = (stdout: Output, lines: readonly report.PlanLine[]): string[] =>
+  lines.flatMap(({tone, indent, text}) =>
     foldText(`  ${text}`, wrapWidth(stdout), indent + 2)
       .split('\n')
-      .map((line) => (stdout.hasColor ? colors[tone](line) : line))
-  return groups.flatMap(([heading, entries]) => [heading, ...entries.flatMap(formatEntry).flatMap(wrapAndColor)])
+      .map((line) => (stdout.hasColor ? colors[tone](line) : line)),
+  )
+
+function toSectionLines({isHarmful, causes}: PlanSection): report.PlanLine[] {
+  const tone = isHarmful ? 'delete' : 'update'
+  const toLine = (text: string, indent: number) => ({tone, indent, text: `${' '.repeat(indent)}${text}`}) as const
+  return causes.flatMap(({cause, lines}) => [
+    toLine(cause, 0),
+    ...lines.map((line) => toLine(line, report.detailIndent)),
+  ])
 }
 
-const toRecoveryRow = ({run, needs, result}: Recovery): Row =>
-  Object.entries({
+const columns = ['action', 'kind', 'vhost', 'name', 'needs', 'result', 'error'] as const
+
+const toCells = (cells: Partial<Record<(typeof columns)[number], string | undefined>>): Row =>
+  columns.map((column) => [column, cells[column] ?? ''])
+
+const toRecoveryRow = ({run, needs}: Recovery, result: string | undefined): Row =>
+  toCells({
     action: 'recover',
     kind: 'journal',
     vhost: run.journal.vhost,
     name: run.name,
     needs: needs.join(' '),
-    result: result ?? '',
-    error: '',
+    result,
   })
 
-const toFailureRow = (error: string): Row =>
-  Object.entries({action: 'apply', kind: 'plan', vhost: '', name: '', needs: '', result: 'would fail', error})
+const toRiskRow = (risk: Risk): Row =>
+  toCells({...risk, action: 'risk', needs: 'allow-data-loss', error: describeSharedCause(risk)})
 
-function toRow(change: Change): Row {
-  const {action, kind, needs, result, error = change.blocker} = change
+function toRow(change: Change, outcome: Outcome | undefined): Row {
+  const {action, kind, blocker} = change
   const {vhost} = (change.redactedItem ?? change.item) as {vhost?: string}
-  const cells = {
-    action,
-    kind: kind.name,
-    vhost,
-    name: report.formatTitle(change),
-    needs: needs.join(' '),
-    result,
-    error,
-  }
-  return Object.entries(cells).map(([name, value]) => [name, value ?? ''])
+  const needs = listNeeds(change).join(' ')
+  return toCells({action, kind: kind.name, vhost, name: report.formatTitle(change), needs, error: blocker, ...outcome})
 }
 
 /**
- * Formats a plan as Markdown for a pull request, with the destructive changes first.
+ * Formats a plan as Markdown for a pull request, with the risks and the destructive changes first.
  *
  * @param summary the summary line and the notes; empty to omit them and the heading
  */
 function formatPlanMarkdown(
   cluster: string,
   groups: readonly report.PlanGroup[],
+  planSections: readonly PlanSection[],
   summary: readonly string[],
   failures: readonly string[],
 ) {
@@ -107,10 +120,16 @@ function formatPlanMarkdown(
     })
     return lines.length > 0 ? [`**${title}**\n\n${formatCodeBlock('diff', lines)}`] : []
   }
+  const formatCauses = (section: PlanSection) => {
+    const lines = toSectionLines(section).map(({text}) => text)
+    return `**${section.title}**\n\n${formatCodeBlock('text', lines)}`
+  }
   const sections = [
     ...failures.map((reason) => `**${failureTitle}**\n\n${formatCodeBlock('text', [reason])}`),
+    ...planSections.filter(({isHarmful}) => isHarmful).map(formatCauses),
     ...formatSection('Destructive changes', ({isDestructive}) => isDestructive),
     ...formatSection('Creates or changes', ({isDestructive}) => !isDestructive),
+    ...planSections.filter(({isHarmful}) => !isHarmful).map(formatCauses),
   ]
   const header = summaryLine === undefined ? [] : [`### Plan for ${escapeMarkdown(cluster)}\n\n${summaryLine}\n`]
   const notes = noteLines.length === 0 ? [] : [formatCodeBlock('text', noteLines)]

@@ -1,17 +1,26 @@
 import {compareBytes} from '../../../lib/byte_order.js'
-import {countBy, groupBy, groupValues} from '../../../lib/collections.js'
-import type {Json, JsonObject} from '../../../lib/json.js'
-import {omitUndefined} from '../../../lib/json.js'
+import {countBy, groupBy} from '../../../lib/collections.js'
+import {type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
 import {maxOf} from '../../../lib/numbers.js'
-import {formatList, pluralize, selectPlural} from '../../../lib/text.js'
+import {pluralize} from '../../../lib/text.js'
+import type {Risk} from '../../../model/risks/risk.js'
 import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {type DefinitionItem, isInVhost} from '../kinds/kind.js'
 import {describeItem, quote} from '../load/naming.js'
 import {formatOverrides} from '../load/overrides.js'
-import type {Recovery} from '../plan/plan.js'
-import {type Change, type ChangeAction, hasWrites, type Plan, type RequiredFlag} from '../plan/plan.js'
-import type {QueueLoss} from '../plan/queue_losses.js'
-import {describeChange, describeQueueLoss, redactDifference} from './details.js'
+import type {Outcome, Outcomes} from '../plan/outcomes.js'
+import {
+  type Change,
+  type ChangeAction,
+  hasWrites,
+  listNeeds,
+  type Plan,
+  type Recovery,
+  type RequiredFlag,
+  requiredFlags,
+} from '../plan/plan.js'
+import {describeChange, redactDifference} from './details.js'
+import {describeSharedCause, redactRisks} from './risks.js'
 
 /** Determines the color of an entry. */
 type PlanTone = ChangeAction | 'failed'
@@ -35,16 +44,28 @@ export type PlanGroup = [heading: string, entries: PlanEntry[]]
 
 const marks: Readonly<Record<ChangeAction, string>> = {create: '+', update: '~', replace: '±', delete: '-'}
 
+/** A plan, and what is known about applying it. */
+export interface PlanReport {
+  cluster: string
+  plan: Plan
+  /** The flags that are still required to apply it. */
+  missingFlags: readonly RequiredFlag[]
+  /** Why it cannot be applied, as redacted sentences. */
+  failure?: string | undefined
+  /** Set once it has been applied. */
+  outcomes?: Outcomes
+}
+
 /** Lists the flags that a plan requires before it can be applied. */
-export const listRequiredFlags = ({recoveries, changes, losses}: Plan): RequiredFlag[] =>
-  (['replace', 'disconnect', 'allow-data-loss', 'ignore-clients'] as const).filter(
-    (flag) =>
-      [...recoveries, ...changes].some(({needs}) => needs.includes(flag)) ||
-      (flag === 'allow-data-loss' && losses.length > 0),
-  )
+export function listRequiredFlags({recoveries, changes, risks}: Plan): RequiredFlag[] {
+  const needs = new Set([...recoveries.flatMap((each) => each.needs), ...changes.flatMap(listNeeds)])
+  return requiredFlags.filter((flag) => (flag === 'allow-data-loss' ? risks.length > 0 : needs.has(flag)))
+}
+
+export const legend = 'Symbols: + create, ~ change, ± replace (delete and declare again), - delete'
 
 /** Returns the entries of a plan, grouped by virtual host name. Cluster-wide objects come last, under `cluster`. */
-export function groupPlanEntries({recoveries, changes, losses}: Plan): PlanGroup[] {
+export function groupPlanEntries({plan: {recoveries, changes}, outcomes}: PlanReport): PlanGroup[] {
   const groups = groupBy(changes, ({kind, item}) => (isInVhost(kind) ? `vhost ${item.vhost}` : 'cluster'))
   const recoveryGroups = groupBy(recoveries, ({run}) => `vhost ${run.journal.vhost}`)
   const names = [...new Set([...groups.keys(), ...recoveryGroups.keys()])].sort(
@@ -54,9 +75,7 @@ export function groupPlanEntries({recoveries, changes, losses}: Plan): PlanGroup
     const group = groups.get(name) ?? []
     const entries = [
       ...(recoveryGroups.get(name) ?? []).map(toRecoveryEntry),
-      ...group.map(toChangeEntry),
-      ...losses.filter(({vhost}) => name === `vhost ${vhost}`).map(toLossEntry),
-      ...toBehaviourEntries(group),
+      ...group.map((change) => toChangeEntry(change, outcomes?.get(change))),
     ]
     return [
       name === 'cluster' ? name : formatVhostHeading(name.slice('vhost '.length), group),
@@ -92,50 +111,15 @@ const toRecoveryEntry = ({run, steps, needs}: Recovery): PlanEntry => ({
   outcome: [],
 })
 
-const toChangeEntry = (change: Change): PlanEntry => ({
+const toChangeEntry = (change: Change, outcome: Outcome | undefined): PlanEntry => ({
   tone: change.action,
   mark: marks[change.action],
-  isDestructive: change.action === 'delete' || change.needs.some((flag) => flag !== 'replace'),
+  isDestructive: change.action === 'delete' || listNeeds(change).some((flag) => flag !== 'replace'),
   kind: change.kind.name,
   title: formatTitle(change),
   details: describeChange(change),
-  outcome: describeOutcome(change),
+  outcome: describeOutcome(change, outcome),
 })
-
-const toLossEntry = (loss: QueueLoss): PlanEntry => ({
-  tone: 'delete',
-  mark: '!',
-  isDestructive: true,
-  kind: 'queue',
-  title: loss.name,
-  details: [describeQueueLoss(loss)],
-  outcome: [],
-})
-
-const behaviourStyles = {
-  loss: {tone: 'delete', mark: '!', prefix: 'may lose messages: '},
-  clients: {tone: 'delete', mark: '!', prefix: 'may break clients: '},
-  notice: {tone: 'update', mark: '*', prefix: ''},
-} as const
-
-/** Returns one entry for each change of behaviour, with all queues that have it. The harmful ones come first. */
-function toBehaviourEntries(changes: readonly Change[]): PlanEntry[] {
-  const all = changes.flatMap((change) => change.behaviour?.map((each) => ({...each, name: formatTitle(change)})) ?? [])
-  return Object.entries(behaviourStyles).flatMap(([impact, {prefix, ...style}]) => {
-    const withImpact = all.filter((each) => each.impact === impact)
-    return groupValues(withImpact, ({message}) => message).map((group) => ({
-      ...style,
-      isDestructive: impact !== 'notice',
-      kind: selectPlural(group, 'queue', 'queues'),
-      title: formatList(
-        group.map(({name}) => name),
-        impact === 'notice' ? 3 : Number.POSITIVE_INFINITY,
-      ),
-      details: [prefix + group[0].message],
-      outcome: [],
-    }))
-  })
-}
 
 export interface PlanLine {
   /** The column at which continuation lines start if the line is wrapped. */
@@ -144,23 +128,31 @@ export interface PlanLine {
   tone: PlanTone
 }
 
-/** Returns a function that formats an entry as lines, with columns aligned across all `entries`. */
+/** The indent of details that have their own lines. */
+export const detailIndent = 4
+
+/** Beyond this column, too little of an 80-column terminal is left for details. */
+const maxDetailColumn = 46
+
+/** Returns a function that formats an entry as lines. The details of all `entries` start in the same column. */
 export function createEntryFormatter(entries: readonly PlanEntry[]): (entry: PlanEntry) => PlanLine[] {
   const kindWidth = Math.max(9, maxOf(entries.map(({kind}) => kind.length)))
-  const titleWidth = Math.max(20, maxOf(entries.map(({title}) => title.length)))
-  return ({tone, mark, kind, title, details: [firstDetail = '', ...otherDetails], outcome}) => {
-    const prefix = `${mark} ${kind.padEnd(kindWidth)} ${title.padEnd(Math.min(40, titleWidth))} `
-    const indent = prefix.length
+  const column = kindWidth + Math.max(20, maxOf(entries.map(({title}) => title.length))) + 4
+  const isStacked = column > maxDetailColumn
+  const indent = isStacked ? detailIndent : column
+  return ({tone, mark, kind, title, details, outcome}) => {
+    const [firstDetail = '', ...otherDetails] = isStacked ? ['', ...details.filter(Boolean)] : details
+    const heading = `${mark} ${isStacked ? kind : kind.padEnd(kindWidth)} ${title}`
     const indentLine = (text: string) => `${' '.repeat(indent)}${text}`
     return [
-      {indent, tone, text: `${prefix}${firstDetail}`.trimEnd()},
+      {indent, tone, text: `${heading.padEnd(column)}${firstDetail}`.trimEnd()},
       ...otherDetails.map((text) => ({indent, tone, text: indentLine(text)})),
       ...outcome.map((text) => ({indent, tone: 'failed' as const, text: indentLine(text)})),
     ]
   }
 }
 
-function describeOutcome({result, error, blocker}: Change): string[] {
+function describeOutcome({blocker}: Change, {result, error}: Partial<Outcome> = {}): string[] {
   // RabbitMQ wraps long reasons across lines.
   if (result === 'failed') return [`failed: ${error?.replace(/\s*\n\s*/g, ' ')}`]
   if (result === 'skipped') return ['not started']
@@ -182,13 +174,13 @@ const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
  * Formats the summary lines of a plan: the numbers of planned or applied changes, the ignored objects, the overrides
  * and the missing flags.
  */
-export function formatSummary(plan: Plan, missingFlags: readonly RequiredFlag[]): string[] {
+export function formatSummary({plan, missingFlags, outcomes}: PlanReport): string[] {
   const {recoveries, changes, unchanged, unmanaged, builtIn, dangling} = plan
-  const isApplied = [...recoveries, ...changes].some(({result}) => result !== undefined)
-  const countedChanges = isApplied ? changes.filter(({result}) => result === 'done') : changes
+  const isApplied = outcomes !== undefined
+  const countedChanges = isApplied ? changes.filter(outcomes.isDone) : changes
   const formatCount = (label: string, count?: number) => (count ? [`${count} ${label}`] : [])
   const byAction = countBy(countedChanges, ({action}) => action)
-  const byResult = countBy(changes, ({result}) => result)
+  const byResult = countBy(changes, (change) => outcomes?.get(change).result)
   const counts = [
     ...formatCount(isApplied ? 'recovered' : 'to recover', recoveries.length),
     ...(Object.keys(verbs) as ChangeAction[]).flatMap((action) =>
@@ -207,6 +199,8 @@ export function formatSummary(plan: Plan, missingFlags: readonly RequiredFlag[])
   if (dangling > 0) lines.push(`${pluralize(dangling, 'binding')} in the export ignored (queue or exchange missing).`)
   lines.push(...formatOverrides(plan.overrides))
   if (missingFlags.length > 0) lines.push(`To apply this, add ${missingFlags.map((flag) => `--${flag}`).join(' ')}.`)
+  if (missingFlags.includes('allow-data-loss') && new Set(plan.risks.map(({name}) => name)).size > 1)
+    lines.push('To accept the risks of one queue or exchange, use --allow-data-loss-for <name>.')
   return lines.map(escapeLineForTerminal)
 }
 
@@ -214,41 +208,41 @@ export function formatSummary(plan: Plan, missingFlags: readonly RequiredFlag[])
  * Returns the machine-readable form of a plan, which `diff` and `apply` print and `--expect` reads. Secrets are
  * redacted.
  */
-export function toPlanJson(cluster: string, plan: Plan): JsonObject {
+export function toPlanJson({cluster, plan, failure, outcomes}: PlanReport): JsonObject {
   return {
     format: 1,
     cluster,
     unchanged: plan.unchanged,
     ignored: plan.unmanaged + plan.builtIn + plan.dangling,
     needs: listRequiredFlags(plan),
-    ...omitUndefined({failure: plan.failure}),
+    ...omitUndefined({failure}),
     overrides: plan.overrides.map(({file, target, fields}) => ({
       file,
       kind: target.kind.name,
       ...pickIdentityFields(target),
       fields,
     })),
-    ...(plan.recoveries.length > 0 && {recoveries: plan.recoveries.map(toRecoveryJson)}),
-    changes: plan.changes.map(toChangeJson),
-    losses: plan.losses.map((loss) => ({...loss, fields: loss.fields.map((field) => ({...field}))})),
+    ...(plan.recoveries.length > 0 && {recoveries: plan.recoveries.map((each) => toRecoveryJson(each, outcomes))}),
+    changes: plan.changes.map((change) => ({...toChangeJson(change), ...outcomes?.get(change)})),
+    losses: redactRisks(plan).map(toRiskJson),
   }
 }
 
 const pickIdentityFields = ({kind, item, redactedItem = item}: DefinitionItem): JsonObject =>
   Object.fromEntries(kind.identity.map((field) => [field, redactedItem[field] as Json]))
 
-const toRecoveryJson = ({run, steps, result}: Recovery): JsonObject => ({
+const toRecoveryJson = ({run, steps}: Recovery, outcomes: Outcomes | undefined): JsonObject => ({
   journal: run.name,
   vhost: run.journal.vhost,
   checksum: run.checksum,
   trusted: run.distrustReason === undefined,
   steps,
-  ...omitUndefined({result}),
+  ...(outcomes && {result: 'done'}),
 })
 
 function toChangeJson(change: Change): JsonObject {
-  const {action, kind, differences, needs} = change
-  const {messages, consumers, outage, queues, bindings, blocker, result, error} = change
+  const {action, kind, differences, blocker} = change
+  const {messages, consumers, outage, queues, bindings, shovels, behaviour} = change.effects
   const fields = differences.map((difference): JsonObject => {
     const redacted = redactDifference(change, difference)
     return 'from' in redacted || 'to' in redacted ? {...redacted} : {...redacted, changed: true}
@@ -258,18 +252,15 @@ function toChangeJson(change: Change): JsonObject {
     kind: kind.name,
     ...pickIdentityFields(change),
     fields,
-    needs,
-    ...(change.shovels && {shovels: change.shovels.map((each) => ({...each}))}),
-    ...(change.behaviour && {behaviour: change.behaviour.map((each) => ({...each}))}),
-    ...omitUndefined({
-      messages,
-      consumers,
-      outage,
-      queues,
-      bindings: bindings?.length,
-      objection: blocker,
-      result,
-      error,
-    }),
+    needs: listNeeds(change),
+    ...(shovels && {shovels: shovels.map((each) => ({...each}))}),
+    ...(behaviour && {behaviour: behaviour.map((each) => ({...each}))}),
+    ...omitUndefined({messages, consumers, outage, queues, bindings: bindings?.length, objection: blocker}),
   }
+}
+
+function toRiskJson(risk: Risk): JsonObject {
+  const {kind, vhost, name, cause, when, messages, backlog, outage, fields} = risk
+  const description = describeSharedCause(risk)
+  return omitUndefined({kind, vhost, name, cause, description, when, messages, backlog, outage, fields: [...fields]})
 }

@@ -1,9 +1,10 @@
 import {groupValues} from '../../../lib/collections.js'
 import {selectPlural} from '../../../lib/text.js'
-import {compareSettings} from '../../../model/behaviour/compare.js'
 import {type NamedPolicy, withoutMirroring} from '../../../model/policy.js'
-import type {Queue} from '../../../model/queue.js'
-import {ClusterView} from '../cluster_view.js'
+import {findChangeRisks} from '../../../model/risks/changes.js'
+import {isExempt} from '../../../model/risks/exemptions.js'
+import {describeCause, type Risk} from '../../../model/risks/risk.js'
+import type {ClusterView} from '../cluster_view.js'
 import type {Finding, RuleFinding} from '../finding.js'
 import {formatSubjects} from '../text.js'
 import {listMirroredQueues} from './queues.js'
@@ -66,10 +67,10 @@ function groupMirroringPolicies(kind: 'policy' | 'operator policy', policies: re
 function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'command'> {
   const loss = findLossWithoutMirroring(cluster)
   if (loss) {
-    const {vhost, name} = loss.queue
+    const {vhost, name} = loss
     const queue = formatSubjects([{kind: 'queue', vhost, name}])
     return {
-      message: `without the ha-* keys, ${queue} may lose messages (${loss.message}), so adjust the policies before you run ${removeCommand}`,
+      message: `without the ha-* keys, ${queue} may lose messages (${describeCause(loss)}), so adjust the policies before you run ${removeCommand}`,
       command: ['list_policies', '-p', vhost],
     }
   }
@@ -87,22 +88,16 @@ function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'co
  * next matching policy applies. Any other policy starts to apply to quorum queues and streams, which ignored it because
  * of `ha-mode`.
  */
-function findLossWithoutMirroring(cluster: ClusterView): {queue: Queue; message: string} | undefined {
-  const clusterWithoutMirroring = new ClusterView({
-    ...cluster.snapshot,
-    policies: stripMirroring(cluster.snapshot.policies),
-    operatorPolicies: stripMirroring(cluster.snapshot.operatorPolicies),
+function findLossWithoutMirroring(cluster: ClusterView): Risk | undefined {
+  const risks = [...new Set(cluster.snapshot.queues.map(({vhost}) => vhost))].flatMap((vhost) => {
+    const before = cluster.state(vhost)
+    const {policies, operatorPolicies, version} = before.facts.rules
+    const rules = {policies: stripMirroring(policies), operatorPolicies: stripMirroring(operatorPolicies), version}
+    const after = before.withChanges({rules})
+    return before.queues.flatMap(({name}) => findChangeRisks(before, after, name))
   })
-  for (const queue of cluster.snapshot.queues) {
-    // The policy that the broker reports would not apply any more.
-    const {policy: _, ...definition} = queue
-    const loss = compareSettings(
-      {queue: definition, rules: cluster.policyRules(queue.vhost)},
-      {queue: definition, rules: clusterWithoutMirroring.policyRules(queue.vhost)},
-    ).find(({impact}) => impact === 'loss')
-    if (loss) return {queue, message: loss.message}
-  }
-  return undefined
+  // The user runs the command later, so the present counts mean nothing.
+  return risks.find((risk) => !isExempt('migrate', risk))
 }
 
 const stripMirroring = (policies: readonly NamedPolicy[]): NamedPolicy[] =>

@@ -1,6 +1,5 @@
 import {createHash} from 'node:crypto'
 import * as bindings from '../../../client/api/bindings/index.js'
-import {fetchRouting} from '../../../client/api/bindings/topology.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as messages from '../../../client/api/messages/index.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
@@ -8,9 +7,12 @@ import * as queues from '../../../client/api/queues/index.js'
 import {ExchangeNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import type {Routing} from '../../../model/routing.js'
+import {findArrivalRisks} from '../../../model/risks/arrivals.js'
+import {findRefusal} from '../../../model/risks/exemptions.js'
+import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
+import {loadVhost} from '../../state/load.js'
+import {measureRisks} from '../../state/risks.js'
 import {TemporaryRoute} from '../move/route.js'
-import {type CapacityCheck, createCapacityCheck} from './capacity_check.js'
 
 /**
  * Publishes messages back to their original queues, with their routing keys. No other queue receives a copy: the
@@ -20,14 +22,15 @@ export class MessageRestorer {
   /** The exchange to publish to, by the original exchange and queue of a message. */
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
   readonly #temporaryRoutes: Promise<TemporaryRoute>[] = []
-  readonly #capacityChecks = new Map<string, Promise<CapacityCheck>>()
-  #routing: Promise<Routing> | undefined
+  /** The state of each queue before its first message, and the volume that it has received since. */
+  readonly #receivers = new Map<string, {state: VhostState; messages: number; bytes: number}>()
+  readonly #statesByExchange = new Map<string, VhostState>()
   #closing: Promise<void> | undefined
   readonly #client: HttpClient
   readonly #vhost: string
   readonly #isLossAllowed: boolean
 
-  /** @param isLossAllowed whether a full queue may drop its oldest messages to accept restored ones */
+  /** @param isLossAllowed whether a queue may lose restored messages, or drop others for them */
   constructor(client: HttpClient, vhost: string, isLossAllowed: boolean) {
     this.#client = client
     this.#vhost = vhost
@@ -35,11 +38,10 @@ export class MessageRestorer {
   }
 
   /**
-   * @throws ToolError as `messages.publish` does, (65) if the queue does not exist, (2) if it would drop another
-   *   message
+   * @throws ToolError as `messages.publish` does, (65) if the queue does not exist, (2) if it would lose messages
    */
   async publish(queue: string, message: messages.Message): Promise<void> {
-    if (!this.#isLossAllowed) await this.#assertCapacity(queue, message)
+    if (!this.#isLossAllowed) await this.#assertKept(queue, message)
     const {exchange, routing_key: key} = message
     const isSentToQueue = exchange === '' && key === queue && !('CC' in (getProperties(message).headers ?? {}))
     if (await this.#send(message, isSentToQueue ? '' : await this.#resolveExchange(exchange, queue))) return
@@ -52,22 +54,30 @@ export class MessageRestorer {
   /**
    * Checks the queues that a message may reach if it is published with its own exchange and routing key.
    *
-   * @throws ToolError (2) if one of them would drop another message
+   * @throws ToolError (2) if one of them would lose messages
    */
-  async assertReceiversHaveCapacity(message: messages.Message): Promise<void> {
+  async assertReceiversKeep(message: messages.Message): Promise<void> {
     if (this.#isLossAllowed) return
     const {exchange, routing_key: routingKey} = message
     if (exchange === '' || exchange === 'amq.default')
-      return routingKey === '' ? undefined : this.#assertCapacity(routingKey, message)
-    this.#routing ??= fetchRouting(this.#client, this.#vhost)
-    for (const queue of (await this.#routing).findReachableQueues(exchange, {routingKey}))
-      await this.#assertCapacity(queue, message)
+      return routingKey === '' ? undefined : this.#assertKept(routingKey, message)
+    const state =
+      this.#statesByExchange.get(exchange) ?? (await loadVhost(this.#client, this.#vhost, {exchanges: [exchange]}))
+    this.#statesByExchange.set(exchange, state)
+    for (const queue of state.findReceivers(exchange, {routingKey})) await this.#assertKept(queue, message)
   }
 
-  async #assertCapacity(queue: string, message: messages.Message): Promise<void> {
-    const capacityCheck = this.#capacityChecks.get(queue) ?? createCapacityCheck(this.#client, this.#vhost, queue)
-    this.#capacityChecks.set(queue, capacityCheck)
-    await (await capacityCheck)(message)
+  async #assertKept(name: string, {payload, payload_encoding: encoding}: messages.Message): Promise<void> {
+    const findRisks = (state: VhostState, volume = unknownVolume) =>
+      state.findQueue(name) ? findArrivalRisks(state, name, volume) : []
+    const load = async () =>
+      measureRisks(this.#client, await loadVhost(this.#client, this.#vhost, {queues: [name]}), findRisks)
+    const receiver = this.#receivers.get(name) ?? {state: (await load()).state, messages: 0, bytes: 0}
+    this.#receivers.set(name, receiver)
+    receiver.messages++
+    receiver.bytes += Buffer.byteLength(payload, encoding === 'base64' ? 'base64' : 'utf8')
+    const reason = findRefusal('move', findRisks(receiver.state, receiver))
+    if (reason) throw new ToolError(`${reason}. To publish the message anyway, add --allow-data-loss.`, 'differs')
   }
 
   /** @returns whether the message was routed to a queue; `false` if the exchange does not exist */

@@ -3,6 +3,7 @@ import * as policies from '../../../client/api/policies/index.js'
 import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
 import * as queues from '../../../client/api/queues/index.js'
 import * as shovels from '../../../client/api/shovels.js'
+import {nodeSupports} from '../../../client/api/versions.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {toExactPattern} from '../../../model/byte_pattern.js'
@@ -10,6 +11,7 @@ import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '.
 import type {NamedPolicy} from '../../../model/policy.js'
 import type {Queue} from '../../../model/queue.js'
 import {Retention} from '../../../model/retention.js'
+import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import {fetchFreshDepth, type ResourceRef} from '../../state/counts.js'
 import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} from '../../temporary.js'
 
@@ -25,13 +27,32 @@ type QueueDefinition = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
 export interface DeliveryLimitPlan {
   /** A copy of the queue's policy that raises the limit, and applies to this queue only. */
   temporaryPolicy?: NamedPolicy
-  /** Why the queue may drop requeued messages, as a clause, if no policy can raise its limit. */
-  dropReason?: string
+  /** Set if the queue may drop requeued messages, because no policy can raise its limit. */
+  risk?: Risk
 }
+
+/** Returns the plan for a delivery limit that cannot be raised. @param reason follows the words "delivery limit," */
+export const toRiskyPlan = ({vhost, name}: ResourceRef, reason: string): DeliveryLimitPlan => ({
+  risk: toRisk(
+    {kind: 'queue', vhost, name},
+    {cause: 'requeue', when: 'now', detail: `may drop requeued messages at its delivery limit, ${reason}`},
+  ),
+})
 
 /** Omits the policies of other moves, which can be deleted at any time. */
 const listPermanentPolicies = (queue: QueueDefinition, rules: PolicyRules) =>
   rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
+
+/**
+ * Returns whether a requeued message goes to the tail of the queue, so that the next get returns a different one. This
+ * applies to quorum queues without a delivery limit (seen on 3.13.7, and on 4.0.5 and 4.2.5 with a limit of -1; not on
+ * 3.10.8).
+ */
+export async function requeuesAtTail(client: HttpClient, queue: QueueDefinition): Promise<boolean> {
+  if (queue.type !== 'quorum') return false
+  const limits = (await nodeSupports(client, 'requeueAtTail')) ? await fetchPossibleDeliveryLimits(client, queue) : []
+  return !limits.every(Number.isFinite)
+}
 
 /**
  * Returns the delivery limit of a quorum queue under each policy that may apply, with `Infinity` for no limit. Reads the
@@ -63,9 +84,9 @@ export function toDeliveryLimitPlan(queue: QueueDefinition, rules: PolicyRules):
   const candidates = resolve(permanentPolicies)
   if (!candidates.some(isLimited)) return {}
 
-  const risk = `'${name}' may drop requeued messages at its delivery limit, which cannot be raised`
   const [policy, ...alternatives] = new Set(candidates.map((candidate) => candidate.policy))
-  if (alternatives.length > 0) return {dropReason: `${risk} because it is uncertain which policy applies`}
+  if (alternatives.length > 0)
+    return toRiskyPlan(queue, 'which cannot be raised because it is uncertain which policy applies')
   const temporaryPolicy = {
     vhost,
     name: generateMoveName(queue),
@@ -75,7 +96,7 @@ export function toDeliveryLimitPlan(queue: QueueDefinition, rules: PolicyRules):
     definition: {...policy?.definition, 'delivery-limit': raisedLimit},
   }
   if (!resolve([...permanentPolicies, temporaryPolicy]).some(isLimited)) return {temporaryPolicy}
-  return {dropReason: `${risk} because a queue argument or an operator policy sets it`}
+  return toRiskyPlan(queue, 'which cannot be raised because a queue argument or an operator policy sets it')
 }
 
 /**

@@ -70,7 +70,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
   }
   const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(client, source))
   // Each shovel requeues the messages that it has prefetched beyond its chunk.
-  const maxSize = source.dropReason || isCancellable ? total : defaultChunkSize
+  const maxSize = source.risk || isCancellable ? total : defaultChunkSize
   const shovelName = generateMoveName(source)
   let progressCount = 0
   let capacity = 0
@@ -148,7 +148,7 @@ async function assertReceiversAvailable(client: HttpClient, {source, route, rece
   await assertAvailable(client, route.vhost, receivers).catch((error) => {
     if (!(error instanceof QueueUnavailable)) throw error
     const summary = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'
-    const remainderText = source.dropReason
+    const remainderText = source.risk
       ? `'${source.name}' has dropped or dead-lettered any messages that reached its delivery limit, and still holds the rest.`
       : `The remaining messages are still in '${source.name}'.`
     throw new ToolError(`${summary}, because ${error.message} ${remainderText}`, 'partial')

@@ -1,22 +1,20 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {awaitAll} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
+import {findArrivalRisks} from '../../../model/risks/arrivals.js'
+import type {Risk} from '../../../model/risks/risk.js'
+import {unknownVolume} from '../../../model/vhost_state.js'
 import {fromJson} from '../../../output/columns.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
-import {fetchDepth, fetchMessageBytes, fetchRejectedCount, findQueue, type ResourceRef} from '../../state/counts.js'
-import {
-  describeExpiry,
-  fetchDeadLetterPredicate,
-  fetchMinCapacity,
-  mayExceedByteLimit,
-  type QueueLimits,
-} from './capacity.js'
+import {fetchDepth, fetchRejectedCount, type ResourceRef} from '../../state/counts.js'
+import {loadVhost} from '../../state/load.js'
+import {measureArrivalRisks} from '../../state/risks.js'
+import {fetchMinCapacity, selectRejecting} from './capacity.js'
 import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
-import {fetchDeadLetterOrigins} from './origins.js'
+import {findDeadLetterOrigins} from './origins.js'
 import {RequeueTopology} from './requeue_topology.js'
 import {withRouteCleanup} from './route.js'
-import {dataLossError, type MoveSource} from './source_destination.js'
+import {assertNoLoss, type MoveSource} from './source_destination.js'
 
 /** Dead letters are routed by the headers that name their queue. */
 export const requeueRequirements: Requirements = {
@@ -37,7 +35,7 @@ interface RequeueResult {
 /**
  * Moves dead letters back to the queues that they came from. Messages with no known origin return to the source.
  *
- * @throws ToolError as `fetchDeadLetterOrigins` and `moveMessages` do, (2) if a queue may lose them, and (3) if a queue
+ * @throws ToolError as `findDeadLetterOrigins` and `moveMessages` do, (2) if a queue may lose them, and (3) if a queue
  *   is deleted during the move
  */
 export async function requeueDeadLetters(
@@ -46,67 +44,45 @@ export async function requeueDeadLetters(
   source: MoveSource,
   {isLossAllowed, ...options}: Pick<MoveOptions, 'total' | 'signal'> & {isLossAllowed: boolean},
 ): Promise<RequeueResult> {
-  const origins = await fetchDeadLetterOrigins(client, source)
+  const state = await loadVhost(client, source.vhost, {queues: 'all'})
+  const origins = findDeadLetterOrigins(state, source.name)
   if (options.total === 0 || origins.queues.length === 0) {
     const result = {moved: options.total, rejected: 0, isStarved: false, wasDisrupted: false}
     return {result, given: new Map([[source.name, options.total]])}
   }
-  const retainsDeadLetters = await fetchDeadLetterPredicate(client, source.vhost)
-  const lossyQueues = new Set(origins.queues.filter((queue) => !retainsDeadLetters(queue)))
-  if (!isLossAllowed)
-    await awaitAll(
-      origins.directQueues.map((origin) => assertOriginRetains(client, origin, source, options.total, lossyQueues)),
+  const receivers = origins.queues
+  // The size of the chunks respects this limit.
+  const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
+  const lossyQueues = receivers.filter((name) => findArrivalRisks(state, name, unknownVolume).some(isLengthRisk))
+  if (!isLossAllowed) {
+    const risks = await measureArrivalRisks(client, state, origins.directQueues, {source, messages: options.total})
+    assertNoLoss(
+      'requeue',
+      risks.filter((risk) => !isLengthRisk(risk)),
     )
-  const receivers = origins.queues.map(({name}) => name)
+  }
   const initialDepths = {source: await fetchDepth(client, source)}
   const topology = await RequeueTopology.open(client, source, origins)
   return withRouteCleanup(topology, async () => {
-    const fetchCapacity = () => fetchMinCapacity(client, origins.queues, lossyQueues)
+    const fetchCapacity = () => fetchMinCapacity(client, state, receivers, lossyQueues)
     const {route} = topology
     const beforeChunk = (size: number) => topology.reserveCapacity(size)
     const moveOptions = {...options, source, route, receivers, fetchCapacity, beforeChunk, mayRequeue: false}
     const result = await moveMessages(client, io, moveOptions)
     const countsByQueue = result.wasDisrupted ? undefined : await topology.fetchCounts(result.moved)
     if (!result.wasDisrupted) await topology.assertOriginsBound(countsByQueue)
-    const rejectingQueues = origins.queues.filter(({retention}) => !retention.dropsOldest)
+    const rejectingQueues = selectRejecting(state, receivers)
     if (!countsByQueue || rejectingQueues.length === 0) return {result, given: countsByQueue}
     const size = result.moved - (countsByQueue.get(source.name) ?? 0)
     const rejected = await fetchRejectedCount(client, {source, size}, initialDepths)
     const [firstRejecting, ...others] = rejectingQueues
     if (firstRejecting && others.length === 0)
-      countsByQueue.set(firstRejecting.name, (countsByQueue.get(firstRejecting.name) ?? 0) - rejected)
+      countsByQueue.set(firstRejecting, (countsByQueue.get(firstRejecting) ?? 0) - rejected)
     return {
       result: {...result, rejected: result.rejected + rejected, moved: result.moved - rejected},
       given: countsByQueue,
     }
   })
-}
-
-/**
- * Checks the limits that the size of the chunks cannot respect. Any queue of origin may receive all messages. Its TTL
- * is harmless, since expired messages are dead-lettered again.
- *
- * @param lossyQueues the queues whose dead-lettered messages are not certain to be retained
- * @throws ToolError (2) if messages may be lost
- */
-async function assertOriginRetains(
-  client: HttpClient,
-  origin: QueueLimits,
-  source: MoveSource,
-  total: number,
-  lossyQueues: ReadonlySet<QueueLimits>,
-): Promise<void> {
-  const {name, retention} = origin
-  if (
-    Number.isFinite(retention.limit('expires')) &&
-    !(await findQueue(client, origin, ['name', 'consumers']))?.consumers
-  )
-    throw dataLossError(describeExpiry(origin))
-  const losesOnOverflow = retention.dropsOldest && lossyQueues.has(origin)
-  const incoming = {messages: total, bytes: () => fetchMessageBytes(client, source)}
-  const current = {messages: 'unknown' as const, bytes: () => fetchMessageBytes(client, origin)}
-  if (losesOnOverflow && (await mayExceedByteLimit(retention, incoming, current)))
-    throw dataLossError(`'${name}' may exceed its max-length-bytes, and the excess messages would be dropped`)
 }
 
 /**

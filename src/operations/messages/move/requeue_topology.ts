@@ -49,7 +49,7 @@ export class RequeueTopology {
     this.#client = client
     this.#source = source
     this.route = new TemporaryRoute(client, source, source.vhost)
-    const names = [source.name, ...origins.queues.map(({name}) => name)]
+    const names = [source.name, ...origins.queues]
     this.#counters = new Map(names.map((name, index) => [name, `${this.route.exchange}-${index}`]))
   }
 
@@ -70,7 +70,7 @@ export class RequeueTopology {
     await awaitAll([...this.#counters.values()].map((name) => this.#declareCounter(name)))
     const fallbackExchange = await route.addExchange('fanout', {suffix: 'rest'})
     await this.#bindWithCounter(fallbackExchange, this.#source.name)
-    await awaitAll(origins.map(({name}, index) => this.#addOriginExchange(name, `origin-${index}`, fallbackExchange)))
+    await awaitAll(origins.map((name, index) => this.#addOriginExchange(name, `origin-${index}`, fallbackExchange)))
     const firstDeathExchange = await route.addExchange('headers', {
       alternateExchange: fallbackExchange,
       ...(hasLastDeathHeaders && {suffix: 'first'}),
@@ -78,7 +78,7 @@ export class RequeueTopology {
     await this.#bindByHeader(firstDeathExchange, 'x-first-death-queue', [...byFirstDeathQueue])
     if (!hasLastDeathHeaders) return
     const lastDeathExchange = await route.addExchange('headers', {alternateExchange: fallbackExchange, suffix: 'last'})
-    const byLastDeathQueue = origins.map(({name}): [string, string] => [name, name])
+    const byLastDeathQueue = origins.map((name): [string, string] => [name, name])
     await this.#bindByHeader(lastDeathExchange, 'x-last-death-queue', byLastDeathQueue)
     const entryExchange = await route.addExchange('headers', {alternateExchange: firstDeathExchange})
     const destination = {name: lastDeathExchange, type: 'exchange'} as const

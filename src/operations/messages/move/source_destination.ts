@@ -1,21 +1,23 @@
-import * as bindings from '../../../client/api/bindings/index.js'
-import {fetchRouting} from '../../../client/api/bindings/topology.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
-import {hasStatistics} from '../../../client/api/statistics.js'
 import {ignoreNotFound, QueueNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
-import {fetchCountIfKnown, fetchMessageBytes, type ResourceRef} from '../../state/counts.js'
-import * as capacity from './capacity.js'
+import {findRefusal, type Operation} from '../../../model/risks/exemptions.js'
+import {describeRisk, type Risk} from '../../../model/risks/risk.js'
+import type {VhostState} from '../../../model/vhost_state.js'
+import type {ResourceRef} from '../../state/counts.js'
+import {loadVhost} from '../../state/load.js'
+import {measureArrivalRisks} from '../../state/risks.js'
+import {fetchMinCapacity, selectRejecting} from './capacity.js'
 import {type DeliveryLimitPlan, planDeliveryLimit} from './delivery_limit.js'
 import {fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
 import {TemporaryRoute} from './route.js'
 
-const fields = ['name', 'type', 'auto_delete', 'arguments', 'messages', 'consumers']
+const fields = ['name', 'type', 'auto_delete', 'arguments']
 
 /** The queue that messages are moved from. */
 export interface MoveSource extends ResourceRef, DeliveryLimitPlan {
@@ -55,7 +57,7 @@ export async function fetchMoveSource(
       'unavailable',
     )
   const plan = await planDeliveryLimit(client, {...queue, ...queueRef})
-  if (plan.dropReason && !isLossAllowed) throw dataLossError(plan.dropReason)
+  if (plan.risk && !isLossAllowed) throw dataLossError(describeRisk(plan.risk))
   return {...queueRef, type, ...plan}
 }
 
@@ -87,37 +89,28 @@ export async function openQueueDestination(
   isLossAllowed: boolean,
 ): Promise<MoveDestination> {
   const {vhost, name} = queueRef
-  const queue = await fetchAvailableQueue(client, queueRef)
-  const limits = await capacity.fetchLimits(client, vhost, queue)
-  if (!isLossAllowed) await assertCapacity(client, limits, queue, source, total)
-  return {
-    name,
-    queue: queueRef,
-    receivers: [name],
-    fetchCapacity: () => capacity.fetchMinCapacity(client, [limits]),
-    mayRequeue: !limits.retention.dropsOldest,
-    route: await TemporaryRoute.toQueue(client, source, queueRef),
-  }
+  await fetchAvailableQueue(client, queueRef)
+  const state = await loadVhost(client, vhost, {queues: [name]})
+  if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
+  if (!isLossAllowed) assertNoLoss('move', await measureArrivalRisks(client, state, [name], {source, messages: total}))
+  const route = await TemporaryRoute.toQueue(client, source, queueRef)
+  return {name, queue: queueRef, route, ...describeReceivers(client, state, [name])}
 }
 
-/** @throws ToolError (2) if the queue would lose incoming messages */
-async function assertCapacity(
-  client: HttpClient,
-  limits: capacity.QueueLimits,
-  queue: Queue,
-  source: MoveSource,
-  total: number,
-): Promise<void> {
-  if (!capacity.hasLimits(limits)) return
-  const messages = await fetchCountIfKnown(client, limits)
-  const incoming = {messages: total, bytes: () => fetchMessageBytes(client, source)}
-  const current = {messages, bytes: () => fetchMessageBytes(client, limits), isIdle: !queue.consumers}
-  const reason = await capacity.findLossReason(client, limits, incoming, current)
+const describeReceivers = (client: HttpClient, state: VhostState, receivers: readonly string[]) => ({
+  receivers,
+  fetchCapacity: () => fetchMinCapacity(client, state, receivers),
+  mayRequeue: selectRejecting(state, receivers).length > 0,
+})
+
+/** @throws ToolError (2) if a move needs `--allow-data-loss` for one of the risks */
+export function assertNoLoss(operation: Operation, risks: readonly Risk[]): void {
+  const reason = findRefusal(operation, risks)
   if (reason !== undefined) throw dataLossError(reason)
 }
 
 /** Creates the error (2) that refuses a move. */
-export const dataLossError = (reason: string) =>
+const dataLossError = (reason: string) =>
   new ToolError(`nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.`, 'differs')
 
 /**
@@ -153,50 +146,30 @@ export async function openExchangeDestination(
   const {vhost, name} = exchangeRef
   const exchange = await exchanges.find(client, vhost, name)
   if (!exchange) throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
-  const outgoingBindings = (
-    await bindings.list(client, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments'])
-  ).filter((binding) => binding.source === name)
-  const alternate = await exchanges.findAlternateExchange(client, vhost, exchange)
-  const routing = await fetchRouting(client, vhost)
-  const receiverNames = routing.findReachableQueues(name)
-  await assertAvailable(client, vhost, [...receiverNames])
+  const state = await loadVhost(client, vhost, {exchanges: [name]})
+  const {routing} = state
+  const outgoingBindings = state.topology.bindings.filter((binding) => binding.source === name)
+  const alternate = routing.findAlternateExchange(name)
+  const receivers = state.findReceivers(name)
+  await assertAvailable(client, vhost, receivers)
   if (outgoingBindings.length === 0 && alternate === undefined)
     throw new ToolError(
       `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
       'unavailable',
     )
-  // A queue whose consumers are unknown counts as having none.
-  const consumerFields = (await hasStatistics(client)) ? ['consumers'] : []
-  const receiverQueues = (
-    await queues.list(client, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', ...consumerFields])
-  ).filter((queue) => receiverNames.has(queue.name))
-  const receiverLimits = await capacity.fetchQueueLimits(client, vhost, receiverQueues)
   if (!isLossAllowed)
-    await Promise.all(
-      receiverLimits.map((limits, index) =>
-        assertCapacity(client, limits, receiverQueues[index] as Queue, source, total),
-      ),
-    )
+    assertNoLoss('move', await measureArrivalRisks(client, state, receivers, {source, messages: total}))
   const route = new TemporaryRoute(client, source, vhost)
 
-  const destination = {
-    name,
-    route,
-    receivers: [...receiverNames],
-    fetchCapacity: () => capacity.fetchMinCapacity(client, receiverLimits),
-    mayRequeue: receiverLimits.some(({retention}) => !retention.dropsOldest),
-  }
+  const destination = {name, route, ...describeReceivers(client, state, receivers)}
   const doDownstreamExchangesRouteAll = outgoingBindings.every(
     ({destination: target, destination_type: type}) => type === 'queue' || routing.routesEveryMessage(target),
   )
   const isCaughtByAlternate =
     alternate !== undefined && routing.routesEveryMessage(alternate) && doDownstreamExchangesRouteAll
-  // An auto-delete or exclusive queue can disappear with its consumer during the move.
-  const isLongLived = (receiver: string) =>
-    receiverQueues.some((queue) => queue.name === receiver && !queue.auto_delete && !queue.exclusive)
-  const isAlwaysRouted = routing.reachesQueue(name, {}, isLongLived) === 'certainly'
+  const isAlwaysRouted = routing.reachesQueue(name, {}, state.isLongLived) === 'certainly'
   if (isCaughtByAlternate || isAlwaysRouted || isLossAllowed) {
-    if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receiverNames)
+    if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receivers)
     await route.open(async () => route.bind(await route.addExchange('fanout'), {name, type: 'exchange'}))
     return destination
   }

@@ -1,12 +1,17 @@
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {toCanonicalJson} from '../../../lib/json.js'
+import {omitUndefined, toCanonicalJson} from '../../../lib/json.js'
+import type {QueueDefinition} from '../../../model/behaviour/settings.js'
 import type {Queue} from '../../../model/queue.js'
-import type {ReplacementItem, ResourceDefinition} from '../item.js'
+import type {Retention} from '../../../model/retention.js'
+import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from '../item.js'
 import {createRedeclaredError} from '../rollback.js'
 
 /** An item, and the queue that has its name. */
 type QueueState = {item: ReplacementItem; queue?: Queue | undefined}
+
+/** The delivery limit of a temporary queue. */
+export const deliveryLimit = 1_000_000
 
 /** The fields of a queue that `matchesDefinition` compares, and its name. */
 export const definitionFields = ['name', 'type', 'durable', 'auto_delete', 'arguments']
@@ -28,11 +33,26 @@ export const hasOldQueue = (replacement: QueueState): boolean =>
   replacement.queue !== undefined && !isReplaced(replacement)
 
 /** Describes a queue that need not exist, for computing its policies and limits. */
-export const toPlannedQueue = (name: string, {arguments: args}: ResourceDefinition) => ({
+export const toPlannedQueue = (name: string, definition: ResourceDefinition): QueueDefinition => ({
+  ...definition,
   name,
-  type: String(args['x-queue-type'] ?? 'classic'),
-  arguments: args,
+  type: String(definition.arguments['x-queue-type'] ?? 'classic'),
 })
+
+/** Defines the temporary queue of a queue, except for its overflow and members. It inherits the dead-lettering. */
+export function toTemporaryQueue(name: string, {deadLetterExchange, deadLetterKey}: Retention): QueueDefinition {
+  const args = omitUndefined({
+    'x-queue-type': 'quorum',
+    'x-delivery-limit': deliveryLimit,
+    'x-dead-letter-exchange': deadLetterExchange,
+    'x-dead-letter-routing-key': deadLetterKey,
+  })
+  return toPlannedQueue(temporaryObjectName({kind: 'queue', name}), {
+    durable: true,
+    auto_delete: false,
+    arguments: args,
+  })
+}
 
 /**
  * What the plan allowed does not hold for a queue that another client has declared since, such as a stream.

@@ -9,13 +9,13 @@ import {type PolicyRules, resolvePossiblePolicies} from '../../../model/effectiv
 import type {NamedPolicy} from '../../../model/policy.js'
 import type {Queue} from '../../../model/queue.js'
 import {Retention} from '../../../model/retention.js'
+import {describeRisk} from '../../../model/risks/risk.js'
 import {computeChecksum} from '../../checksums.js'
-import {type DeliveryLimitPlan, toDeliveryLimitPlan} from '../../messages/move/delivery_limit.js'
+import {type DeliveryLimitPlan, toDeliveryLimitPlan, toRiskyPlan} from '../../messages/move/delivery_limit.js'
 import {fetchCountIfKnown} from '../../state/counts.js'
 import {type ItemRef, temporaryObjectName} from '../item.js'
 import type {ReplacementRun} from '../run.js'
-import {definitionFields} from './definition.js'
-import {deliveryLimit} from './temporary_policy.js'
+import {definitionFields, deliveryLimit} from './definition.js'
 
 // Closing a consumer's connection requeues messages, and so does a shovel that fails. An old quorum queue would drop
 // those that are at its delivery limit.
@@ -31,14 +31,17 @@ export function planReplacementLimits(
   const {name, type} = queue
   if (type === 'stream') return {}
   const plan = type === 'quorum' ? toDeliveryLimitPlan(queue, rules) : {}
+  const reason = 'because an operator policy with a delivery-limit also matches rmqctl-queue-*, its temporary queue'
+  return limitsTemporaryQueue(name, rules) ? {...toRiskyPlan(queue, reason), ...plan} : plan
+}
+
+/** Whether an operator policy may lower the delivery limit of the temporary queue of a queue. */
+export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean {
   const tempQueue = {type: 'quorum', arguments: {'x-delivery-limit': deliveryLimit}} as const
   const target = {queue: temporaryObjectName({kind: 'queue', name}), type: tempQueue.type}
-  const isLimited = resolvePossiblePolicies(target, {...rules, policies: []}).some(
+  return resolvePossiblePolicies(target, {...rules, policies: []}).some(
     (policy) => new Retention(tempQueue, policy, rules.version).limit('delivery-limit') < deliveryLimit,
   )
-  if (isLimited)
-    plan.dropReason ??= `the temporary queue of '${name}' may drop requeued messages, because an operator policy with a delivery-limit also matches rmqctl-queue-*`
-  return plan
 }
 
 /**
@@ -59,10 +62,10 @@ export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: rea
   await consumeConcurrently(items, async (item) => {
     const queue = liveQueues.get(item.name)
     if (!queue) return
-    const {temporaryPolicy, dropReason} = planReplacementLimits({...queue, vhost}, rules)
+    const {temporaryPolicy, risk} = planReplacementLimits({...queue, vhost}, rules)
     if (temporaryPolicy) copies.push(temporaryPolicy)
-    if (dropReason && !item.allowsLoss && (await fetchCountIfKnown(client, item)) !== 0)
-      throw new ToolError(`${dropReason}. To replace it anyway, add --allow-data-loss.`, 'differs')
+    if (risk && !item.allowsLoss && (await fetchCountIfKnown(client, item)) !== 0)
+      throw new ToolError(`${describeRisk(risk)}. To replace it anyway, add --allow-data-loss.`, 'differs')
   })
   // Queues share a policy, because the broker matches all queues again whenever one is set.
   for (const equalCopies of groupValues(copies, ({priority, definition}) => toCanonicalJson([priority, definition]))) {

@@ -8,7 +8,7 @@ import {moveBindings} from '../bindings.js'
 import {LeftoverMessagesError} from '../rollback.js'
 import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
 import {refreshQueues} from './inspect.js'
-import {prepareCapacityCheck} from './limits.js'
+import {loadDestinations} from './limits.js'
 import {countReady, moveMessages} from './moves.js'
 
 /**
@@ -27,7 +27,7 @@ export async function restoreQueues(
   const unavailableQueues = group.members.some(({hasTempQueue}) => hasTempQueue)
     ? await listUnavailable(client, vhost)
     : []
-  const findCapacityProblem = await prepareCapacityCheck(group, 'live')
+  const findLoss = await loadDestinations(group, 'live')
   await group.forEach(group.members, async (member) => {
     const {item, queue, tempQueue} = member
     if (!queue) throw queues.notFoundError(vhost, item.name)
@@ -35,7 +35,7 @@ export async function restoreQueues(
     if (!member.hasTempQueue) return
     const unavailableQueue = unavailableQueues.find(({name}) => name === item.name || name === tempQueue.name)
     if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
-    const reason = await findCapacityProblem(member)
+    const reason = await findLoss(member)
     // Messages are moved before bindings, to preserve their order.
     if (!reason && (member.hasBacklog || (await countReady(client, tempQueue)) > 0)) await moveBacklog(member)
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name)

@@ -10,7 +10,7 @@ import {declareQueue} from './declare.js'
 import {assertAsPlanned, definitionFields, isReplaced, toPlannedQueue} from './definition.js'
 import {drainUntil, isEmptyAndUnused} from './drain.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
-import {prepareCapacityCheck} from './limits.js'
+import {loadDestinations} from './limits.js'
 import {findStaleReplicaRisk, listDownNodes} from './members.js'
 
 /** A queue that looked empty and unbound is not. It is unchanged, and must be replaced with a temporary queue. */
@@ -25,17 +25,17 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
   if (members.length === 0) return
   // A connection can escape the block while a node is unresponsive (seen on 4.2.5).
   await disconnectClients(group.client, group.context.run.journal)
-  const findCapacityProblem = await prepareCapacityCheck(group, 'planned')
+  const findLoss = await loadDestinations(group, 'planned')
   const isLeaving = (name: string) => isTemporary(name) || members.some(({item}) => item.name === name)
   const placement = await Placement.fetch(group.client, group.vhost, isLeaving)
   await group.forEachJournaled(members, toPendingRequest, async (member) => {
     const {item, queue, hasTempQueue} = member
-    const assertCapacity = async () => {
-      const reason = await findCapacityProblem(member)
+    const assertNoLoss = async () => {
+      const reason = await findLoss(member)
       if (reason) throw new ToolError(`the new ${reason}. To replace it anyway, add --allow-data-loss.`, 'differs')
     }
-    const tryToDelete = () => assertCapacity().then(() => deleteIfUnused(group, member))
-    if (!queue) await assertCapacity()
+    const tryToDelete = () => assertNoLoss().then(() => deleteIfUnused(group, member))
+    if (!queue) await assertNoLoss()
     else if (hasTempQueue) await drainUntil(group, member, tryToDelete)
     else if (!(await tryToDelete())) throw new TemporaryQueueNeededError(`'${item.name}' is in use.`, 'unavailable')
     await declareNewQueue(group, member, placement.choose(toPlannedQueue(item.name, item.to), queue?.node))

@@ -3,26 +3,25 @@ import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {temporaryObjectName} from '../item.js'
 import type {ReplacementRun} from '../run.js'
+import {deliveryLimit} from './definition.js'
 
 // Temporary queues need a policy of their own, because other policies may limit all queues. A run sets one for all of
 // them, since the broker matches every queue of the virtual host again whenever a policy changes.
 
-/** The delivery limit of a temporary queue. */
-export const deliveryLimit = 1_000_000
-
 const toPolicyName = ({name}: ReplacementRun) => temporaryObjectName({kind: 'queue', name})
 
-const setPolicy = ({client, journal}: ReplacementRun, name: string, pattern: string) =>
-  policies.set(client, 'policies', journal.vhost, name, {
-    pattern,
-    'apply-to': 'queues',
-    priority: 1_000_000_000,
-    definition: {'delivery-limit': deliveryLimit},
-  })
+export const temporaryQueuePolicy = {
+  pattern: '^rmqctl-queue-[0-9a-f]{16}$',
+  'apply-to': 'queues',
+  priority: 1_000_000_000,
+  definition: {'delivery-limit': deliveryLimit},
+}
+
+const setPolicy = ({client, journal}: ReplacementRun, name: string, pattern = temporaryQueuePolicy.pattern) =>
+  policies.set(client, 'policies', journal.vhost, name, {...temporaryQueuePolicy, pattern})
 
 /** Sets the policy for the temporary queues of a run. Idempotent. */
-export const setTemporaryPolicy = (run: ReplacementRun): Promise<void> =>
-  setPolicy(run, toPolicyName(run), '^rmqctl-queue-[0-9a-f]{16}$')
+export const setTemporaryPolicy = (run: ReplacementRun): Promise<void> => setPolicy(run, toPolicyName(run))
 
 /**
  * Clears the policies of a run that ends. A temporary queue that outlives the run, because it holds messages that the

@@ -1,6 +1,7 @@
 import {expect, it, vi} from 'vitest'
 import {PlanProgress} from '../../../../src/cli/plans/plan_progress.js'
 import {queue} from '../../../../src/operations/definitions/kinds/index.js'
+import {Outcomes} from '../../../../src/operations/definitions/plan/outcomes.js'
 import type {Change} from '../../../../src/operations/definitions/plan/plan.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 
@@ -14,13 +15,17 @@ it('estimates the time left from the replacements alone, before the first is don
   useFakeClock()
   const [creations, replacements] = [createChanges(60, 'create'), createChanges(40, 'replace')]
   const progress = new PlanProgress()
-  const describe = () => progress.describe([...creations, ...replacements])
+  const outcomes = new Outcomes()
+  const describe = () => progress.describe([...creations, ...replacements], outcomes)
   expect(describe()).toBe('0 of 100 changes done')
   vi.advanceTimersByTime(60_000)
-  for (const change of creations) change.result = 'done'
-  for (const change of replacements.slice(0, 20)) Object.assign(change, {isInFlight: true, progress: 0})
+  for (const change of creations) outcomes.complete(change)
+  for (const change of replacements.slice(0, 20)) {
+    outcomes.inFlight.add(change)
+    outcomes.shares.set(change, 0)
+  }
   expect(describe()).toBe('60 of 100 changes done, now 20 queues')
   vi.advanceTimersByTime(10_000)
-  for (const change of replacements.slice(0, 20)) change.progress = 0.5
+  for (const change of replacements.slice(0, 20)) outcomes.shares.set(change, 0.5)
   expect(describe()).toBe('60 of 100 changes done, about 30 seconds left, now 20 queues')
 })

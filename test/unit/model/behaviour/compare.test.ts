@@ -3,7 +3,8 @@ import type {JsonObject} from '../../../../src/lib/json.js'
 import type {BehaviourChange} from '../../../../src/model/behaviour/change.js'
 import {compareDeclarations, type QueueActivity} from '../../../../src/model/behaviour/clients.js'
 import {compareBehaviour, compareSettings} from '../../../../src/model/behaviour/compare.js'
-import {createPolicy, createQueue, createState} from './queues.js'
+import type {QueueState} from '../../../../src/model/behaviour/settings.js'
+import {createPolicy, createQueue, createState, listLossyFeatures} from './queues.js'
 
 const shop = {name: 'shop', product: '', user: 'web', host: '', connections: ['c']}
 const idle: QueueActivity = {
@@ -15,6 +16,12 @@ const idle: QueueActivity = {
   hashExchanges: [],
 }
 const toImpacts = (changes: BehaviourChange[]) => Object.fromEntries(changes.map((each) => [each.feature, each.impact]))
+const toLosses = (...args: Parameters<typeof listLossyFeatures>) =>
+  Object.fromEntries(listLossyFeatures(...args).map((feature) => [feature, 'loss']))
+const rateSettings = (before: QueueState, after: QueueState) => ({
+  ...toImpacts(compareSettings(before, after)),
+  ...toLosses(before, after),
+})
 const deadLetters = {'x-dead-letter-exchange': 'dlx'}
 
 describe('compareSettings', () => {
@@ -36,16 +43,16 @@ describe('compareSettings', () => {
     [{'x-plugin': 1}, {}, {plugin: 'notice'}],
   ])('rates %j to %j as %j', (before, after, impacts) => {
     const [from, to] = [createQueue('classic', before), createQueue('classic', after)]
-    expect(toImpacts(compareSettings(createState(from, '3.13.7'), createState(to, '3.13.7')))).toEqual(impacts)
+    expect(rateSettings(createState(from, '3.13.7'), createState(to, '3.13.7'))).toEqual(impacts)
   })
 
-  it('assumes the worse of two policies with the same priority, unless the broker reports the policy', () => {
+  it('assumes the worse of two policies with the same priority, and describes the one that the broker reports', () => {
     const policies = [createPolicy('a', {'max-length': 9}), createPolicy('b', {'max-length': 1})]
     const before = createState(createQueue('classic', {'x-max-length': 5}), '3.13.7')
     const after = createState(createQueue('classic'), '3.13.7', policies)
-    expect(toImpacts(compareSettings(before, after))).toEqual({'max-length': 'loss'})
+    expect(rateSettings(before, after)).toEqual({'max-length': 'loss'})
     const reported = {...after, queue: {...after.queue, policy: 'a'}}
-    expect(toImpacts(compareSettings(before, reported))).toEqual({'max-length': 'notice'})
+    expect(compareSettings(before, reported)).toMatchObject([{message: 'max-length changes from 5 to 9'}])
   })
 
   it('reports that mirroring exits with 4.0', () => {
@@ -59,7 +66,8 @@ describe('compareBehaviour from a classic to a quorum queue', () => {
   const convert = (version: string, args: JsonObject, activity: Partial<QueueActivity>) => {
     const before = createState(createQueue('classic', args), version)
     const after = createState(createQueue('quorum', args), version)
-    return toImpacts(compareBehaviour(before, after, {...idle, ...activity}, declarations))
+    const changes = compareBehaviour(before, after, {...idle, ...activity}, declarations)
+    return {...toImpacts(changes), ...toLosses(before, after, activity.clients?.length)}
   }
   const rejectingToDeadLetters = {'x-max-length': 5, 'x-overflow': 'reject-publish-dlx', ...deadLetters}
 

@@ -3,7 +3,7 @@ import {compareSettings} from '../../../../src/model/behaviour/compare.js'
 import {derivePreservingPolicies} from '../../../../src/model/behaviour/policies.js'
 import type {QueueDefinition} from '../../../../src/model/behaviour/settings.js'
 import type {NamedPolicy} from '../../../../src/model/policy.js'
-import {createPolicy, createQueue, createState} from './queues.js'
+import {createPolicy, createQueue, createState, listLossyFeatures} from './queues.js'
 
 interface Vhost {
   version?: string
@@ -26,10 +26,14 @@ function convert(queues: QueueDefinition[], vhost: Vhost) {
   const transitions = queues.map((queue) => ({before: {queue, rules}, after: {...queue, type: 'quorum'}}))
   const existingQueues = [...queues, ...otherQueues]
   const derived = derivePreservingPolicies(transitions, {vhost: '/', rules, existingQueues, includesFutureQueues})
-  const changes = transitions.flatMap(({before, after}) =>
-    compareSettings(before, createState(after, version, [...policies, ...derived], operatorPolicies)),
-  )
-  return {derived, changes: changes.map(({feature, impact}) => `${impact} ${feature}`)}
+  const changes = transitions.flatMap(({before, after: queue}) => {
+    const after = createState(queue, version, [...policies, ...derived], operatorPolicies)
+    const lossy = listLossyFeatures(before, after)
+    return compareSettings(before, after).map(
+      ({feature, impact}) => `${lossy.includes(feature) ? 'loss' : impact} ${feature}`,
+    )
+  })
+  return {derived, changes}
 }
 
 const classic = (name: string, args = {}) => createQueue('classic', args, name)

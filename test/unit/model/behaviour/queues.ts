@@ -1,6 +1,9 @@
 import type {JsonObject} from '../../../../src/lib/json.js'
 import type {QueueDefinition, QueueState} from '../../../../src/model/behaviour/settings.js'
 import type {NamedPolicy} from '../../../../src/model/policy.js'
+import {findChangeRisks} from '../../../../src/model/risks/changes.js'
+import {isExempt} from '../../../../src/model/risks/exemptions.js'
+import {VhostState} from '../../../../src/model/vhost_state.js'
 
 export const createQueue = (type: string, args: JsonObject = {}, name = 'q'): QueueDefinition => ({
   name,
@@ -26,3 +29,30 @@ export const createState = (
   policies: NamedPolicy[] = [],
   operatorPolicies: NamedPolicy[] = [],
 ): QueueState => ({queue, rules: {version, policies, operatorPolicies}})
+
+function toVhostState({queue, rules}: QueueState, consumers: number): VhostState {
+  const binding = {
+    source: 'dlx',
+    destination: 'dead',
+    destination_type: 'queue',
+    routing_key: '',
+    arguments: {},
+  } as const
+  return new VhostState({
+    vhost: '/',
+    rules,
+    queues: new Map([queue, createQueue('classic', {}, 'dead')].map((each) => [each.name, {...each}])),
+    hasAllQueues: true,
+    consumers: new Map([
+      [queue.name, consumers],
+      ['dead', 0],
+    ]),
+    topology: {exchanges: [{name: 'dlx', type: 'fanout', arguments: {}}], bindings: [binding]},
+  })
+}
+
+/** Lists the features and settings for which a migration from one queue to the other needs `--allow-data-loss`. */
+export const listLossyFeatures = (before: QueueState, after: QueueState, consumers = 0): string[] =>
+  findChangeRisks(toVhostState(before, consumers), toVhostState(after, 0), before.queue.name)
+    .filter((risk) => !isExempt('migrate', risk))
+    .flatMap(({cause, fields}) => (fields.length > 0 ? fields.map(({path}) => path) : cause))

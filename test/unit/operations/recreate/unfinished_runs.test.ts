@@ -93,7 +93,7 @@ describe('a plan', () => {
     ['update', 'user', {name: 'app'}, false],
   ])('to %s the %s %j concerns a run: %s', (action, kindName, fields, expected) => {
     const entry = {kind: kinds[kindName], item: {vhost: '/', ...fields}}
-    const changes = action === 'keep' ? [] : [{...entry, action} as unknown as Change]
+    const changes = action === 'keep' ? [] : [{...entry, action, effects: {}} as unknown as Change]
     const journal = fromRecord(createJournal())
     expect(concernsRun(journal, action === 'keep' ? [entry] : [], changes) || concernsUsers(journal, changes)).toBe(
       expected,

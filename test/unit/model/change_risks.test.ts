@@ -1,16 +1,27 @@
 import {describe, expect, it} from 'vitest'
-import type {JsonObject} from '../../../../src/lib/json.js'
-import type {Queue} from '../../../../src/model/queue.js'
-import {findQueueLoss} from '../../../../src/operations/definitions/plan/queue_losses.js'
+import type {JsonObject} from '../../../src/lib/json.js'
+import type {Queue} from '../../../src/model/queue.js'
+import {countOf} from '../../../src/model/queue_counts.js'
+import {findChangeRisks} from '../../../src/model/risks/changes.js'
+import {VhostState} from '../../../src/model/vhost_state.js'
 
 /** What a queue of this type loses if its policy changes. */
 function lossFrom(before: JsonObject, after: JsonObject, extra: Partial<Queue> = {}, version = '4.0.5') {
   const queue = {vhost: '/', name: 'q', type: 'stream', arguments: {}, ...extra} as Queue
-  const withPolicy = (definition: JsonObject) => ({
-    queue,
-    policies: [{policy: undefined, operatorPolicy: undefined, definition}],
+  const toRules = (definition: JsonObject) => ({
+    policies: [{vhost: '/', name: 'p', pattern: '', 'apply-to': 'all', priority: 0, definition}],
+    operatorPolicies: [],
+    version,
   })
-  return findQueueLoss(withPolicy(before), withPolicy(after), {version, isSetByPlan: () => false})
+  const volumes = new Map([['q', {messages: countOf(queue), bytes: 'unknown'} as const]])
+  const state = new VhostState({
+    vhost: '/',
+    rules: toRules(before),
+    queues: new Map([['q', queue]]),
+    hasAllQueues: true,
+    volumes,
+  })
+  return findChangeRisks(state, state.withChanges({rules: toRules(after)}), 'q')[0]
 }
 
 describe('a queue', () => {

@@ -1,0 +1,37 @@
+import * as Flags from '@oclif/core/flags'
+import {NothingChanged} from '../../lib/errors.js'
+import {formatList} from '../../lib/text.js'
+import type {Risk, RiskObject} from '../../model/risks/risk.js'
+import {repeatable} from '../parser/flags.js'
+
+/** The flags that accept the risks of a plan. */
+export const dataLossFlags = {
+  'allow-data-loss': Flags.boolean({exclusive: ['allow-data-loss-for'], summary: 'Allow changes that lose messages'}),
+  'allow-data-loss-for': repeatable({
+    helpValue: '<name>',
+    summary: 'Allow only this queue or exchange to lose messages; can be repeated',
+  }),
+}
+
+export interface DataLossFlags {
+  'allow-data-loss'?: boolean
+  'allow-data-loss-for'?: readonly string[] | undefined
+}
+
+/** Such as `queue:orders/invoices`. The virtual host is percent-encoded, as in a URL. */
+const toQualifiedName = ({kind, vhost, name}: RiskObject) => `${kind}:${encodeURIComponent(vhost)}/${name}`
+
+/**
+ * Returns a test for the objects that may lose messages. A name accepts only an object that has one of `risks`.
+ *
+ * @throws NothingChanged (2) if it stands for several
+ */
+export function resolveConsent(flags: DataLossFlags, risks: readonly Risk[]): (object: RiskObject) => boolean {
+  const accepted = flags['allow-data-loss-for']?.flatMap((name) => {
+    const matches = risks.filter((risk) => risk.name === name || toQualifiedName(risk) === name)
+    const names = [...new Set(matches.map(toQualifiedName))]
+    if (names.length <= 1) return names
+    throw new NothingChanged(`--allow-data-loss-for ${name} is ambiguous: use one of ${formatList(names, 5)}.`)
+  })
+  return (object) => flags['allow-data-loss'] === true || accepted?.includes(toQualifiedName(object)) === true
+}

@@ -1,0 +1,36 @@
+import {HttpError, ToolError} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
+import type {Change} from './plan.js'
+
+/** What has become of a change. */
+export type Outcome = Readonly<{result: 'done' | 'failed' | 'skipped'; error?: string}>
+
+/** The progress and the results of applying the changes of a plan, which itself never changes. */
+export class Outcomes {
+  readonly inFlight = new Set<Change>()
+  /** The estimated share of the work that is done, from 0 to 1, for each queue whose replacement has begun. */
+  readonly shares = new Map<Change, number>()
+  /** What the broker has instead of `live`, after the first step of a change that takes two. */
+  readonly interimItems = new Map<Change, JsonObject>()
+  readonly #outcomes = new Map<Change, Outcome>()
+
+  get = (change: Change): Outcome => this.#outcomes.get(change) ?? {result: 'skipped'}
+  isPending = (change: Change): boolean => !this.#outcomes.has(change)
+  isDone = (change: Change): boolean => this.get(change).result === 'done'
+  hasFailed = (change: Change): boolean => this.get(change).result === 'failed'
+
+  complete(change: Change): void {
+    this.#outcomes.set(change, {result: 'done'})
+  }
+
+  fail(change: Change, error: string): void {
+    this.#outcomes.set(change, {result: 'failed', error})
+  }
+
+  /** Like `fail`. Rethrows any error other than a ToolError, because that is a bug. */
+  failWith(change: Change, error: unknown): void {
+    if (!(error instanceof ToolError)) throw error
+    // The broker's reason is more specific than the request, which may have included other objects.
+    this.fail(change, error instanceof HttpError && error.reason !== '' ? error.reason : error.message)
+  }
+}

@@ -1,0 +1,183 @@
+import type {HttpClient} from '../../../client/http/client.js'
+import {groupBy, groupValues} from '../../../lib/collections.js'
+import {omitFields} from '../../../lib/json.js'
+import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
+import {affectsRoutes} from '../../../model/policy.js'
+import {countOf} from '../../../model/queue_counts.js'
+import {findArrivalRisks} from '../../../model/risks/arrivals.js'
+import {findChangeRisks} from '../../../model/risks/changes.js'
+import {isExempt, type Operation} from '../../../model/risks/exemptions.js'
+import {type Hazard, type Risk, type RiskObject, toRisk} from '../../../model/risks/risk.js'
+import {findExchangeRisks} from '../../../model/risks/routes.js'
+import {emptyVolume, type QueueRecord, type VhostState} from '../../../model/vhost_state.js'
+import {temporaryObjectName} from '../../recreate/item.js'
+import {toTemporaryQueue} from '../../recreate/queues/definition.js'
+import {planReplacementLimits} from '../../recreate/queues/delivery_limits.js'
+import {temporaryQueuePolicy} from '../../recreate/queues/temporary_policy.js'
+import {loadVhost, withoutTemporaryPolicies} from '../../state/load.js'
+import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
+import {type Kind, keyOf} from '../kinds/kind.js'
+import {toQueueDefinition} from '../kinds/queues.js'
+import {toMap} from '../kinds/values.js'
+import {toResourceRef} from './live_state.js'
+import {type Change, isPolicyKind, keepsMessages, movesMessages, replacesQueue} from './plan.js'
+
+type Step = Pick<Change, 'kind' | 'action' | 'item'>
+
+const removesObject = ({kind, action}: Step): boolean =>
+  [queue, exchange, binding, vhost].includes(kind) && (action === 'replace' || action === 'delete')
+
+/** Whether a change can make its virtual host lose messages. */
+export const needsState = (change: Step): boolean => isPolicyKind(change.kind) || removesObject(change)
+
+/** Loads what `findPlanRisks` needs for the changes of a virtual host. */
+export async function loadPlanState(client: HttpClient, name: string, changes: readonly Step[]): Promise<VhostState> {
+  const setsRoute = ({item}: Step) => affectsRoutes(toMap(item.definition))
+  const exchanges = changes.some((change) => removesObject(change) || setsRoute(change)) ? 'all' : []
+  return withoutTemporaryPolicies(await loadVhost(client, name, {queues: 'all', exchanges}))
+}
+
+/** Predicts a virtual host after changes. The creation of an object that exists has no effect. */
+export function predictState(state: VhostState, changes: readonly Step[]): VhostState {
+  const {rules, topology, vhost: vhostName} = state.facts
+  if (changes.some(({kind, action}) => kind === vhost && action === 'delete'))
+    return state.withChanges({deletedQueues: state.queues.map(({name}) => name), exchanges: []})
+  const changesByKind = groupBy(changes, ({kind}) => kind)
+  const apply = <T extends object>(kind: Kind, objects: readonly T[]): readonly T[] => {
+    const steps = changesByKind.get(kind)
+    if (!steps) return objects
+    const byKey = new Map(objects.map((object) => [keyOf(kind, {...object, vhost: vhostName}), object]))
+    for (const {action, item} of steps) {
+      const key = keyOf(kind, item)
+      if (action === 'delete') byKey.delete(key)
+      else if (action !== 'create' || !byKey.has(key)) byKey.set(key, item as T)
+    }
+    return [...byKey.values()]
+  }
+  const queueChanges = changesByKind.get(queue) ?? []
+  const declaredQueues = queueChanges.flatMap(({action, item}) => {
+    const live = state.findQueue(String(item.name))
+    const isDeclared = action === 'replace' || (action === 'create' && !live)
+    return isDeclared ? toQueueDefinition({type: live?.type ?? 'classic', ...item}) : []
+  })
+  return state.withChanges({
+    rules: {
+      ...rules,
+      policies: apply(policy, rules.policies),
+      operatorPolicies: apply(operatorPolicy, rules.operatorPolicies),
+    },
+    declaredQueues,
+    deletedQueues: queueChanges.filter(({action}) => action === 'delete').map(({item}) => String(item.name)),
+    ...(topology && {exchanges: apply(exchange, topology.exchanges), bindings: apply(binding, topology.bindings)}),
+  })
+}
+
+/**
+ * Finds the risks that need `--allow-data-loss`. The plan and its revalidation both call it.
+ *
+ * @param changes all pending changes of the virtual host, since one may restore what another breaks
+ */
+export function findPlanRisks(before: VhostState, changes: readonly Change[]): Risk[] {
+  const after = predictState(before, changes)
+  // Policies change first, then operator policies, and then the queues.
+  const stages = [[policy], [policy, operatorPolicy]]
+    .map((kinds) => changes.filter(({kind}) => kinds.includes(kind)))
+    .filter((steps, index, all) => steps.length > (all[index - 1]?.length ?? 0) && steps.length < changes.length)
+    .map((steps) => predictState(before, steps))
+  const withOldTypes = predictState(before, changes.map(withOldType))
+  const plannedItems = new Set<unknown>(changes.map(({item}) => item))
+
+  const findQueueRisks = (live: QueueRecord): Risk[] => {
+    const {name, type} = live
+    const successor = after.findQueue(name)
+    const final = findChangeRisks(before, after, name)
+    const passing = stages.flatMap((stage) => findChangeRisks(before, stage, name)).filter(({when}) => when === 'now')
+    if (final.length + passing.length === 0) return []
+    const sideEffects = successor && successor.type !== type ? findChangeRisks(withOldTypes, after, name) : []
+    const toOperation = (risk: Risk): Operation => {
+      if (successor === live) return 'update'
+      return sideEffects.some(({cause}) => cause === risk.cause) ? 'convert' : 'replace'
+    }
+    const isTtlExplicit = resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
+      [effective.policy, effective.operatorPolicy].some(
+        (each) => plannedItems.has(each) && each?.definition['message-ttl'] === effective.definition['message-ttl'],
+      ),
+    )
+    const circumstances = {isEmpty: before.volume(name).messages === 0, isTtlExplicit}
+    const risks = [...final, ...passing].filter((risk) => !isExempt(toOperation(risk), risk, circumstances))
+    return groupValues(risks, ({cause}) => cause).map(([first]) => first)
+  }
+  const exchangeRisks = before.facts.topology?.exchanges.flatMap(({name}) => findExchangeRisks(before, after, name))
+  return [
+    ...before.queues.flatMap(findQueueRisks),
+    ...(exchangeRisks ?? []).filter((risk) => !isExempt('update', risk)),
+    ...findReplacementRisks(before, after, changes).filter((risk) => !isExempt('move', risk)),
+  ]
+}
+
+const withOldType = (change: Change): Step =>
+  replacesQueue(change) ? {...change, item: omitFields(change.item, ['type'])} : change
+
+/** Finds what may be lost while objects are missing, clients are blocked, and messages wait in temporary queues. */
+function findReplacementRisks(before: VhostState, after: VhostState, changes: readonly Change[]): Risk[] {
+  const replacements = changes.filter(({action}) => action === 'replace')
+  if (replacements.length === 0) return []
+  const {vhost: vhostName, rules} = after.facts
+  const retentions = before.queues.flatMap(({name}) => before.possibleRetentions(name))
+  const deadLetterTargets = {
+    exchange: new Set(retentions.map((each) => each.deadLetterExchange)),
+    queue: new Set(retentions.filter((each) => each.deadLetterExchange === '').map((each) => each.deadLetterKey)),
+  }
+  const alternates = new Set(before.topology.exchanges.map(({name}) => before.routing.findAlternateExchange(name)))
+  const oldQueues = replacements.filter(replacesQueue).flatMap(({item}) => before.findQueue(String(item.name)) ?? [])
+  const emptied = before.withChanges({rules, declaredQueues: oldQueues})
+  const withTemporaryQueues = before.withChanges({
+    rules: {...rules, policies: [...rules.policies, {...temporaryQueuePolicy, vhost: vhostName, name: ''}]},
+    declaredQueues: oldQueues.map(({name}) => toTemporaryQueue(name, emptied.retention(name))),
+  })
+
+  const findBacklogHazards = (change: Change, live: QueueRecord): Hazard[] => {
+    const {name} = live
+    const volume = keepsMessages(change) ? before.volume(name) : emptyVolume
+    const prefix = (text: string) => (risk: Risk) => ({...risk, detail: `${text} ${risk.detail}`})
+    // Length limits count only ready messages, so a queue can overflow when its unacknowledged messages are requeued.
+    const whileBlocked = change.effects.blockedUsers ? findArrivalRisks(emptied, name, volume) : []
+    const temporaryName = temporaryObjectName({kind: 'queue', name})
+    const needsTemporaryQueue = movesMessages(change) || volume.messages !== 0
+    const whileMoved = needsTemporaryQueue
+      ? findArrivalRisks(withTemporaryQueues, temporaryName, {...volume, mustFit: true})
+      : []
+    const {risk: atLimit} = planReplacementLimits({...live, vhost: vhostName}, rules)
+    return [
+      ...whileBlocked
+        .filter(({cause}) => cause === 'expires')
+        .map((risk) => ({...risk, detail: 'may expire with its messages and bindings while its clients are blocked'})),
+      ...whileBlocked
+        .filter(({when}) => when === 'now')
+        .map(prefix('gets the unacknowledged messages of its disconnected consumers back, but')),
+      ...whileMoved.map(prefix('is moved through a temporary queue, which because of an operator policy')),
+      ...(atLimit && keepsMessages(change) && countOf(live) !== 0 ? [atLimit] : []),
+    ].map((risk) => ({...risk, backlog: countOf(live), ...(risk.when === 'later' && {messages: 'unknown'})}))
+  }
+  return replacements.flatMap((change) => {
+    const object = toRiskObject(change)
+    const live = change.kind === queue && before.findQueue(object.name)
+    const hazards = live ? findBacklogHazards(change, live) : []
+    if (deadLetterTargets[object.kind].has(object.name))
+      hazards.push(duringReplacement('may lose the messages dead-lettered during the replacement'))
+    if (change.kind === exchange && alternates.has(object.name))
+      hazards.push(
+        duringReplacement('is an alternate exchange, and may lose the messages routed during the replacement'),
+      )
+    return hazards.map((hazard) => toRisk(object, hazard))
+  })
+}
+
+/** Creates a hazard of the procedure that replaces an object. */
+export const duringReplacement = (detail: string): Hazard => ({cause: 'replacement', when: 'now', detail})
+
+/** Identifies the queue or exchange of a change. */
+export const toRiskObject = ({kind, item}: Change): RiskObject => ({
+  kind: kind === queue ? 'queue' : 'exchange',
+  ...toResourceRef(item),
+})

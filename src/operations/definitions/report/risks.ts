@@ -1,0 +1,80 @@
+import {groupBy} from '../../../lib/collections.js'
+import type {BehaviourChange} from '../../../model/behaviour/change.js'
+import {describeMessages} from '../../../model/queue_counts.js'
+import {type Risk, riskCauses, toRiskKey} from '../../../model/risks/risk.js'
+import {escapeLineForTerminal} from '../../../output/terminal.js'
+import {isRiskOf, type Plan} from '../plan/plan.js'
+import {formatDifference} from './details.js'
+
+/** A part of a plan below its changes. Its strings contain no control characters. */
+export interface PlanSection {
+  title: string
+  /** Whether it needs an option. */
+  isHarmful: boolean
+  /** Each cause once, with a line for each of its objects. */
+  causes: {cause: string; lines: string[]}[]
+}
+
+/** Returns the risks of a plan, with the names that its changes show. */
+export function redactRisks({changes, risks}: Plan): Risk[] {
+  const redacted = changes.filter(({redactedItem}) => redactedItem)
+  return risks.map((risk) => ({
+    ...risk,
+    vhost: String(redacted.find(({item}) => item.vhost === risk.vhost)?.redactedItem?.vhost ?? risk.vhost),
+    name: String(redacted.find((change) => isRiskOf(change, risk))?.redactedItem?.name ?? risk.name),
+  }))
+}
+
+/** Describes the cause of a risk in words that all objects with that cause share. */
+export function describeSharedCause({kind, cause, detail, fields}: Risk): string {
+  const settings = fields.length > 0 ? ` (${fields.map(formatDifference).join(', ')})` : ''
+  return `${detail === undefined ? riskCauses[cause] : `the ${kind} ${detail}`}${settings}`
+}
+
+function describeCounts({cause, messages, backlog, outage}: Risk): string {
+  if (outage) return 'unavailable, message count unknown'
+  if (backlog === undefined) return ''
+  if (messages === 'unknown')
+    return cause === 'deletion' && backlog === 0 ? 'may hold messages' : describeMessages(backlog)
+  return `loses ${backlog !== 'unknown' && messages < backlog ? `${messages} of ${describeMessages(backlog)}` : describeMessages(messages)}`
+}
+
+/** Groups the changes of behaviour and the risks of a plan by cause. The most serious come last, next to the summary. */
+export function listPlanSections(plan: Plan): PlanSection[] {
+  const {changes, risks} = plan
+  const vhosts = new Set([...changes.flatMap(({item}) => item.vhost ?? []), ...risks.map(({vhost}) => vhost)])
+  const label = (kind: string, {vhost, name}: {vhost?: unknown; name?: unknown}) =>
+    `${kind} ${name}${vhosts.size > 1 ? ` in vhost ${vhost}` : ''}`
+  const riskKeys = new Set(risks.map(toRiskKey))
+  const listBehaviour = (impact: BehaviourChange['impact']) =>
+    changes.flatMap(({item, redactedItem = item, effects: {behaviour = []}}) =>
+      behaviour
+        .filter(
+          (each) => each.impact === impact && !riskKeys.has(toRiskKey({...item, kind: 'queue', cause: each.feature})),
+        )
+        .map(({message}) => ({cause: message, line: label('queue', redactedItem)})),
+    )
+  const losses = redactRisks(plan).map((risk) => ({
+    cause: describeSharedCause(risk),
+    line: [label(risk.kind, risk), describeCounts(risk)].filter(Boolean).join(': '),
+  }))
+  return [
+    toSection('Changes in behaviour', false, listBehaviour('notice')),
+    toSection('Risk of breaking clients', true, listBehaviour('clients')),
+    toSection('Risk of message loss', true, losses),
+  ].filter(({causes}) => causes.length > 0)
+}
+
+const maxHarmlessLines = 3
+
+function toSection(title: string, isHarmful: boolean, rows: {cause: string; line: string}[]): PlanSection {
+  const causes = [...groupBy(rows, ({cause}) => cause)].map(([cause, group]) => {
+    const lines = [...new Set(group.map(({line}) => escapeLineForTerminal(line)))]
+    if (!isHarmful && lines.length > maxHarmlessLines) {
+      const omitted = lines.splice(maxHarmlessLines - 1)
+      lines.push(`and ${omitted.length} more`)
+    }
+    return {cause: escapeLineForTerminal(cause), lines}
+  })
+  return {title, isHarmful, causes}
+}

@@ -1,0 +1,84 @@
+import * as parameters from '../../client/api/parameters.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
+import {groupBy} from '../../lib/collections.js'
+import type {JsonObject} from '../../lib/json.js'
+import {consumeConcurrently} from '../../lib/parallel.js'
+import type {Count} from '../../model/queue_counts.js'
+import {findArrivalRisks, type Incoming} from '../../model/risks/arrivals.js'
+import type {Risk} from '../../model/risks/risk.js'
+import {deletesBuffer, findLinkRisks} from '../../model/risks/routes.js'
+import type {VhostState} from '../../model/vhost_state.js'
+import {fetchMessageBytes, fetchVolume, type ResourceRef} from './counts.js'
+import {loadVhost} from './load.js'
+
+/**
+ * Finds risks, and if one of them depends on a volume that is unknown, measures it and finds them again. That takes
+ * about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
+ *
+ * @param since the `clock` time after which the volumes must have been measured
+ */
+export async function measureRisks(
+  client: HttpClient,
+  state: VhostState,
+  findRisks: (state: VhostState) => Risk[],
+  since = clock.now(),
+): Promise<{state: VhostState; risks: Risk[]}> {
+  const risks = findRisks(state)
+  const isMeasurable = ({cause, name, outage}: Risk) =>
+    cause.startsWith('max-length') && !outage && state.findQueue(name)?.type !== 'stream'
+  const open = risks.filter(isMeasurable).filter(({cause, name}) => {
+    const {messages, bytes} = state.volume(name)
+    return (cause === 'max-length' ? messages : bytes) === 'unknown'
+  })
+  if (open.length === 0) return {state, risks}
+  const volumes = new Map(state.facts.volumes)
+  await consumeConcurrently([...groupBy(open, ({name}) => name)], async ([name, group]) => {
+    const needsBytes = group.some(({cause}) => cause === 'max-length-bytes')
+    volumes.set(name, await fetchVolume(client, {vhost: state.facts.vhost, name}, {needsBytes, since}))
+  })
+  const measured = state.withFacts({volumes})
+  return {state: measured, risks: findRisks(measured)}
+}
+
+/** Like `measureRisks`, for messages that come from a source queue. Each of the named queues may get all of them. */
+export async function measureArrivalRisks(
+  client: HttpClient,
+  state: VhostState,
+  names: readonly string[],
+  {source, ...incoming}: Omit<Incoming, 'bytes'> & {source: ResourceRef},
+  since = clock.now(),
+): Promise<Risk[]> {
+  const findRisks = (each: VhostState, bytes: Count) =>
+    names.flatMap((name) => findArrivalRisks(each, name, {...incoming, bytes}))
+  const hasByteLimit = ({name}: Risk) =>
+    state.possibleRetentions(name).some((retention) => Number.isFinite(retention.limit('max-length-bytes')))
+  let bytes: Count = incoming.messages === 0 ? 0 : 'unknown'
+  if (bytes !== 0 && findRisks(state, bytes).some(hasByteLimit)) bytes = await fetchMessageBytes(client, source, since)
+  return (await measureRisks(client, state, (each) => findRisks(each, bytes), since)).risks
+}
+
+/**
+ * Finds the exchanges whose federation links the broker restarts when runtime parameters change. It looks at all virtual
+ * hosts: an upstream affects those of the same name (seen on 4.2.5), and a set all links (rabbit_federation_link_sup.erl).
+ */
+export async function fetchUpstreamRisks(
+  client: HttpClient,
+  changedParameters: readonly JsonObject[],
+): Promise<Risk[]> {
+  const changed = changedParameters.filter(({component}) => String(component).startsWith('federation-upstream'))
+  if (changed.length === 0) return []
+  const isStopped = (upstream?: string) =>
+    changed.some(({component, name}) => component === 'federation-upstream-set' || name === (upstream ?? name))
+  const all = await parameters.list(
+    client,
+    changed.map(({vhost}) => String(vhost)),
+  )
+  const affected = all.filter((each) => deletesBuffer(each) && isStopped(each.name))
+  const risks: Risk[] = []
+  for (const vhost of new Set(affected.map((each) => each.vhost))) {
+    const state = await loadVhost(client, vhost, {exchanges: 'all'})
+    risks.push(...state.topology.exchanges.flatMap(({name}) => findLinkRisks(state, name, isStopped)))
+  }
+  return risks
+}

@@ -1,0 +1,181 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeBroker()
+})
+
+const apply = (yaml: string, ...flags: string[]) => run('apply', '-p', '/', writeDefinitionsFile(yaml), ...flags)
+const toPolicy = (definition: object, pattern = '') => ({
+  vhost: '/',
+  name: 'p',
+  pattern,
+  'apply-to': 'all',
+  priority: 0,
+  definition,
+})
+const setPolicy = (definition: object, pattern?: string) => broker.policies.set('p', toPolicy(definition, pattern))
+const setOperatorPolicy = (definition: object) =>
+  broker.on(/^GET \/operator-policies/, () => [200, [toPolicy(definition)]])
+/** Runs a function after the plan, when its first change is written. */
+const afterPlan = (change: () => unknown) => broker.on(/^POST \/definitions/, () => void change())
+const firstChange = 'exchanges: [{name: first}]\n'
+
+function addRoute(exchange: string, queue: string) {
+  broker.addExchange(exchange, 'fanout')
+  broker.addQueue(queue)
+  broker.bind(exchange, queue)
+}
+
+it('groups risks by cause above the summary, and indents the details of long names alike', async () => {
+  const [a, b] = ['billing.invoices.europe-west.retry.priority-1', 'billing.invoices.europe-west.retry.priority-2']
+  broker.addQueue(a, createMessages(20))
+  broker.addQueue(b, createMessages(5))
+  const queues = [a, b].map((name) => ({name, arguments: {'x-max-length': 5}}))
+  expect((await apply(JSON.stringify({queues}), '--dry-run')).stdout).toBe(`\
+/
+  ± queue ${a}
+      arguments.x-max-length: none → 5 (cannot change in place)
+      moves 20 messages
+  ± queue ${b}
+      arguments.x-max-length: none → 5 (cannot change in place)
+      moves 5 messages
+Symbols: + create, ~ change, ± replace (delete and declare again), - delete
+
+Risk of message loss:
+  a full queue drops its oldest messages (max-length: none → 5)
+      queue ${a}: loses 15 of 20 messages
+      queue ${b}: 5 messages
+
+2 to replace.
+To apply this, add --replace --allow-data-loss.
+To accept the risks of one queue or exchange, use --allow-data-loss-for <name>.
+`)
+})
+
+describe('--allow-data-loss-for', () => {
+  const limit = `${firstChange}policies: [{name: p, pattern: '', definition: {max-length: 1}}]`
+  beforeEach(() => {
+    broker.addQueue('a', createMessages(3))
+    broker.addQueue('b')
+  })
+
+  it('accepts the risks of the named queues, and names the others', async () => {
+    broker.addQueue('b', createMessages(3))
+    expect(await apply(limit, '--allow-data-loss-for', 'a')).toMatchObject({
+      exitCode: 2,
+      stderr: "Error: nothing was changed: it needs --allow-data-loss-for 'b'.\n",
+    })
+    expect(broker.writes).toEqual([])
+    expect(await apply(limit, '--allow-data-loss-for', 'a', '--allow-data-loss-for', 'b')).toMatchObject({exitCode: 0})
+  })
+
+  it('does not accept the risk that another queue gets after the plan', async () => {
+    afterPlan(() => broker.addQueue('b', createMessages(3)))
+    expect(await apply(limit, '--allow-data-loss-for', 'a')).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringContaining('the queue "b" would now lose messages'),
+    })
+    expect(broker.policies.size).toBe(0)
+  })
+
+  it('refuses a name that stands for several objects, and accepts their qualified names', async () => {
+    setPolicy({'alternate-exchange': 'rest'})
+    broker.addExchange('a', 'direct', {policy: 'p'})
+    expect(await apply(limit, '--allow-data-loss-for', 'a')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('is ambiguous: use one of queue:%2F/a and exchange:%2F/a'),
+    })
+    const flags = ['--allow-data-loss-for=queue:%2F/a', '--allow-data-loss-for=exchange:%2F/a']
+    expect(await apply(limit.replace(firstChange, ''), ...flags)).toMatchObject({exitCode: 0})
+  })
+})
+
+it.each([
+  'rmqctl: {absent: {policies: [{name: p}]}}',
+  'rmqctl: {absent: {exchanges: [{name: rest}]}}',
+  'rmqctl: {absent: {queues: [{name: unrouted}]}}',
+  'policies: [{name: p, pattern: ^events, definition: {alternate-exchange: typo}}]',
+  'policies: [{name: other, pattern: ^events, priority: 1, definition: {max-length: 9}}]',
+])('finds that an alternate exchange stops working with %s', async (yaml) => {
+  setPolicy({'alternate-exchange': 'rest'}, '^events')
+  broker.addExchange('events', 'direct', {policy: 'p'})
+  addRoute('rest', 'unrouted')
+  const {exitCode, stdout} = await apply(yaml, '--formatter', 'json')
+  expect({exitCode, ...JSON.parse(stdout)}).toMatchObject({
+    exitCode: 2,
+    losses: [{kind: 'exchange', name: 'events', cause: 'alternate-exchange'}],
+  })
+})
+
+describe('a dead-letter route', () => {
+  beforeEach(() => {
+    setPolicy({'dead-letter-exchange': 'dlx'}, '^jobs')
+    broker.addQueue('jobs')
+    addRoute('dlx', 'dead')
+  })
+
+  it.each([
+    'rmqctl: {absent: {exchanges: [{name: dlx}]}}',
+    'rmqctl: {absent: {queues: [{name: dead}]}}',
+    'rmqctl: {absent: {queues: [{name: dead}, {name: jobs}]}}',
+    'rmqctl: {absent: {bindings: [{source: dlx, destination: dead}]}}',
+    'policies: [{name: p, pattern: ^jobs, definition: {dead-letter-exchange: typo}}]',
+  ])('stays if messages arrive after the plan of %s', async (yaml) => {
+    afterPlan(() => broker.addQueue('jobs', createMessages(3)))
+    expect(await apply(firstChange + yaml)).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringContaining('the queue "jobs" would now lose messages'),
+    })
+    expect(broker.writes).toEqual(['POST /definitions'])
+  })
+
+  it('is complete before a policy points to it', async () => {
+    let destinations: string[] = []
+    broker.on(/^PUT \/policies/, () => {
+      destinations = broker.bindings.map(({destination}) => destination)
+    })
+    const {exitCode} = await apply(`
+exchanges: [{name: new, type: fanout}]
+queues: [{name: parked}]
+bindings: [{source: new, destination: parked}]
+policies: [{name: p, pattern: ^jobs, definition: {dead-letter-exchange: new}}]`)
+    expect({exitCode, destinations}).toEqual({exitCode: 0, destinations: ['dead', 'parked']})
+  })
+})
+
+it('finds a loss between the change of a policy and that of an operator policy', async () => {
+  broker.addQueue('a', createMessages(3))
+  setPolicy({overflow: 'reject-publish'})
+  setOperatorPolicy({'max-length': 1})
+  const yaml = 'rmqctl: {absent: {policies: [{name: p}], parameters: [{component: operator_policy, name: p}]}}'
+  expect(await apply(yaml)).toMatchObject({exitCode: 2, stdout: expect.stringContaining('loses 2 of 3 messages')})
+})
+
+it('moves a limit from a policy to an argument without the option', async () => {
+  broker.addQueue('a', createMessages(3))
+  setPolicy({'message-ttl': 60_000}, '^a')
+  const yaml = 'rmqctl: {absent: {policies: [{name: p}]}}\nqueues: [{name: a, arguments: {x-message-ttl: 60000}}]'
+  expect(await apply(yaml, '--replace')).toMatchObject({exitCode: 0})
+})
+
+it('shows the risk of a temporary queue before the first change, and takes it with the option', async () => {
+  broker.addQueue('a', createMessages(3))
+  broker.addQueue('stays')
+  setOperatorPolicy({'message-ttl': 60_000})
+  expect(await run('convert_queues', 'a')).toMatchObject({
+    exitCode: 2,
+    stdout: expect.stringContaining('temporary queue'),
+  })
+  expect(broker.writes).toEqual([])
+  expect(await run('convert_queues', 'a', '--allow-data-loss-for', 'a')).toMatchObject({exitCode: 0})
+  expect(broker.getPayloads('a')).toEqual(['m1', 'm2', 'm3'])
+})
