@@ -6,8 +6,7 @@ import {toQueueMetrics} from '../cli/views/queue_metrics.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
 import {listUnavailable} from '../client/api/queues/unavailable.js'
-import {ignoreNotFound} from '../client/broker_errors.js'
-import {describeOutage, withOutageState} from '../model/queue_counts.js'
+import {describeOutage, totalFields, withOutageState} from '../model/queue_counts.js'
 import type {CheckResult} from '../output/check_result.js'
 
 const limitFlag = (summary: string) => repeatable({helpValue: '<column=number>', summary})
@@ -73,12 +72,12 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const name = this.args.queue
     const subject = `'${name}' in vhost '${vhost}'`
     const fields = [...new Set(['name', ...critical.requiredFields, ...warning.requiredFields])]
-    const found = await ignoreNotFound(queues.findWithFields(client, vhost, name, fields))
+    const [found] = await queues.list(client, vhost, fields, {name})
     if (!found) return fail(`there is no queue ${subject}.`)
     const outage = (await listUnavailable(client, vhost)).find((each) => each.name === name)
     const queue = outage ? withOutageState(outage) : found
     const metrics = async () => {
-      const totals = outage ? undefined : await queues.findWithCounts(client, vhost, name)
+      const [totals] = outage ? [] : await queues.list(client, vhost, ['name', ...totalFields], {name, source: 'queue'})
       return toQueueMetrics(queue, totals, warning, critical)
     }
     if (outage && !critical.requiredFields.includes('state')) return {...fail(`${describeOutage(outage)}.`), metrics}

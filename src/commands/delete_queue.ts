@@ -7,6 +7,7 @@ import {RemovalSkipped} from '../cli/removal/revalidate_removal.js'
 import {requiresZero} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
+import * as session from '../client/api/session/index.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {DeleteConditionFailed, DeleteConditionIgnored, QueueNotFound} from '../client/broker_errors.js'
 import {HttpError, NoSuchObject, ToolError, UsageError} from '../lib/errors.js'
@@ -80,7 +81,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     const {vhost, force} = this.flags
     if (force) await this.via.prefer('cannot force a deletion')
     try {
-      const ready = await queues.countReady(this.client, vhost, this.args.queue_name)
+      const ready = await this.#countReady(vhost, this.args.queue_name)
       await this.#removeNamed()
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
@@ -88,6 +89,15 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
         this.io.alert('Note: the management API cannot force a deletion: set --via to do so.')
       throw await this.#toRabbitmqctlError(error)
     }
+  }
+
+  /** Like rabbitmqctl, returns 0 for a stream. */
+  async #countReady(vhost: string, name: string) {
+    session.assertNoNewline(name)
+    const queue = await queues.get(this.client, vhost, name, ['messages_ready']).catch(async (error) => {
+      throw await session.withPermissionHint(this.client, vhost, error)
+    })
+    return queue.type === 'stream' ? 0 : queue.messages_ready
   }
 
   async #removeNamed() {

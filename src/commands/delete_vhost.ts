@@ -26,7 +26,9 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
     isProtected: ({name}: vhosts.Vhost) => name === '/',
     describeLoss: async (items: readonly vhosts.Vhost[]) => {
       const names = new Set(items.map(({name}) => name))
-      const lost = (await queues.listAll(this.client)).filter(({vhost}) => names.has(vhost))
+      const lost = (await queues.list(this.client, undefined, ['vhost', 'name', 'messages'], {source: 'queue'})).filter(
+        ({vhost}) => names.has(vhost),
+      )
       const total = sumOf(lost.map((queue) => countOf(queue)))
       const messages = total === 'unknown' ? 'an unknown number of' : formatCount(total)
       return lost.length > 0 ? `Affected queues: ${formatCount(lost.length)}, with ${messages} messages.` : undefined

@@ -277,8 +277,6 @@ const capabilities = {
   strictClassicPolicies: {since: '3.12.7', source: 'rabbit_classic_queue.erl'},
   /** A classic queue whose node is down keeps its bindings, and can be read and deleted. */
   bindingsOfDownQueues: {since: '3.13', source: 'seen on 3.10.8 and 3.13.7'},
-  /** `GET /api/queues/{vhost}/{name}` reads `enable_queue_totals`. */
-  singleQueueTotals: {since: '3.13.1', source: 'rabbit_mgmt_wm_queue.erl'},
   /** Dead letters have the header `x-last-death-queue`. */
   lastDeathHeaders: {since: '3.13', source: 'mc.erl'},
   /** The units `k`, `M` and `G` are powers of 1000. */

@@ -48,3 +48,6 @@ export interface Queue {
   sync_messages?: number
   message_stats?: PollCounters & {publish?: number; disk_reads?: number; disk_writes?: number}
 }
+
+/** The fields with the leader, members or mirrors of a queue. */
+export const replicaFields = ['type', 'node', 'leader', 'members', 'online', 'slave_nodes', 'synchronised_slave_nodes']

@@ -1,22 +1,32 @@
+import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand, testSelection} from '../helpers/base_commands.js'
 import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {omittedQueues} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
-/** Only the list of queues has the current count. Its filter ignores case, so the response may have other queues too. */
-const find = (name = '^q$', vhost = 'orders') =>
-  management().get(`/api/queues/${vhost}`).query({
-    columns: 'name,type,messages_ready',
+const find = (name = 'q', vhost = 'orders') =>
+  management().get(`/api/queues/${vhost}/${name}`).query({
+    columns: 'vhost,name,messages_ready,type,state,node,members,online',
     disable_stats: 'true',
     enable_queue_totals: 'true',
-    name,
-    use_regex: 'true',
-    page: '1',
-    page_size: '500',
   })
-const mockQueue = (queue: object = {messages_ready: 2}) =>
-  find().reply(200, {items: [{name: 'q', type: 'classic', ...queue}]})
+/** Mocks the listing with totals. Its filter ignores case, so the response may have other queues too. */
+const listed = (items: object[], pattern = '^q$') =>
+  management()
+    .get('/api/queues/orders')
+    .query((query) => query.enable_queue_totals === 'true' && query.name === pattern)
+    .reply(200, {items})
+function mockQueue(fields: object = {messages_ready: 2}) {
+  const queue = {name: 'q', type: 'classic', ...fields}
+  find().reply(200, queue)
+  if (queue.type !== 'classic') listed([queue])
+}
+function mockMissingVhost() {
+  nock.cleanAll()
+  find().reply(404, notFound)
+  management().get('/api/queues/orders').query(true).reply(404, notFound)
+}
 /** Mocks the request right before a deletion with a condition. */
 const check = () =>
   management().get('/api/queues/orders/q').query({
@@ -64,13 +74,13 @@ describe('delete_queue', () => {
     })
   }
 
-  it('counts only the queue with exactly this name', async () => {
-    find('^a\\.b\\ \\/ä\\\\$').reply(200, {
-      items: [
-        {name: 'A.B /Ä\\', messages_ready: 5},
-        {name: 'a.b /ä\\', messages_ready: 7},
-      ],
-    })
+  it('counts only the listed queue with exactly this name before 3.13.1', async () => {
+    find('a.b%20%2F%C3%A4%5C').reply(200, {type: 'classic'})
+    const items = [
+      {name: 'A.B /Ä\\', messages_ready: 5},
+      {name: 'a.b /ä\\', messages_ready: 7},
+    ]
+    listed(items, '^a\\.b\\ \\/ä\\\\$')
     remove('orders', 'a.b%20%2F%C3%A4%5C').reply(204)
     const {stdout} = await run('-q', 'delete_queue', '-p', 'orders', 'a.b /ä\\')
     expect(stdout).toBe('Queue was successfully deleted with 7 ready messages\n')
@@ -139,11 +149,6 @@ describe('delete_queue', () => {
 
   describe('with a condition', () => {
     const down = {vhost: 'orders', name: 'q', type: 'classic', state: 'down', node: 'rabbit@three'}
-    const listed = (items: object[]) =>
-      management()
-        .get('/api/queues/orders')
-        .query((query) => query.enable_queue_totals === 'true')
-        .reply(200, {items})
 
     it('sends no deletion for a queue that has messages', async () => {
       mockQueue()
@@ -158,6 +163,7 @@ describe('delete_queue', () => {
       ['is down on 3.10.8', 404, notFound],
     ])('sends no deletion if the node %s', async (_, status, body) => {
       omittedQueues.push(down)
+      find().reply(status, body)
       listed([])
       check().reply(status, body)
       listed([])
@@ -178,6 +184,8 @@ describe('delete_queue', () => {
     })
 
     it('deletes an unavailable queue with --allow-data-loss', async () => {
+      omittedQueues.push(down)
+      find().reply(500)
       listed([down])
       check().reply(500)
       listed([down])
@@ -219,8 +227,7 @@ describe('delete_queue', () => {
   for (const [version, text] of Object.entries(unknown)) {
     it(`fails for an unknown queue as ${version} does, with any formatter`, async () => {
       for (const options of [[], ['--formatter', 'json']]) {
-        find().reply(200, {items: []})
-        remove().reply(404, notFound)
+        find().reply(404, notFound)
         mockOverview(version)
         const {exitCode, stderr} = await run(...argv, ...options)
         expect({exitCode, stderr}).toEqual({exitCode: 64, stderr: `Error:\n${text}\n`})
@@ -228,22 +235,30 @@ describe('delete_queue', () => {
     })
   }
 
-  it('fails for an unknown vhost as for an unknown queue', async () => {
+  it('needs four requests for a missing queue with --if-empty --if-exists', async () => {
     find().reply(404, notFound)
+    management().get('/api/exchanges/orders/amq.default').query(true).reply(200, {name: ''})
+    const {exitCode, stderr} = await run(...argv, '--if-empty', '--if-exists', '--trace-http')
+    expect(exitCode).toBe(0)
+    expect(stderr.match(/\b(GET|DELETE) \S+/g)).toHaveLength(4)
+  })
+
+  it('fails for an unknown vhost as for an unknown queue', async () => {
+    mockMissingVhost()
     mockWhoami(['administrator'])
     mockOverview('3.10.8')
     expect(await run(...argv)).toEqual({exitCode: 64, stdout: banner, stderr: 'Error:\nQueue not found\n'})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
-    find().reply(404, notFound)
+    mockMissingVhost()
     mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   it('encodes special characters in names', async () => {
-    management().get(`/api/queues/${specialChars.segment}`).query(true).reply(200, {items: []})
+    find(specialChars.segment, specialChars.segment).reply(200, running)
     remove(specialChars.segment, specialChars.segment).reply(204)
     expect(await run('delete_queue', '-p', specialChars.name, specialChars.name)).toMatchObject({
       exitCode: 0,
@@ -270,7 +285,7 @@ describe('delete_queue', () => {
     pluralNoun: 'queues',
     pastParticiple: 'deleted',
     list: (names) => {
-      const columns = 'name,type,exclusive,messages'
+      const columns = 'name,type,exclusive,messages,state,node,members,online'
       const query = {columns, disable_stats: 'true', enable_queue_totals: 'true', sort: ''}
       const queues = names.map((name) => ({name, type: 'classic', messages: 3}))
       management().get('/api/queues/orders').query(query).reply(200, queues)

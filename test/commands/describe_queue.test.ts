@@ -179,11 +179,6 @@ Problems
       .get('/api/queues/orders/invoices')
       .query(true)
       .reply(404, {error: 'Object Not Found', reason: 'Not Found'})
-    management()
-      .get('/api/overview')
-      .query(({columns}) => columns === 'object_totals.queues')
-      .reply(200, {object_totals: {queues: all.length}})
-    management().get('/api/queues/orders').query(true).reply(200, {items: []})
     management().get('/api/queues').query(true).reply(200, all)
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({
       ...{exitCode: 65, stdout: ''},

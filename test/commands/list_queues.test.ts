@@ -1,5 +1,6 @@
 import nock from 'nock'
 import {beforeEach, describe, expect, it} from 'vitest'
+import {availabilityFields} from '../../src/model/queue_counts.js'
 import {testList} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {
@@ -16,14 +17,16 @@ import {run} from '../helpers/run.js'
 
 const definitions = {disable_stats: 'true', sort: ''}
 const totals = {disable_stats: 'true', enable_queue_totals: 'true', sort: ''}
+const withAvailability = (columns: string) =>
+  columns.includes('messages') ? [...new Set([...columns.split(','), ...availabilityFields])].join() : columns
 const get = (columns: string, query: object = definitions) =>
   management()
     .get('/api/queues/orders')
-    .query({columns, ...query})
+    .query({columns: withAvailability(columns), ...query})
 const getTotals = (columns = 'name,messages', vhost = 'orders') =>
   management()
     .get(`/api/queues/${vhost}`)
-    .query({columns, ...totals})
+    .query({columns: withAvailability(columns), ...totals})
 const banner = 'Timeout: 60.0 seconds ...\nListing queues for vhost orders ...\n'
 const argv = ['list_queues', '-p', 'orders']
 
@@ -396,7 +399,7 @@ describe('list_queues', () => {
     it(`lists the queues in the vhost '${name}', which cannot be sent in a path`, async () => {
       management()
         .get('/api/queues')
-        .query({columns: 'name,messages,vhost', ...totals})
+        .query({columns: 'name,messages,vhost,type,state,node,members,online', ...totals})
         .reply(200, [
           {name: 'a', messages: 1, vhost: 'orders'},
           {name: 'b', messages: 2, vhost: name},
@@ -422,7 +425,7 @@ describe('list_queues', () => {
       exitCode: 69,
       stdout: banner,
       stderr:
-        'Error: http://localhost:15672 responded to GET /api/queues/orders?columns=name%2Cmessages&disable_stats=true&enable_queue_totals=true&sort= with invalid JSON.\n',
+        'Error: http://localhost:15672 responded to GET /api/queues/orders?columns=name%2Cmessages%2Ctype%2Cstate%2Cnode%2Cmembers%2Conline&disable_stats=true&enable_queue_totals=true&sort= with invalid JSON.\n',
     })
   })
 })

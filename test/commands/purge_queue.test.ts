@@ -110,7 +110,7 @@ describe('purge_queue', () => {
     pluralNoun: 'queues',
     pastParticiple: 'purged',
     list: (names) => {
-      const columns = 'name,type,exclusive,messages'
+      const columns = 'name,type,exclusive,messages,state,node,members,online'
       const query = {columns, disable_stats: 'true', enable_queue_totals: 'true', sort: ''}
       const queues = names.map((name) => ({name, type: 'classic', messages: 3}))
       management().get('/api/queues/orders').query(query).reply(200, queues)

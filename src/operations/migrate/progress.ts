@@ -28,7 +28,7 @@ export async function fetchLinkProgress(
   for (const vhost of new Set(links.map((link) => link.vhost))) {
     const [oldCounts, newCounts] = await Promise.all(
       [clusters.old, clusters.new].map(async (client) => {
-        const allQueues = await queues.listWithCounts(client, vhost)
+        const allQueues = await queues.list(client, vhost, ['name', 'type', 'messages'])
         return new Map(allQueues.map((queue) => [queue.name, countOf(queue)]))
       }),
     )
@@ -86,7 +86,7 @@ const maxCountAgeMs = 10_000
  */
 export async function findNonEmptyQueue(client: HttpClient, vhost?: string): Promise<Queue | undefined> {
   for (let isLastAttempt = false; ; isLastAttempt = true) {
-    const allQueues = await queues.listAll(client)
+    const allQueues = await queues.list(client, undefined, ['vhost', 'name', 'messages'], {source: 'queue'})
     const candidates = allQueues.filter(
       ({type, ...queue}) => type !== 'stream' && (vhost === undefined || queue.vhost === vhost),
     )

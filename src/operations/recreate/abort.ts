@@ -128,7 +128,8 @@ async function toAbortedItems(client: HttpClient, vhost: string, outcomes: Outco
 
 /** Returns the up-to-date counts of those queues that exist, or may exist because they cannot be listed. */
 async function countMessages(client: HttpClient, vhost: string, names: Set<string>): Promise<Map<string, Count>> {
-  const list = async () => (await queues.listWithCounts(client, vhost)).filter(({name}) => names.has(name))
+  const list = async () =>
+    (await queues.list(client, vhost, ['name', 'type', 'messages'])).filter(({name}) => names.has(name))
   try {
     let listed = names.size > 0 ? await list() : []
     if (listed.some(({type}) => type === 'quorum')) listed = await clock.sleep(quorumRefreshMs).then(list)

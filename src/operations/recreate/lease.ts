@@ -148,7 +148,8 @@ export class Lease {
   }
 }
 
-const listQueues = (client: HttpClient, {vhost, name}: ResourceRef) => queues.listByPrefix(client, vhost, name)
+const listQueues = (client: HttpClient, {vhost, name}: ResourceRef) =>
+  queues.list(client, vhost, ['name', 'state'], {prefix: name, source: 'metadata'})
 
 /** Whether a run has renewed a lease within its TTL, on a node that is running. */
 export const isLeaseHeld = async (client: HttpClient, ref: ResourceRef): Promise<boolean> =>

@@ -1,4 +1,4 @@
-import {createRequest, listWithAndWithoutTotals} from '../../client/api/queues/index.js'
+import {createRequest, listWithAndWithoutTotals} from '../../client/api/queues/listing.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import type {Queue} from '../../model/queue.js'

@@ -4,9 +4,9 @@ import {hasManyQueues} from '../../client/api/overview.js'
 import {withEffectivePolicies} from '../../client/api/policies/rules.js'
 import * as queues from '../../client/api/queues/index.js'
 import * as session from '../../client/api/session/index.js'
-import {ignoreNotFound} from '../../client/broker_errors.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import {ignoreStatus, translateStatus} from '../../lib/errors.js'
+import {replicaFields} from '../../model/queue.js'
 import {countOf, hasStaleCounts, isAvailable, totalFields} from '../../model/queue_counts.js'
 import type {Binding} from '../../model/topology.js'
 import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
@@ -46,10 +46,7 @@ const statisticsFields = [
  */
 export async function findDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails | undefined> {
   await client.awaitStatistics()
-  const queue =
-    (await queues.findIfCounted(client, vhost, name, propertyFields)) ??
-    (await findInStatistics(client, vhost, name)) ??
-    (await ignoreNotFound(queues.find(client, vhost, name, listedFields)))
+  const queue = await queues.find(client, vhost, name, listedFields, () => findInStatistics(client, vhost, name))
   if (!queue) return undefined
   // Only administrators are certain to see all policies.
   const policyFields = session.isAdministrator(await session.whoami(client)) ? [] : ['effective_policy_definition']
@@ -58,7 +55,7 @@ export async function findDetails(client: HttpClient, vhost: string, name: strin
   const [statistics, bindings, replicas, [withPolicies = queue]] = await Promise.all([
     client.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(explainNotFound),
     client.list<Binding>(path`/queues/${vhost}/${name}/bindings`),
-    queues.getReplicas(client, vhost, name),
+    queues.get(client, vhost, name, replicaFields),
     policyFields.length > 0 ? withEffectivePolicies(client, [queue]) : [],
   ])
   const {message_stats: _, ...live} = {...replicas, ...withPolicies}

@@ -5,7 +5,7 @@ import type * as federation from '../../client/api/federation.js'
 import * as health from '../../client/api/health.js'
 import {list as listNodes} from '../../client/api/nodes/index.js'
 import * as overview from '../../client/api/overview.js'
-import {createRequest, listQueues, listWithTotals} from '../../client/api/queues/index.js'
+import {listAtPath} from '../../client/api/queues/listing.js'
 import {listUnsynchronised} from '../../client/api/queues/mirrors.js'
 import * as session from '../../client/api/session/index.js'
 import type * as shovels from '../../client/api/shovels.js'
@@ -211,11 +211,10 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
  * which needs statistics and takes ten times as long.
  */
 function fetchQueues(client: HttpClient, requestPath: string, usesStatistics: boolean): Promise<QueueSnapshot[]> {
-  const request = createRequest(client, requestPath)
   const fields = columns.queues.split(',')
   return usesStatistics
-    ? listQueues(client, request, [...fields, 'consumers', 'effective_policy_definition'])
-    : listWithTotals(client, request, fields)
+    ? listAtPath(client, requestPath, [...fields, 'consumers', 'effective_policy_definition'])
+    : listAtPath(client, requestPath, fields, {source: 'queue'})
 }
 
 /** Listing bindings costs the broker as much as listing queues, and they are needed only to follow dead letters. */

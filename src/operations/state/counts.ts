@@ -1,14 +1,13 @@
 import * as queues from '../../client/api/queues/index.js'
 import {hasStatistics} from '../../client/api/statistics.js'
 import {assertSupported} from '../../client/api/versions.js'
-import {QueueNotFound} from '../../client/broker_errors.js'
 import {statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {ignoreError, UnsupportedFeature} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {countsFromStatistics, type Queue} from '../../model/queue.js'
-import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../model/queue_counts.js'
+import {availabilityFields, type Count, countOf, QueueUnavailable, totalFields} from '../../model/queue_counts.js'
 import type {Volume} from '../../model/vhost_state.js'
 
 /** Identifies a queue, an exchange or a shovel. */
@@ -28,7 +27,7 @@ export type QueueDepth = Pick<Required<Queue>, 'type' | 'messages' | 'messages_r
  * @throws UnsupportedFeature (69) before 3.8
  */
 export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef): Promise<QueueDepth> {
-  const queue = (await queues.findIfCounted(client, vhost, name)) ?? (await queues.findWithCounts(client, vhost, name))
+  const queue = await queues.find(client, vhost, name, totalFields)
   if (!queue) throw queues.notFoundError(vhost, name)
   if (queue[countsFromStatistics]) await assertSupported(client, ['currentCounts'])
   const [messages, ready] = [countOf(queue), countOf(queue, 'messages_ready')]
@@ -48,17 +47,6 @@ export const fetchCountIfKnown = (client: HttpClient, queueRef: ResourceRef): Pr
       throw error
     },
   )
-
-/**
- * Fetches fields of a queue, or `undefined` if it does not exist: `GET /api/queues/{vhost}/{name}`.
- *
- * @throws ToolError as `queues.get` does, except QueueNotFound
- */
-export const findQueue = (client: HttpClient, {vhost, name}: ResourceRef, fields: string[]) =>
-  queues.get(client, vhost, name, fields).catch((error) => {
-    if (error instanceof QueueNotFound) return undefined
-    throw error
-  })
 
 /** Quorum queues refresh their counts every 5 seconds. */
 export const quorumRefreshMs = 5500

@@ -13,7 +13,7 @@ import {awaitAll} from '../../lib/parallel.js'
 import type {QueueDefinition} from '../../model/behaviour/settings.js'
 import {affectsRoutes, federates} from '../../model/policy.js'
 import type {Queue} from '../../model/queue.js'
-import {availabilityFields, type Count, QueueUnavailable} from '../../model/queue_counts.js'
+import {type Count, QueueUnavailable} from '../../model/queue_counts.js'
 import {timeLimits} from '../../model/retention.js'
 import type {Binding, Exchange} from '../../model/topology.js'
 import {type QueueRecord, VhostState} from '../../model/vhost_state.js'
@@ -29,7 +29,7 @@ export interface Needs {
   declaredQueues?: readonly QueueDefinition[]
 }
 
-const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy']
+const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages']
 
 /** Beyond this number of queues and exchanges, listings are cheaper than a request for each. */
 const maxNamedObjects = 20
@@ -59,7 +59,7 @@ export async function loadVhost(client: HttpClient, vhost: string, needs: Needs)
 /** Unless `needsRoutes` is set, routes and consumers are loaded only if a queue or a policy refers to a route. */
 async function loadAll(client: HttpClient, empty: VhostState, needsRoutes: boolean): Promise<VhostState> {
   const {vhost, rules} = empty.facts
-  const listed = await queues.listWithCounts(client, vhost, queueFields)
+  const listed = await queues.list(client, vhost, queueFields)
   const state = empty.withFacts({
     queues: new Map(listed.map((each) => [each.name, toRecord(each)])),
     hasAllQueues: true,
@@ -132,9 +132,7 @@ async function loadNamed(
 }
 
 async function fetchRecord(client: HttpClient, vhost: string, name: string): Promise<QueueRecord | undefined> {
-  const queue =
-    (await queues.findIfCounted(client, vhost, name, queueFields)) ??
-    (await queues.find(client, vhost, name, [...queueFields, 'messages', ...availabilityFields]))
+  const queue = await queues.find(client, vhost, name, queueFields)
   return queue && toRecord(queue)
 }
 
@@ -142,7 +140,7 @@ async function fetchRecord(client: HttpClient, vhost: string, name: string): Pro
 const toRecord = ({policy, ...queue}: Queue): QueueRecord => (policy ? {...queue, policy} : queue)
 
 async function countConsumers(client: HttpClient, vhost: string, name: string): Promise<Count> {
-  const queue = await queues.get(client, vhost, name, ['name', 'consumers']).catch(ignoreError(QueueUnavailable))
+  const queue = await queues.find(client, vhost, name, ['name', 'consumers']).catch(ignoreError(QueueUnavailable))
   return queue?.consumers ?? 'unknown'
 }
 

@@ -20,7 +20,7 @@ const mockQueueList = () =>
   management()
     .get('/api/queues/orders')
     .query({
-      ...{columns: 'name,type,messages_ready', disable_stats: 'true', enable_queue_totals: 'true'},
+      ...{columns: 'name', disable_stats: 'true', enable_queue_totals: 'true'},
       ...{name: '^invoices$', use_regex: 'true', page: '1', page_size: '500'},
     })
 const argv = ['queues', 'quorum_status', '-p', 'orders', 'invoices']

@@ -1,3 +1,4 @@
+import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../../helpers/base_commands.js'
@@ -7,7 +8,7 @@ import {run} from '../../helpers/run.js'
 const argv = ['streams', 'set_stream_retention_policy', 's', '7D']
 const banner = 'Setting retention policy of stream queue s to 7D ...'
 const get = (name = 's', vhost = '%2F') =>
-  management().get(`/api/queues/${vhost}/${name}`).query({columns: 'type,arguments'})
+  management().get(`/api/queues/${vhost}/${name}`).query({columns: 'type,arguments', disable_stats: 'true'})
 
 /** Mocks a stream, and the policy `p` if `policy` gives its definition. */
 function mockStream({policy, ...queue}: {arguments?: object; policy?: object} = {}, name = 's', vhost = '%2F') {
@@ -101,6 +102,8 @@ describe('set_stream_retention_policy', () => {
   ] as const) {
     for (const status of [200, 404]) {
       it(`fails for an unknown stream on ${version}, if the virtual host request returns ${status}`, async () => {
+        // Replaces the default mock of the listing.
+        nock.cleanAll()
         get().reply(404, notFound)
         missing(status)
         if (status === 404) mockWhoami(['administrator'])
@@ -111,6 +114,8 @@ describe('set_stream_retention_policy', () => {
   }
 
   it('exits with 77 when the user cannot see the virtual host', async () => {
+    // Replaces the default mock of the listing.
+    nock.cleanAll()
     get().reply(404, notFound)
     missing(404)
     mockWhoami(['management'])

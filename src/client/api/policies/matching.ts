@@ -18,7 +18,7 @@ import * as policies from './index.js'
 export async function listForQueue(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
   const {rabbitmq_version: version} = await overview.get(client)
   await assertSupported(client, ['policyMatching'])
-  const queue = await queues.findWithFields(client, vhost, name, ['name', 'type', 'policy'])
+  const [queue] = await queues.list(client, vhost, ['name', 'type', 'policy'], {name})
   if (!queue) throw new QueueNotFound(name)
   const {type, policy} = queue
   const vhostPolicies = await policies.listInVhost(client, 'policies', vhost)

@@ -1,4 +1,4 @@
-import {HttpError, ignoreStatus, ToolError, translateStatus} from '../../../lib/errors.js'
+import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import type {Queue} from '../../../model/queue.js'
 import {
@@ -14,11 +14,10 @@ import {
   AmqpError,
   DeleteConditionFailed,
   DeleteConditionIgnored,
-  ignoreNotFound,
   QueueNotFound,
   rejectionError,
-  VhostNotFound,
 } from '../../broker_errors.js'
+import {selectFields} from '../../data_sources.js'
 import {type HttpClient, path} from '../../http/client.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import {assertWritable} from '../../table_values.js'
@@ -27,46 +26,76 @@ import * as session from '../session/index.js'
 import {noStatistics, queueTotalsOnly} from '../statistics.js'
 import {assertSupported, countNodes, nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
-import {awaitCounts, createRequest, listQueues, listWithTotals, type QueueRequest} from './listing.js'
+import {awaitCounts, hasCounts, list} from './listing.js'
 
-export {listWithAndWithoutTotals} from './listing.js'
 export type {Queue}
-export {createRequest, hasStaleCounts, listQueues, listWithTotals}
+export {hasStaleCounts, list}
 
 /**
- * Lists the queues of a virtual host: `GET /api/queues/{vhost}`. Like rabbitmqctl, returns an empty array for an
- * unknown virtual host. See `listQueues` for the sources of the fields.
+ * Fetches fields of one queue, without waiting for its first statistics: `GET /api/queues/{vhost}/{name}`. Where that
+ * response is unreliable, falls back to a filtered listing, which scans every queue in the virtual host.
  *
- * @param fields the response fields to request
- * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ * The fields determine how current the result is. If one of them needs the statistics, all may be seconds old.
+ * Otherwise they are current, a count brings the fields that `countOf` and `describeOutage` need, and a stream has no
+ * counts, nor members before 3.13. `state` and `policy` are reliable only together with a count.
+ *
+ * @param findElsewhere a cheaper source of counts, which is tried before the listing
+ * @returns `undefined` if the queue or its virtual host does not exist
+ * @throws QueueUnavailable (69) on 3.10.8 for a queue whose node is down, unless current counts are requested
+ * @throws ToolError (77) if the user may lack access to the queue
  */
-export const list = (client: HttpClient, vhost: string, fields: string[]): Promise<Queue[]> =>
-  vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
-    listQueues(client, createRequest(client, path), [...fields, ...extraFields]),
-  )
-
-/**
- * Like `list`, and adds the fields that `countOf` and `describeOutage` need: `GET /api/queues/{vhost}`. The counts of
- * classic queues are current; see `hasStaleCounts` for the other types.
- */
-export async function listWithCounts(client: HttpClient, vhost: string, fields: string[] = []): Promise<Queue[]> {
-  const queues = await vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
-    listQueues(
-      client,
-      createRequest(client, path),
-      ['name', 'type', ...fields, 'messages', ...extraFields],
-      availabilityFields,
-    ),
-  )
-  return queues.map((queue) => ({...queue, vhost}))
+export async function find(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  fields: readonly string[],
+  findElsewhere?: () => Promise<Queue | undefined>,
+): Promise<Queue | undefined> {
+  const usesStatistics = selectFields('queues', fields, 'statistics').length > 0
+  if (usesStatistics || !hasCounts(fields)) {
+    const query = {columns: fields.join(), ...(!usesStatistics && noStatistics)}
+    const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404))
+    if (!queue) await assertNotDown(client, vhost, name)
+    return queue
+  }
+  const columns = ['vhost', 'name', ...fields]
+  const queue = await fetchTotals(client, vhost, name, columns)
+  if (!queue && !(await findRecord(client, vhost, name))) return undefined
+  if (
+    queue &&
+    countOf(
+      queue,
+      totalFields.find((field) => fields.includes(field)),
+    ) !== 'unknown'
+  ) {
+    if (await awaitCounts(client, [queue], fields)) return find(client, vhost, name, fields, findElsewhere)
+    // Any node but the leader reports 0 for a quorum queue, or the count from when it last led (3.13.7, 4.2.5).
+    if (queue.type === 'classic' || (await countNodes(client)) === 1) return queue
+  }
+  return (await findElsewhere?.()) ?? (await list(client, vhost, columns, {name, source: 'queue'}))[0]
 }
 
-/**
- * Lists the queues of all virtual hosts, with the fields that `countOf` and `describeOutage` need: `GET /api/queues`.
- * Streams have no count in this listing.
- */
-export const listAll = (client: HttpClient): Promise<Queue[]> =>
-  listWithTotals(client, createRequest(client, '/queues'), ['vhost', 'name', 'messages', ...availabilityFields])
+/** The response has no counts before 3.13.1. A queue of a killed node causes 500 (3.13.7 to 4.2.5). */
+function fetchTotals(client: HttpClient, vhost: string, name: string, fields: readonly string[]) {
+  const query = {columns: [...new Set([...fields, ...availabilityFields])].join(), ...queueTotalsOnly}
+  return client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
+}
+
+/** Only this listing reports a queue whose node is down as `down` on every version. */
+const findRecord = async (client: HttpClient, vhost: string, name: string) =>
+  (await list(client, vhost, ['vhost', 'name', ...availabilityFields], {name, source: 'metadata'}))[0]
+
+async function assertNotDown(client: HttpClient, vhost: string, name: string): Promise<void> {
+  const queue = await findRecord(client, vhost, name)
+  if (queue && !isAvailable(queue)) throw new QueueUnavailable(queue)
+}
+
+/** Like `find` (`GET /api/queues/{vhost}/{name}`), for a queue that must exist. @throws QueueNotFound (64) */
+export async function get(client: HttpClient, vhost: string, name: string, fields: readonly string[]): Promise<Queue> {
+  const queue = await find(client, vhost, name, fields)
+  if (!queue) throw new QueueNotFound(name)
+  return queue
+}
 
 /**
  * Adds the leader and sole member of each classic queue, as rabbitmqctl does from 4.0 on. The API does not return them.
@@ -95,7 +124,8 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
   try {
     await client.delete(path`/queues/${vhost}/${name}/contents`, {
       // Messages in the queue may have arrived after the first request.
-      outcomeIfLost: async () => ((await find(client, vhost, name))?.messages_ready === 0 ? 'done' : 'unknown'),
+      outcomeIfLost: async () =>
+        (await find(client, vhost, name, ['messages_ready']))?.messages_ready === 0 ? 'done' : 'unknown',
     })
   } catch (error) {
     if (HttpError.is(error, 404)) throw await explainNotFound(client, vhost, name)
@@ -112,11 +142,7 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
  * @throws QueueUnavailable (69)
  */
 export async function assertNodeRunning(client: HttpClient, vhost: string, name: string): Promise<void> {
-  if (await nodes.areAllInService(client)) return
-  const queue = await ignoreNotFound(
-    findInListing(client, vhost, name, ['vhost', 'name', ...availabilityFields], noStatistics),
-  )
-  if (queue && !isAvailable(queue)) throw new QueueUnavailable(queue)
+  if (!(await nodes.areAllInService(client))) await assertNotDown(client, vhost, name)
 }
 
 /**
@@ -127,34 +153,8 @@ export async function assertNodeRunning(client: HttpClient, vhost: string, name:
  * @throws ToolError (77) if the user may lack access to the queue
  */
 export async function explainNotFound(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
-  const queue = await findWithCounts(client, vhost, name)
+  const [queue] = await list(client, vhost, ['vhost', 'name', ...totalFields], {name, source: 'queue'})
   return queue && !isAvailable(queue) ? new QueueUnavailable(queue) : new QueueNotFound(name)
-}
-
-/**
- * Fetches a queue: `GET /api/queues/{vhost}/{name}`.
- *
- * @param fields the response fields to request
- * @throws QueueNotFound (64); QueueUnavailable (69) on 3.10.8
- * @throws ToolError (77) if the user may lack access to the queue
- */
-export async function get(client: HttpClient, vhost: string, name: string, fields: string[]): Promise<Queue> {
-  return client
-    .get<Queue>(path`/queues/${vhost}/${name}`, {columns: fields.join(',')})
-    .catch(translateStatus({404: () => explainNotFound(client, vhost, name)}))
-}
-
-/**
- * Fetches the current leader, members or mirrors of a queue: `GET /api/queues/{vhost}/{name}?disable_stats=true`. In the
- * response to `get`, those of the statistics replace them. Before 3.13, a stream has only its `node` here.
- *
- * @throws ToolError as `get` does
- */
-export function getReplicas(client: HttpClient, vhost: string, name: string): Promise<Queue> {
-  const query = {columns: 'type,node,leader,members,online,slave_nodes,synchronised_slave_nodes', ...noStatistics}
-  return client
-    .get<Queue>(path`/queues/${vhost}/${name}`, query)
-    .catch(translateStatus({404: () => explainNotFound(client, vhost, name)}))
 }
 
 /** Creates the error (65) that extension commands report for a queue that does not exist. */
@@ -166,7 +166,7 @@ export const notFoundError = (vhost: string, name: string, advice = '.') =>
  * `GET /api/queues`.
  */
 export async function notFoundErrorWithHint(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
-  const queues = await listAll(client)
+  const queues = await list(client, undefined, ['vhost', 'name'])
   const otherVhosts = queues.filter((queue) => queue.name === name).map((queue) => `'${queue.vhost}'`)
   if (otherVhosts.length > 0) {
     const location = `${selectPlural(otherVhosts, 'vhost', 'vhosts')} ${formatList(otherVhosts, 3)}`
@@ -185,10 +185,8 @@ export async function notFoundErrorWithHint(client: HttpClient, vhost: string, n
  */
 export async function exists(client: HttpClient, vhost: string, name: string): Promise<boolean> {
   try {
-    await get(client, vhost, name, ['name'])
-    return true
+    return (await find(client, vhost, name, ['name'])) !== undefined
   } catch (error) {
-    if (error instanceof QueueNotFound) return false
     if (error instanceof QueueUnavailable) return true
     throw error
   }
@@ -224,22 +222,6 @@ export async function declare(
 
 /** A precondition that the broker can check before it deletes a queue. */
 export type DeleteCondition = 'if-empty' | 'if-unused'
-
-/**
- * Fetches the number of ready messages: `GET /api/queues/{vhost}`. Like rabbitmqctl, always returns 0 for a stream.
- *
- * @returns `undefined` if the queue does not exist or reports no count
- * @throws QueueNotFound (64) if the virtual host does not exist
- */
-export async function countReady(client: HttpClient, vhost: string, name: string): Promise<number | undefined> {
-  session.assertNoNewline(name)
-  try {
-    const {type, messages_ready} = (await find(client, vhost, name)) ?? {}
-    return type === 'stream' ? 0 : messages_ready
-  } catch (error) {
-    throw await session.withPermissionHint(client, vhost, error)
-  }
-}
 
 /**
  * Deletes a queue with its messages: `DELETE /api/queues/{vhost}/{name}`.
@@ -306,126 +288,21 @@ async function assertConditions(
  * @throws QueueUnavailable
  */
 async function findBeforeDeletion(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
-  const query = {columns: ['messages_ready', ...availabilityFields].join(), ...queueTotalsOnly}
-  // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
-  const fetchedQueue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
+  const fetchedQueue = await fetchTotals(client, vhost, name, ['messages_ready'])
   if (fetchedQueue && isAvailable(fetchedQueue)) return fetchedQueue
-  const listedQueue = await ignoreNotFound(findWithCounts(client, vhost, name))
+  const [listedQueue] = await list(client, vhost, ['name', ...totalFields], {name, source: 'queue'})
   if (listedQueue && countOf(listedQueue) === 'unknown') throw new QueueUnavailable(listedQueue)
   return listedQueue
 }
 
 /**
- * Determines the outcome of a deletion whose response was lost: `GET /api/queues/{vhost}`. A queue that still exists
- * may have been redeclared, so the deletion is retried only if the queue is empty.
+ * Determines the outcome of a deletion whose response was lost: `GET /api/queues/{vhost}/{name}`. A queue that still
+ * exists may have been redeclared, so the deletion is retried only if the queue is empty.
  */
 export async function checkDeletionOutcome(client: HttpClient, vhost: string, name: string): Promise<ChangeOutcome> {
-  const queue = await ignoreNotFound(find(client, vhost, name, ['name', 'messages']))
+  const queue = await find(client, vhost, name, ['messages'])
   if (!queue) return 'done'
   return queue.messages === 0 ? 'undone' : 'unknown'
-}
-
-/**
- * Finds a queue with its current counts: `GET /api/queues/{vhost}`, filtered by name, because only a listing has
- * current counts on every version. A stream or an unavailable queue is returned without counts.
- *
- * @param fields response fields that need no statistics
- * @returns `undefined` if the queue does not exist
- * @throws QueueNotFound (64) if the virtual host does not exist
- * @throws ToolError (77) if the virtual host may exist but the user has no access to it
- */
-export async function find(
-  client: HttpClient,
-  vhost: string,
-  name: string,
-  fields = ['name', 'type', 'messages_ready'],
-): Promise<Queue | undefined> {
-  const queue = await findInListing(client, vhost, name, fields, queueTotalsOnly)
-  // See `listWithTotals` for the second request.
-  if (!queue) return findInListing(client, vhost, name, [...fields, ...availabilityFields], noStatistics)
-  return (await awaitCounts(client, [queue], fields)) ? find(client, vhost, name, fields) : queue
-}
-
-/**
- * Like `find`, for any fields, each from its most current source: `GET /api/queues/{vhost}`.
- *
- * @throws StatisticsDisabled (69) if only the statistics have one of the fields
- */
-export async function findWithFields(
-  client: HttpClient,
-  vhost: string,
-  name: string,
-  fields: string[],
-): Promise<Queue | undefined> {
-  const request: QueueRequest = async (columns, query) => {
-    const queue = await findInListing(client, vhost, name, columns, query)
-    return queue ? [queue] : []
-  }
-  return (await listQueues(client, request, fields))[0]
-}
-
-/**
- * Like `find`, with the fields that `countOf` and `describeOutage` need: `GET /api/queues/{vhost}`. Streams have no
- * count here.
- */
-export const findWithCounts = (client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> =>
-  find(client, vhost, name, ['vhost', 'name', ...totalFields, ...availabilityFields])
-
-/**
- * A shortcut for `findWithCounts`, whose filtered listing scans every queue in the virtual host:
- * `GET /api/queues/{vhost}/{name}`.
- *
- * @returns `undefined` unless the queue exists and reports its counts this way, so the caller must then ask
- *   `findWithCounts`
- */
-export async function findIfCounted(
-  client: HttpClient,
-  vhost: string,
-  name: string,
-  extraFields: readonly string[] = [],
-): Promise<Queue | undefined> {
-  if (!(await nodeSupports(client, 'singleQueueTotals'))) return undefined
-  const query = {
-    columns: ['vhost', 'name', ...totalFields, ...availabilityFields, ...extraFields].join(),
-    ...queueTotalsOnly,
-  }
-  // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
-  const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
-  if (!queue || countOf(queue) === 'unknown' || (await awaitCounts(client, [queue], totalFields))) return undefined
-  // Any node but the leader reports 0 for a quorum queue, or the count from when it last led (3.13.7, 4.2.5).
-  return queue.type === 'classic' || (await countNodes(client)) === 1 ? queue : undefined
-}
-
-async function findInListing(
-  client: HttpClient,
-  vhost: string,
-  name: string,
-  columns: readonly string[],
-  statisticsQuery: Record<string, string>,
-): Promise<Queue | undefined> {
-  const pattern = `^${escapePattern(name)}$`
-  // The broker's name filter is case-insensitive.
-  const filter = {name: pattern, use_regex: 'true', page: '1', page_size: '500'}
-  const query = {columns: [...new Set(columns)].join(), ...statisticsQuery, ...filter}
-  const page = await ignoreNotFound(client.get<{items: Queue[]}>(path`/queues/${vhost}`, query, {items: 'list'}))
-  if (page) return page.items.find((queue) => queue.name === name)
-  const vhostError = await vhosts.explainNotFound(client, vhost)
-  throw vhostError instanceof VhostNotFound ? new QueueNotFound(name) : vhostError
-}
-
-const escapePattern = (name: string) => name.replaceAll(/[^\w\x80-\u{10ffff}]/gu, '\\$&')
-
-/**
- * Lists the names and states of up to 500 queues whose names start with a prefix, including those that are down:
- * `GET /api/queues/{vhost}`.
- */
-export async function listByPrefix(client: HttpClient, vhost: string, prefix: string): Promise<Queue[]> {
-  const filter = {name: `^${escapePattern(prefix)}`, use_regex: 'true', page: '1', page_size: '500'}
-  const query = {columns: 'name,state', ...noStatistics, ...filter}
-  const {items} = await client
-    .get<{items: Queue[]}>(path`/queues/${vhost}`, query, {items: 'list'})
-    .catch(translateStatus({404: () => vhosts.explainNotFound(client, vhost)}))
-  return items.filter(({name}) => name.startsWith(prefix))
 }
 
 function toAmqpError(error: unknown): AmqpError | undefined {

@@ -11,16 +11,77 @@ import {
 import {selectFields, statisticsDelayMs} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {assertStatistics, hasStatistics, noStatistics, queueTotalsOnly} from '../statistics.js'
+import * as vhosts from '../vhosts.js'
+
+/** Selects the queue with a name, or up to 500 queues whose names start with a prefix. */
+interface NameFilter {
+  name?: string
+  prefix?: string
+}
+
+interface ListOptions extends NameFilter {
+  /**
+   * The slowest source to read. Fields that it lacks are absent.
+   * - `metadata`: no queue is queried, so `state` tells only whether its node is down.
+   * - `queue`: adds the counts, except those of streams. See `hasStaleCounts` for their age.
+   * - `statistics` (default): adds all other fields, and waits about ten seconds for those of a new queue.
+   */
+  source?: 'metadata' | 'queue' | 'statistics'
+}
+
+/**
+ * Lists queues, with each field from its most current source: up to three `GET /api/queues[/{vhost}]` in parallel. Like
+ * rabbitmqctl, returns an empty array for an unknown virtual host.
+ *
+ * @param vhost `undefined` for all virtual hosts
+ * @param fields including `name`, and `vhost` for all virtual hosts. A count brings the fields that `countOf` and
+ *   `describeOutage` need.
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ * @throws StatisticsDisabled (69) if only the statistics have one of the fields
+ */
+export async function list(
+  client: HttpClient,
+  vhost: string | undefined,
+  fields: readonly string[],
+  options: ListOptions = {},
+): Promise<Queue[]> {
+  if (vhost === undefined) return listAtPath(client, '/queues', fields, options)
+  const queues = await vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
+    listAtPath(client, path, [...fields, ...extraFields], options),
+  )
+  return hasCounts(fields) ? queues.map((queue) => ({...queue, vhost})) : queues
+}
+
+/** Like `list`, but leaves a 404 of `GET /api/queues/{vhost}` to the caller. */
+export function listAtPath(client: HttpClient, path: string, fields: readonly string[], options: ListOptions = {}) {
+  const request = createRequest(client, path, options)
+  const optionalFields = hasCounts(fields) ? availabilityFields : []
+  if (options.source === 'metadata') return request(fields, noStatistics)
+  if (options.source === 'queue') return listWithTotals(client, request, [...fields, ...optionalFields])
+  return listWithStatistics(client, request, fields, optionalFields)
+}
+
+/** Whether fields of `GET /api/queues` include a message count that needs no statistics. */
+export const hasCounts = (fields: readonly string[]) => totalFields.some((field) => fields.includes(field))
 
 /** Sends one `GET /api/queues[/{vhost}]` for a fixed set of queues. */
-export type QueueRequest = (columns: readonly string[], query: Record<string, string>) => Promise<Queue[]>
+type QueueRequest = (columns: readonly string[], query: Record<string, string>) => Promise<Queue[]>
 
-/** Creates the request for all queues under a path: `GET /api/queues` or `GET /api/queues/{vhost}`. */
+/** Creates the request `GET /api/queues[/{vhost}]`, for callers that compare the sources instead of merging them. */
 export const createRequest =
-  (client: HttpClient, path: string): QueueRequest =>
-  (columns, query) =>
+  (client: HttpClient, path: string, {name, prefix = name}: NameFilter = {}): QueueRequest =>
+  async (columns, sourceQuery) => {
+    const query = {columns: [...new Set(columns)].join(), ...sourceQuery}
     // The rows are sorted later, and sorting takes 3.10.8 up to half of the request's time.
-    client.list<Queue>(path, {columns: [...new Set(columns)].join(), ...query, sort: ''}, queueShape)
+    if (prefix === undefined) return client.list<Queue>(path, {...query, sort: ''}, queueShape)
+    const pattern = `^${escapePattern(prefix)}${name === undefined ? '' : '$'}`
+    const filter = {name: pattern, use_regex: 'true', page: '1', page_size: '500'}
+    const {items} = await client.get<{items: Queue[]}>(path, {...query, ...filter}, {items: 'list'})
+    // The broker's name filter is case-insensitive.
+    return items.filter((queue) => (name === undefined ? queue.name.startsWith(prefix) : queue.name === name))
+  }
+
+const escapePattern = (name: string) => name.replaceAll(/[^\w\x80-\u{10ffff}]/gu, '\\$&')
 
 const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 const policyFields = ['operator_policy', 'effective_policy_definition']
@@ -32,19 +93,12 @@ const keyOf = ({vhost, name}: Queue) => `${vhost}\0${name}`
 const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
 const isTemporary = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
 
-/**
- * Lists queues, and takes each field from its most current source: up to three `GET /api/queues[/{vhost}]` in parallel.
- * If a field needs the statistics of a new queue, waits about ten seconds for them.
- *
- * @param requestedFields including `name`, and `vhost` if the queues are in several virtual hosts
- * @param optionalFields fields that need no statistics and may be absent
- * @throws StatisticsDisabled (69) if only the statistics have one of the fields
- */
-export async function listQueues(
+/** @param optionalFields fields that need no statistics and may be absent */
+async function listWithStatistics(
   client: HttpClient,
   request: QueueRequest,
   requestedFields: readonly string[],
-  optionalFields: readonly string[] = [],
+  optionalFields: readonly string[],
 ): Promise<Queue[]> {
   const hasPolicies = requestedFields.some((field) => policyFields.includes(field))
   const fields = hasPolicies ? [...requestedFields, ...policyFields, 'policy', 'vhost', 'type'] : requestedFields
@@ -61,7 +115,7 @@ export async function listQueues(
 
   const [current, prefetched] = await Promise.all([fetchCurrent(), statisticsFields[0] && fetchStatistics()])
   if (current.some(isIncomplete) && (await client.awaitStatistics()))
-    return listQueues(client, request, requestedFields, optionalFields)
+    return listWithStatistics(client, request, requestedFields, optionalFields)
   if (!prefetched && !current.some(isIncomplete)) return current
   const initial = prefetched || (await fetchStatistics())
 
@@ -127,14 +181,8 @@ const listCurrent = (client: HttpClient, request: QueueRequest, fields: readonly
  *
  * That response omits some fields, and unresponsive queues, such as those of a killed node (3.13.7 to 4.3.6). They are
  * added from a parallel request without totals, so these queues have no counts.
- *
- * @param fields including `name`, and `vhost` if the queues are in several virtual hosts
  */
-export async function listWithTotals(
-  client: HttpClient,
-  request: QueueRequest,
-  fields: readonly string[],
-): Promise<Queue[]> {
+async function listWithTotals(client: HttpClient, request: QueueRequest, fields: readonly string[]): Promise<Queue[]> {
   const [responding, declared] = await listWithAndWithoutTotals(request, fields)
   if (await awaitCounts(client, declared, fields)) return listWithTotals(client, request, fields)
   const remaining = indexByKey(declared)
@@ -176,4 +224,4 @@ export function listWithAndWithoutTotals(
  * @returns whether it has waited, so that the request must be repeated
  */
 export const awaitCounts = async (client: HttpClient, queues: readonly Queue[], fields: readonly string[]) =>
-  totalFields.some((field) => fields.includes(field)) && queues.some(hasStaleCounts) && client.awaitStatistics()
+  hasCounts(fields) && queues.some(hasStaleCounts) && client.awaitStatistics()

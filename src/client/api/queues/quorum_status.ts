@@ -8,11 +8,11 @@ import {
 } from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
-import {ignoreNotFound, objectNotFoundError, QueueNotFound, rejectionError} from '../../broker_errors.js'
+import {ignoreNotFound, objectNotFoundError, rejectionError} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
 import {queueTotalsOnly} from '../statistics.js'
 import {assertSupported, nodeSupports} from '../versions.js'
-import {find as findQueue} from './index.js'
+import {list as listQueues} from './listing.js'
 import {describeWrongType, listQuorumQueues, queueNotFoundError} from './replicas.js'
 
 /**
@@ -101,7 +101,8 @@ async function fetchQueue(client: HttpClient, vhost: string, name: string): Prom
   const shape = {type: 'string', members: 'list?', online: 'list?'} as const
   const queue = await ignoreNotFound(client.get<Queue>(path`/queues/${vhost}/${name}`, query, shape))
   if (queue) return queue
-  await findQueue(client, vhost, name).catch(ignoreError(QueueNotFound))
+  // Throws if the user may lack access to the virtual host.
+  await listQueues(client, vhost, ['name'], {name, source: 'queue'})
   throw await toNotFoundError(client, vhost, name)
 }
 

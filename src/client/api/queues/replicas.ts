@@ -8,7 +8,7 @@ import * as nodes from '../nodes/index.js'
 import * as session from '../session/index.js'
 import {queueTotalsOnly} from '../statistics.js'
 import {assertSupported, nodeSupports} from '../versions.js'
-import {createRequest, listWithTotals} from './index.js'
+import {list} from './listing.js'
 
 type QueueRef = Pick<Queue, 'vhost' | 'name'>
 
@@ -176,7 +176,7 @@ export const isRunning = async (client: HttpClient, node: string) =>
  * @throws ToolError (77) unless the user is an administrator
  */
 export async function listQuorumQueues(client: HttpClient): Promise<QuorumQueue[]> {
-  const queues = await listWithTotals(client, createRequest(client, '/queues'), ['vhost', 'name', 'type', 'members'])
+  const queues = await list(client, undefined, ['vhost', 'name', 'type', 'members'], {source: 'queue'})
   await session.assertAdministrator(client, 'queues')
   // 4.0.5 may list a new replica twice, until the next periodic check of the queue.
   return queues.filter(({type}) => type === 'quorum').map((queue) => ({...queue, members: [...new Set(queue.members)]}))

@@ -5,7 +5,7 @@ import type {HttpClient} from '../../http/client.js'
 import * as nodes from '../nodes/index.js'
 import {clusterSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
-import {createRequest, listWithAndWithoutTotals} from './index.js'
+import {createRequest, listWithAndWithoutTotals} from './listing.js'
 
 /**
  * Lists the queues of a virtual host that are down or have lost quorum, with the fields that `describeOutage` needs.

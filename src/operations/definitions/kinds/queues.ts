@@ -3,7 +3,6 @@ import {type JsonObject, omitUndefined} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
 import {listRejectedArguments, unsupportedArguments} from '../../../model/queue_arguments.js'
 import {withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
-import {findQueue} from '../../state/counts.js'
 import {type FindableKind, itemSchema, listAcrossVhosts, toDefinition} from './kind.js'
 import {toMap} from './values.js'
 
@@ -86,7 +85,7 @@ export const queue: FindableKind = {
       return liveQueues.map((liveQueue) => toLiveItem(liveQueue, vhost))
     }),
   async find(client, {vhost, name}) {
-    const liveQueue = await findQueue(client, {vhost: String(vhost), name: String(name)}, queueFields)
+    const liveQueue = await queues.find(client, String(vhost), String(name), queueFields)
     return liveQueue && toLiveItem(liveQueue, String(vhost))
   },
   isBuiltIn: ({name}) => String(name).startsWith('amq.'),

@@ -29,7 +29,7 @@ export async function finishEarlierMoves(client: HttpClient, source: ResourceRef
   const listShovels = async () => selectNames((await parameters.list(client, [source.vhost])).filter(isSourceShovel))
   const [exchangeNames, queueNames, policyNames, shovelNames] = await Promise.all([
     exchanges.list(client, vhost, ['name']).then(selectNames),
-    queues.listByPrefix(client, vhost, 'rmqctl-move-').then(selectNames),
+    queues.list(client, vhost, ['name', 'state'], {prefix: 'rmqctl-move-', source: 'metadata'}).then(selectNames),
     policies.listInVhost(client, 'policies', source.vhost).then(selectNames),
     listShovels(),
   ])

@@ -1,6 +1,7 @@
 import * as queues from '../../../client/api/queues/index.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {replicaFields} from '../../../model/queue.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {maxTemporaryAgeMs} from '../../temporary.js'
 
@@ -15,7 +16,7 @@ import {maxTemporaryAgeMs} from '../../temporary.js'
  */
 export async function fetchSourceNodes(client: HttpClient, {vhost, name}: ResourceRef): Promise<string[]> {
   if (!(await treatsDownQueuesAsMissing(client))) return []
-  const {node, online, slave_nodes: mirrors} = await queues.getReplicas(client, vhost, name)
+  const {node, online, slave_nodes: mirrors} = await queues.get(client, vhost, name, replicaFields)
   return [...new Set([node, online, mirrors].flatMap((names) => names || []))].slice(0, 2)
 }
 
@@ -32,7 +33,7 @@ export async function mayBecomeUnroutable(
   sourceNodes: readonly string[],
 ): Promise<boolean> {
   if (sourceNodes.length === 0) return false
-  const queue = await queues.getReplicas(client, vhost, name)
+  const queue = await queues.get(client, vhost, name, replicaFields)
   const isReplicated = queue.type !== 'classic' || Boolean(queue.synchronised_slave_nodes?.length)
   return !isReplicated && sourceNodes.some((node) => node !== queue.node)
 }

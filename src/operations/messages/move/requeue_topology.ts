@@ -175,10 +175,12 @@ export class RequeueTopology {
   /** Fetches the current length of each counter queue that is known to have messages. */
   async #fetchLengths(): Promise<Map<string, number>> {
     const counters = new Set(this.#counters.values())
-    const lengths = (await queues.listWithCounts(this.#client, this.#source.vhost)).flatMap((queue) => {
-      const length = countOf(queue)
-      return counters.has(queue.name) && length !== 'unknown' && length > 0 ? [[queue.name, length] as const] : []
-    })
+    const lengths = (await queues.list(this.#client, this.#source.vhost, ['name', 'type', 'messages'])).flatMap(
+      (queue) => {
+        const length = countOf(queue)
+        return counters.has(queue.name) && length !== 'unknown' && length > 0 ? [[queue.name, length] as const] : []
+      },
+    )
     return new Map(lengths)
   }
 

@@ -13,7 +13,7 @@ export async function discardUnavailableQueues(group: QueueGroup): Promise<void>
   const candidates = group.members.filter((member) => member.item.discardsIfUnavailable && hasOldQueue(member))
   await group.forEach(candidates, async (member) => {
     const {item} = member
-    const queue = await queues.findWithCounts(client, vhost, item.name)
+    const [queue] = await queues.list(client, vhost, ['name', 'messages'], {name: item.name, source: 'queue'})
     if (!queue || isAvailable(queue) || isElecting(queue)) return
     item.bindings = (await listBindingCopies(client, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
     await group.context.run.saveJournal()

@@ -159,7 +159,12 @@ describe('a command line', () => {
   const queues = (vhost: string) =>
     management()
       .get(`/api/queues/${vhost}`)
-      .query({columns: 'name,messages', disable_stats: 'true', enable_queue_totals: 'true', sort: ''})
+      .query({
+        columns: 'name,messages,type,state,node,members,online',
+        disable_stats: 'true',
+        enable_queue_totals: 'true',
+        sort: '',
+      })
       .reply(200, [{name: 'q', messages: 1}])
   const banner = (vhost: string) => `Timeout: 60.0 seconds ...\nListing queues for vhost ${vhost} ...\n`
   const rows = 'name\tmessages\nq\t1\n'
