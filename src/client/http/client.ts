@@ -1,7 +1,6 @@
 import {
   HttpError,
   InvalidName,
-  ignoreError,
   ignoreStatus,
   isTransient,
   ToolError,
@@ -10,7 +9,7 @@ import {
 } from '../../lib/errors.js'
 import {type Json, parse, smallJsonLength, stringify} from '../../lib/json.js'
 import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/capabilities.js'
-import {collectionDelayMs, emissionIntervalMs, readsStatistics} from '../data_sources.js'
+import {readsStatistics} from '../data_sources.js'
 import {normalizeResponse} from '../old_responses.js'
 import {hasAmbiguousTable} from '../table_values.js'
 import type {Credentials} from './auth.js'
@@ -29,6 +28,7 @@ import {
   toResponseError,
 } from './response.js'
 import {isTooExpensiveToParse} from './response_size.js'
+import {StatisticsWait} from './statistics_wait.js'
 import {type ChangeOutcome, recoverChange, toUnknownOutcome} from './unknown_outcomes.js'
 import {type ResponseShape, validateList, validateObject} from './validate.js'
 
@@ -98,10 +98,11 @@ interface ClientOverrides {
   guard?: () => Promise<void>
   checkChange?: ChangeCheck | undefined
   /** Set with `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
-  statisticsWait?: {promise?: Promise<void>; isOver?: true} | undefined
+  statisticsWait?: StatisticsWait | undefined
 }
 
-const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) => (waitsForStatistics ? {} : undefined)
+const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
+  waitsForStatistics ? new StatisticsWait() : undefined
 
 /**
  * A client for the management API of one cluster, authenticated as one user. Paths are relative to `/api`.
@@ -192,19 +193,7 @@ export class HttpClient {
    * @returns whether it has waited
    */
   async awaitStatistics(): Promise<boolean> {
-    const {statisticsWait: wait} = this.#overrides
-    if (!wait || wait.isOver || this.changes.hasStarted) return false
-    wait.promise ??= this.#findStatisticsDelayMs().then((delayMs) => this.pause('the statistics to refresh', delayMs))
-    await wait.promise
-    wait.isOver = true
-    return true
-  }
-
-  /** Only administrators can see that the broker has a longer interval than the default: `GET /api/config/effective`. */
-  async #findStatisticsDelayMs(): Promise<number> {
-    const settings = await this.getText('/config/effective').catch(ignoreError(ToolError))
-    const matches = settings?.matchAll(/\{(?:collect_statistics|quorum_tick|stream_tick)_interval,(\d+)\}/g) ?? []
-    return Math.max(emissionIntervalMs, ...[...matches].map(([, ms]) => Number(ms))) + collectionDelayMs
+    return this.#overrides.statisticsWait?.run(this) ?? false
   }
 
   /**
@@ -265,7 +254,7 @@ export class HttpClient {
     const response = await (listingPattern.test(path) ? this.#sendListing(request) : this.#send(request))
     // If a parallel request waits or has waited, this response is stale by the time that the caller has both. The wait
     // itself may need the overview.
-    if (precedesWait && wait?.promise && (wait.isOver || (await this.awaitStatistics())))
+    if (precedesWait && wait?.hasStarted && (wait.isOver || (await this.awaitStatistics())))
       return this.#getJson(path, query)
     const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength

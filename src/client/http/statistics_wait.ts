@@ -1,0 +1,34 @@
+import {ignoreError, ToolError} from '../../lib/errors.js'
+import {collectionDelayMs, emissionIntervalMs} from '../data_sources.js'
+
+interface WaitingClient {
+  changes: {hasStarted: boolean}
+  getText(path: string): Promise<string>
+  pause(subject: string, durationMs: number): Promise<void>
+}
+
+/** The single wait of a command with `wait_for_statistics`. */
+export class StatisticsWait {
+  isOver = false
+  #promise: Promise<void> | undefined
+
+  get hasStarted(): boolean {
+    return this.#promise !== undefined
+  }
+
+  /** Starts or joins the wait, unless it is over or the command has begun its changes. @returns whether it has waited */
+  async run(client: WaitingClient): Promise<boolean> {
+    if (this.isOver || client.changes.hasStarted) return false
+    this.#promise ??= fetchDelayMs(client).then((delayMs) => client.pause('the statistics to refresh', delayMs))
+    await this.#promise
+    this.isOver = true
+    return true
+  }
+}
+
+/** Only administrators can see that the broker has a longer interval than the default: `GET /api/config/effective`. */
+async function fetchDelayMs(client: WaitingClient): Promise<number> {
+  const settings = await client.getText('/config/effective').catch(ignoreError(ToolError))
+  const matches = settings?.matchAll(/\{(?:collect_statistics|quorum_tick|stream_tick)_interval,(\d+)\}/g) ?? []
+  return Math.max(emissionIntervalMs, ...[...matches].map(([, ms]) => Number(ms))) + collectionDelayMs
+}
