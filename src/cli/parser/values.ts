@@ -17,6 +17,9 @@ const escapePrefix = '\0'
 /** They have no defaults or rules, and parsing takes time for each definition, twice for each line of a batch. */
 const omissibleFlags: ReadonlySet<object> = new Set(Object.values(globalFlags))
 
+/** oclif's parser takes quadratic time. Above this, it sees only the first value of a variadic argument. */
+const maxParsedArgs = 100
+
 /** Rewrites a command line for oclif's parser, as `--name value … -- args`, and adapts the definitions to it. */
 export function toParserInput(
   {args, options}: Pick<Invocation, 'args' | 'options'>,
@@ -37,7 +40,14 @@ export function toParserInput(
   }
   // oclif would read an omitted argument from standard input, which may belong to the calling script.
   const withoutStdin = mapValues(definitions.args, (arg) => ({...arg, ignoreStdin: true}))
-  return {argv: [...argv, '--', ...args], args: withoutStdin, flags}
+  const lastIndex = Object.keys(withoutStdin).length - 1
+  const last = Object.values(withoutStdin)[lastIndex]
+  if (args.length <= maxParsedArgs || !last?.multiple || last.options)
+    return {argv: [...argv, '--', ...args], args: withoutStdin, flags}
+  const {parse: parseOne} = last
+  last.multiple = false
+  last.parse = (_, ...rest) => Promise.all(args.slice(lastIndex).map((text) => parseOne(text, ...rest)))
+  return {argv: [...argv, '--', ...args.slice(0, lastIndex + 1)], args: withoutStdin, flags}
 }
 
 /**
