@@ -1,5 +1,6 @@
 import {dirname} from 'node:path'
 import type {Config} from '@oclif/core/config'
+import type {Hooks} from '@oclif/core/interfaces'
 import {loadConfig} from './cli/oclif/config.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp, runPluginCommand} from './cli/oclif/plugins.js'
 import {runCommand} from './cli/oclif/scope.js'
@@ -84,8 +85,11 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
   let invocation: Invocation | undefined
   try {
     if (process.platform === 'win32') checkCmdQuotes(context.io, argv)
-    if (tool.name === 'rabbitmqadmin')
-      return await (await import('./cli/rabbitmqadmin/index.js')).runRabbitmqadmin(context, argv)
+    if (tool.name === 'rabbitmqadmin') {
+      const {runRabbitmqadmin} = await import('./cli/rabbitmqadmin/index.js')
+      const event = {id: tool.name, argv: [...argv], Command: undefined}
+      return await withHooks(config ?? (await loadBuildConfig()), event, () => runRabbitmqadmin(context, argv))
+    }
     invocation = await findCommand(context, commandLine, await loadProgram(tool))
     // RabbitMQ's CLI tools have no such command, but a link named after one of them can have its own completion script.
     if (!invocation.command && tool.isCompatibilityMode && rawArgv[0] === 'completion' && rawArgv.length === 2)
@@ -105,18 +109,26 @@ async function dispatch(context: Context, invocation: Invocation): Promise<void>
   const loadable = command?.loadable ?? pluginCommand
   const id = loadable?.id ?? [topic, name].filter(Boolean).join(':')
   const argv = pluginCommand ? rawArgv.slice(id.split(':').length) : getCommandArgv(invocation)
-  await config.runHook('init', {id, argv})
-  let error: Error | undefined
-  try {
+  await withHooks(config, {id, argv, Command: loadable}, async () => {
     if (hasCommand(invocation)) return await runBuiltInCommand(context, invocation)
     if (pluginCommand) return await runPluginCommand(config, pluginCommand, argv, context.env)
     const isHandled = name !== '' && (await config.runHook('command_not_found', {id, argv})).successes.length > 0
     if (!isHandled) await printUsage(context, invocation)
+  })
+}
+
+type HookEvent = Omit<Hooks['finally']['options'], 'error'>
+
+async function withHooks<T>(config: Config, event: HookEvent, task: () => Promise<T>): Promise<T> {
+  await config.runHook('init', {id: event.id, argv: event.argv})
+  let error: Error | undefined
+  try {
+    return await task()
   } catch (thrown) {
     error = thrown as Error
     throw thrown
   } finally {
-    await config.runHook('finally', {id, argv, Command: loadable, error})
+    await config.runHook('finally', {...event, error})
   }
 }
 

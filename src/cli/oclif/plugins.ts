@@ -4,7 +4,7 @@ import * as Flags from '@oclif/core/flags'
 import {parse} from '@oclif/core/parser'
 import {UsageError} from '../../lib/errors.js'
 import {isDryRunSet} from '../parser/variables.js'
-import {withOclifVariables} from './config.js'
+import {removeOclifVariables, withOclifVariables} from './config.js'
 
 /** The commands of the oclif plugins that package.json names. A built-in command of the same name wins. */
 export const listPluginCommands = (config: Config): Command.Loadable[] =>
@@ -47,5 +47,12 @@ export async function runPluginCommand(
     const {args, baseFlags, flags, strict, constraints = []} = await command.load()
     await parse(argv, {args, flags: {json: Flags.boolean(), ...baseFlags, ...flags}, strict, constraints})
   }
-  await withOclifVariables(() => config.runCommand(command.id, argv, command))
+  const LoadedCommand = await command.load()
+  abstract class PluginCommand extends LoadedCommand {
+    protected override init() {
+      removeOclifVariables()
+      return super.init()
+    }
+  }
+  await withOclifVariables(() => config.runCommand(command.id, argv, {...command, load: async () => PluginCommand}))
 }

@@ -56,7 +56,7 @@ function writePlugin(path: string): void {
       static flags = {name: Flags.string({required: true}), password: Flags.string(), count: Flags.integer()}
       async run() {
         const {flags} = await this.parse()
-        this.log('Hello, ' + flags.name)
+        this.log('Hello, ' + flags.name + (process.env.SHELL ?? ''))
         if (flags.count) await this.config.runCommand('list_hashes', ['-q'])
       }
     }`,
@@ -92,6 +92,11 @@ describe('a hook', () => {
     expect(spawnRmqctl(argv, {LOG_HOOKS: '1'})).toMatchObject({exitCode: 0, stderr})
   })
 
+  it('runs before and after the rabbitmqadmin emulation', () => {
+    const {stderr} = spawnRmqctl(['--script-name=rabbitmqadmin', 'help', 'config'], {LOG_HOOKS: '1'})
+    expect(stderr).toMatch(/^init rabbitmqadmin .*\nfinally rabbitmqadmin .*\n$/)
+  })
+
   it('can refuse a command, also in a batch', () => {
     const env = {DENY: 'prerun list_hashes'}
     expect(spawnRmqctl(['list_hashes'], env)).toEqual({exitCode: 77, stdout: '', stderr: 'Error: denied by policy\n'})
@@ -104,6 +109,10 @@ describe('the command of an ESM plugin', () => {
   it('runs, and can run a built-in command', () => {
     const outcome = spawnRmqctl(['acme', 'greet', '--name', 'alice', '--count', '1'])
     expect(outcome).toEqual({...greeting, stdout: expect.stringMatching(/^Hello, alice\n.*sha256/s)})
+  })
+
+  it.each([undefined, '/bin/zsh'])('sees SHELL=%s', (SHELL) => {
+    expect(spawnRmqctl(['acme', 'greet', '--name=a'], {SHELL}).stdout).toBe(`Hello, a${SHELL ?? ''}\n`)
   })
 
   it('is listed in the help, and has its own page', () => {
