@@ -47,6 +47,17 @@ describe('get_messages', () => {
     expect(stderr).toContain("1 of these messages had left 'orders'")
   })
 
+  it.each([
+    [[], 'ack_requeue_true', 'requeued'],
+    [['--remove'], 'ack_requeue_false', 'removed'],
+    [['--reject', '--allow-data-loss'], 'reject_requeue_false', 'dead-lettered or dropped'],
+  ])('reports what an empty 500 means with %j', async (flags, failingMode, outcome) => {
+    broker.on(/^POST /, ({ackmode}) => (ackmode === failingMode ? [500] : undefined))
+    const {exitCode, stderr} = await run('get_messages', ...flags, 'orders')
+    expect(stderr).toContain(`has probably ${outcome} up to 1 message of 'orders'`)
+    expect(exitCode).toBe(69)
+  })
+
   it('reports that the last message may still be in the queue if its removal fails with 500', async () => {
     broker.on(/^POST /, ({ackmode}) => (ackmode === 'ack_requeue_false' ? [500, {error: 'internal'}] : undefined))
     const {exitCode, stdout, stderr} = await run(...backup)

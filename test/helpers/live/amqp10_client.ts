@@ -8,6 +8,7 @@ const encodeBinary = (content: string) => encodeVariable8(0xa0, content)
 const encodeString = (content: string) => encodeVariable8(0xa1, content)
 const encodedNull = Buffer.from([0x40])
 const encodeSmallUint = (value: number) => Buffer.from([0x52, value])
+const encodeSmallUlong = (value: number) => Buffer.from([0x53, value])
 
 /** Encodes a frame that contains one list of fields. */
 function encodeFrame(type: number, descriptor: number, ...fields: Buffer[]) {
@@ -23,7 +24,7 @@ const [amqpProtocolId, saslProtocolId] = [0, 3]
 const [saslInitDescriptor, openDescriptor, beginDescriptor] = [0x41, 0x10, 0x11]
 
 /** Connects with AMQP 1.0 as guest, and begins a session. */
-export async function openAmqp10(port: number, containerId: string): Promise<Socket> {
+export async function openAmqp10(port: number, containerId: string, vhost?: string): Promise<Socket> {
   const socket = connectTcp(port, '127.0.0.1').on('error', () => {})
   await once(socket, 'connect')
   const send = async (...parts: Buffer[]) => {
@@ -34,7 +35,7 @@ export async function openAmqp10(port: number, containerId: string): Promise<Soc
   await send(encodeFrame(1, saslInitDescriptor, encodeSymbol('PLAIN'), encodeBinary('\0guest\0guest')))
   await send(
     encodeProtocolHeader(amqpProtocolId),
-    encodeFrame(0, openDescriptor, encodeString(containerId), encodeString('localhost')),
+    encodeFrame(0, openDescriptor, encodeString(containerId), encodeString(vhost ? `vhost:${vhost}` : 'localhost')),
   )
   await send(
     encodeFrame(0, beginDescriptor, encodedNull, encodeSmallUint(1), encodeSmallUint(100), encodeSmallUint(100)),
@@ -45,7 +46,7 @@ export async function openAmqp10(port: number, containerId: string): Promise<Soc
 const [attachDescriptor, flowDescriptor, transferDescriptor, detachDescriptor, endDescriptor] = [
   0x12, 0x13, 0x14, 0x16, 0x17,
 ]
-const [sourceDescriptor, targetDescriptor, dataDescriptor] = [0x28, 0x29, 0x75]
+const [sourceDescriptor, targetDescriptor, propertiesDescriptor, dataDescriptor] = [0x28, 0x29, 0x73, 0x75]
 const [encodedTrue, encodedFalse] = [Buffer.from([0x41]), Buffer.from([0x42])]
 const encodeDescriptor = (descriptor: number) => Buffer.from([0, 0x53, descriptor])
 const frameHeaderBytes = 8
@@ -53,11 +54,16 @@ const encodeList = (descriptor: number, ...fields: Buffer[]) =>
   encodeFrame(0, descriptor, ...fields).subarray(frameHeaderBytes)
 
 /**
- * Attaches the first link of a connection from `openAmqp10`, and sends a settled message that has only a body.
+ * Attaches the first link of a connection from `openAmqp10`, and sends a settled message that has no header section.
  *
  * @throws Error with the broker's response if it refuses the address
  */
-export async function sendAmqp10(socket: Socket, address: string, payload: string): Promise<void> {
+export async function sendAmqp10(
+  socket: Socket,
+  address: string,
+  payload: string,
+  properties?: {messageId: number; subject: string},
+): Promise<void> {
   const [handle, isReceiver, settledMode] = [encodeSmallUint(0), encodedFalse, Buffer.from([0x50, 1])]
   const terminuses = [encodeList(sourceDescriptor), encodeList(targetDescriptor, encodeString(address))]
   const link = [encodeString('link'), handle, isReceiver, settledMode, encodedNull, ...terminuses]
@@ -72,9 +78,33 @@ export async function sendAmqp10(socket: Socket, address: string, payload: strin
   const delivery = [handle, encodeSmallUint(1), encodeBinary('tag'), encodeSmallUint(0), encodedTrue]
   const frame = Buffer.concat([
     encodeFrame(0, transferDescriptor, ...delivery),
+    properties
+      ? encodeList(
+          propertiesDescriptor,
+          encodeSmallUlong(properties.messageId),
+          encodedNull,
+          encodedNull,
+          encodeString(properties.subject),
+        )
+      : Buffer.alloc(0),
     encodeDescriptor(dataDescriptor),
     encodeBinary(payload),
   ])
   frame.writeUInt32BE(frame.length)
   socket.write(frame)
+}
+
+/** Attaches the first link of a connection from `openAmqp10`, and returns the encoded transfer of one message. */
+export async function receiveAmqp10(socket: Socket, address: string): Promise<Buffer> {
+  const [zero, one, window] = [encodeSmallUint(0), encodeSmallUint(1), encodeSmallUint(100)]
+  const terminuses = [encodeList(sourceDescriptor, encodeString(address)), encodeList(targetDescriptor)]
+  const link = [encodeString('link'), zero, encodedTrue, Buffer.from([0x50, 1]), encodedNull, ...terminuses]
+  socket.write(encodeFrame(0, attachDescriptor, ...link))
+  socket.write(encodeFrame(0, flowDescriptor, encodedNull, window, one, window, zero, encodedNull, one))
+  let response = Buffer.alloc(0)
+  for await (const [chunk] of on(socket, 'data')) {
+    response = Buffer.concat([response, chunk])
+    if (response.includes(encodeDescriptor(dataDescriptor))) break
+  }
+  return response.subarray(response.indexOf(encodeDescriptor(transferDescriptor)))
 }

@@ -91,3 +91,15 @@ export async function requeueHead(
   await channel.close()
   await connection.close()
 }
+
+/** Publishes a message whose `correlation_id` is not UTF-8. amqplib accepts only text, so the frame is patched. */
+export async function publishBinaryId(broker: Broker, vhost: string, queue: string, payload: string): Promise<void> {
+  const connection = await connect(broker, vhost)
+  const channel = await connection.createConfirmChannel()
+  const {stream} = connection.connection as unknown as {stream: {write: (frame: Buffer) => boolean}}
+  const write = stream.write.bind(stream)
+  stream.write = (frame) => write(Buffer.from(frame.toString('latin1').replace('<id>', '\xff\xfe\xfd\xfc'), 'latin1'))
+  channel.sendToQueue(queue, Buffer.from(payload), {persistent: true, correlationId: '<id>'})
+  await channel.waitForConfirms()
+  await connection.close()
+}

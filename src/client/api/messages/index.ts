@@ -1,5 +1,6 @@
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
+import {pluralize} from '../../../lib/text.js'
 import {describeOutage} from '../../../model/queue_counts.js'
 import {ExchangeNotFound} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
@@ -99,11 +100,26 @@ export type AckMode = 'keep' | 'remove' | 'reject'
 const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
 
 /**
+ * A get failed with an empty 500. The broker settles the messages before it encodes them as JSON, which fails for a
+ * property that is not UTF-8 (seen on 4.2.5). Other crashes have the same response.
+ */
+export class UnreadableMessages extends HttpError {
+  constructor(queue: string, count: number, ackMode: AckMode) {
+    const outcomes = {keep: 'requeued', remove: 'removed', reject: 'dead-lettered or dropped'}
+    super(
+      500,
+      '',
+      `the broker responded with 500, and has probably ${outcomes[ackMode]} up to ${pluralize(count, 'message')} of '${queue}' that it did not return. It does so if a property such as correlation_id is not UTF-8: read such messages with an AMQP client.`,
+    )
+  }
+}
+
+/**
  * Fetches messages from the head of a queue: `POST /api/queues/{vhost}/{name}/get`.
  *
  * @param truncate the maximum number of bytes of each payload; unlimited by default
  * @throws ToolError (65) if the queue does not exist, (69) for a stream
- * @throws QueueUnavailable (69)
+ * @throws QueueUnavailable, UnreadableMessages (69)
  * @throws TooLarge (69) if the response is too large to read
  */
 export async function get(
@@ -129,6 +145,7 @@ export async function get(
       await assertAvailable(client, vhost, [name])
       throw queues.notFoundError(vhost, name)
     }
+    if (HttpError.is(error, 500) && error.reason === '') throw new UnreadableMessages(name, count, ackMode)
     if (error instanceof TooLarge)
       throw new TooLarge(`${count} messages of '${name}' are too large for one response: use a lower --count.`)
     throw HttpError.is(error, 400)
