@@ -22,3 +22,6 @@ export type Binding = {
   /** Distinguishes bindings between the same source and destination. */
   properties_key: string
 }
+
+/** Returns a map key that distinguishes objects of the same name in different virtual hosts. */
+export const keyOf = ({vhost, name}: {vhost: string; name: string}) => JSON.stringify([vhost, name])

@@ -1,12 +1,11 @@
 import * as nodes from '../client/api/nodes/index.js'
 import {fetchPolicyRules} from '../client/api/policies/rules.js'
+import {createRequest} from '../client/api/queues/listing.js'
 import {noStatistics} from '../client/api/statistics.js'
 import type {HttpClient} from '../client/http/client.js'
 import {countBy} from '../lib/collections.js'
 import {findUnknownPolicy, type PolicyRules, resolveEffectivePolicy} from '../model/effective_policy.js'
 import type {Queue} from '../model/queue.js'
-
-type Leader = Pick<Queue, 'vhost' | 'name' | 'type' | 'node'>
 
 const locatorSettings = ['queue-leader-locator', 'queue-master-locator']
 
@@ -44,11 +43,11 @@ export class Placement {
     const states = (await nodes.listStates(client)) ?? []
     if (states.length < 2) return new Placement([], undefined)
     const nodeNames = states.filter(({running, being_drained}) => running && !being_drained).map(({name}) => name)
-    const query = {columns: 'vhost,name,type,node', sort: '', ...noStatistics}
-    const leaders = (await client.list<Leader>('/queues', query, {name: 'string'})).filter(
+    const listed = await createRequest(client, '/queues')(['vhost', 'name', 'type', 'node'], noStatistics)
+    const leaders = listed.filter(
       (queue) => queue.type !== 'classic' && !(queue.vhost === vhost && isLeaving(queue.name)),
     )
-    const countByNode = (queues: Leader[]) => countBy(queues, ({node}) => node)
+    const countByNode = (queues: Queue[]) => countBy(queues, ({node}) => node)
     const vhostCounts = countByNode(leaders.filter((queue) => queue.vhost === vhost))
     return new Placement(nodeNames, await fetchPolicyRules(client, vhost), vhostCounts, countByNode(leaders))
   }

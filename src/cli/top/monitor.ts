@@ -1,7 +1,11 @@
+import {listBusiest} from '../../client/api/connections/index.js'
+import {withAlarms} from '../../client/api/health.js'
+import {listUsage} from '../../client/api/nodes/index.js'
+import {getTotals} from '../../client/api/overview.js'
+import {addStatistics, listDownQueues, listFirstPage, type MonitoredQueue} from '../../client/api/queues/statistics.js'
 import {describeMissingAccess} from '../../client/api/session/access.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
-import * as monitor from '../../operations/snapshot/monitor.js'
 import {isDescending, isSelected, type TopSnapshot, type TopViewState} from './state.js'
 
 /** Fetches only the data that the current view displays. */
@@ -10,22 +14,19 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   const startMs = performance.now()
   const selection = {vhost, filter, sort, isDescending: isDescending(viewState), count: Math.max(1, rows)}
   // One request goes first, so that a password that has changed costs one failed login instead of three.
-  const totals = await monitor.getTotals(client)
+  const totals = await getTotals(client)
   const [nodes, {items, total}, connections, vhostList] = await Promise.all([
-    monitor.listNodes(client),
-    monitor.listQueues(client, selection),
-    view === 'connections' ? monitor.listConnections(client, rows) : [],
+    listUsage(client).then((usage) => withAlarms(client, usage)),
+    listFirstPage(client, selection),
+    view === 'connections' ? listBusiest(client, rows) : [],
     view === 'vhosts' ? vhosts.list(client, ['name']) : [],
   ])
-  const downQueues = nodes.every(({running}) => running) ? [] : await monitor.listDownQueues(client, selection)
+  const downQueues = nodes.every(({running}) => running) ? [] : await listDownQueues(client, selection)
   const downKeys = new Set(downQueues.map(({vhost, name}) => `${vhost}\0${name}`))
   const otherQueues = includeSelectedQueue(items, viewState).filter(
     ({vhost, name}) => !downKeys.has(`${vhost}\0${name}`),
   )
-  const queues = [
-    ...downQueues,
-    ...(await Promise.all(otherQueues.map((queue) => monitor.addStatistics(client, queue)))),
-  ]
+  const queues = [...downQueues, ...(await Promise.all(otherQueues.map((queue) => addStatistics(client, queue))))]
   const hint = total === 0 && filter === '' ? await describeMissingAccess(client, vhost) : undefined
   return {
     totals,
@@ -41,7 +42,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
 }
 
 /** Keeps the queue of the details view, even if it is no longer among the top rows. */
-function includeSelectedQueue(queues: monitor.MonitoredQueue[], viewState: TopViewState): monitor.MonitoredQueue[] {
+function includeSelectedQueue(queues: MonitoredQueue[], viewState: TopViewState): MonitoredQueue[] {
   const {view, selectedQueue} = viewState
   if (view !== 'details' || !selectedQueue || queues.some((queue) => isSelected(queue, viewState))) return queues
   const {vhost, name, type} = selectedQueue

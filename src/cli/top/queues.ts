@@ -1,6 +1,7 @@
+import type {MonitoredQueue} from '../../client/api/queues/statistics.js'
+import type {MetricDetails} from '../../client/api/statistics.js'
 import {formatCount, formatPerSecond, formatSize, toPlainNumber} from '../../lib/numbers.js'
 import {isAvailable} from '../../model/queue_counts.js'
-import type {MetricDetails, MonitoredQueue} from '../../operations/snapshot/monitor.js'
 import type {ScreenLine} from '../../output/screen/lines.js'
 import {drawChart, drawSparkline} from '../../output/screen/sparkline.js'
 import {isDescending, type TopViewState} from './state.js'

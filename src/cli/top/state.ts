@@ -1,10 +1,7 @@
-import type {
-  ClusterTotals,
-  MonitoredConnection,
-  MonitoredNode,
-  MonitoredQueue,
-  QueueSelection,
-} from '../../operations/snapshot/monitor.js'
+import type {MonitoredConnection} from '../../client/api/connections/index.js'
+import type {MonitoredNode} from '../../client/api/nodes/index.js'
+import type {ClusterTotals} from '../../client/api/overview.js'
+import type {MonitoredQueue, QueueSelection} from '../../client/api/queues/statistics.js'
 
 /** The data from the last refresh. */
 export interface TopSnapshot {

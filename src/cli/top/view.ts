@@ -1,5 +1,6 @@
+import type {MonitoredConnection} from '../../client/api/connections/index.js'
+import type {MonitoredNode} from '../../client/api/nodes/index.js'
 import {formatCount, formatPerSecond, formatQuantity, formatSize, formatTime} from '../../lib/numbers.js'
-import type {MonitoredConnection, MonitoredNode} from '../../operations/snapshot/monitor.js'
 import type {ScreenLine, TextSpan} from '../../output/screen/lines.js'
 import {drawSparkline} from '../../output/screen/sparkline.js'
 import {measureWidth} from '../../output/width.js'

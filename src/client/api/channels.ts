@@ -1,5 +1,5 @@
 import type {PollCounters} from '../../model/polling.js'
-import type {HttpClient} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {markDuplicateNames} from './connections/index.js'
 
 export interface Channel {
@@ -33,9 +33,14 @@ export interface Channel {
  * Lists the channels of the cluster: `GET /api/channels`.
  *
  * @param fields the response fields to request
+ * @param sampling the query parameters that select the period of rates
  */
-export const list = async (client: HttpClient, fields: string[]) =>
+export const list = async (client: HttpClient, fields: string[], sampling = {}) =>
   markDuplicateNames(
-    await client.list<Channel>('/channels', {columns: fields.join(',')}, {name: 'string'}),
+    await client.list<Channel>('/channels', {columns: fields.join(','), ...sampling}, {name: 'string'}),
     ({connection_details: connection}) => connection?.name,
   )
+
+/** Fetches the columns and samples of a channel that a query selects: `GET /api/channels/{name}`. */
+export const getChannel = (client: HttpClient, name: string, query: Record<string, string>) =>
+  client.get<Channel>(path`/channels/${name}`, query)

@@ -1,5 +1,5 @@
 import type {HttpClient, ServingNode} from '../http/client.js'
-import {noStatistics} from './statistics.js'
+import {type MessageStats, type MetricDetails, noStatistics, rateColumns, trendQuery} from './statistics.js'
 
 /** Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached per client. */
 export const get = (client: HttpClient): Promise<ServingNode> => client.getServingNode()
@@ -24,8 +24,30 @@ export async function getClusterName(client: HttpClient): Promise<string> {
 const maxCheapQueueCount = 1000
 
 /** Whether the cluster is known to have so many queues that listing them is slow: `GET /api/overview`. */
-export async function hasManyQueues(client: HttpClient): Promise<boolean> {
-  const query = {columns: 'object_totals.queues', ...noStatistics}
-  const {object_totals: totals} = await client.get<{object_totals?: {queues?: number}}>('/overview', query)
-  return Number(totals?.queues) > maxCheapQueueCount
+export const hasManyQueues = async (client: HttpClient) => (await countObjects(client, 'queues')) > maxCheapQueueCount
+
+/** Counts the queues or exchanges of the cluster: `GET /api/overview`. Returns `NaN` if they are not reported. */
+export async function countObjects(client: HttpClient, kind: 'queues' | 'exchanges'): Promise<number> {
+  const query = {columns: `object_totals.${kind}`, ...noStatistics}
+  const {object_totals: totals} = await client.get<Pick<ClusterTotals, 'object_totals'>>('/overview', query)
+  return Number(totals?.[kind])
+}
+
+/** Cluster-wide totals. The statistics are absent if the broker does not collect them. */
+export interface ClusterTotals {
+  cluster_name: string
+  rabbitmq_version: string
+  object_totals?: Partial<Record<'queues' | 'exchanges' | 'connections' | 'channels' | 'consumers', number>>
+  queue_totals?: {messages_ready?: number; messages_unacknowledged?: number; messages_details?: MetricDetails}
+  message_stats?: MessageStats
+}
+
+/** Fetches cluster-wide totals, rates and recent samples: `GET /api/overview`. */
+export function getTotals(client: HttpClient): Promise<ClusterTotals> {
+  const columns = `cluster_name,rabbitmq_version,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rateColumns}`
+  return client.get<ClusterTotals>(
+    '/overview',
+    {...trendQuery, columns},
+    {cluster_name: 'string', rabbitmq_version: 'string'},
+  )
 }

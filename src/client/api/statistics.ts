@@ -46,3 +46,25 @@ export const hasRates = async (client: HttpClient) =>
 export async function assertStatistics(client: HttpClient, subject: string): Promise<void> {
   if (!(await hasStatistics(client))) throw new StatisticsDisabled(subject)
 }
+
+/** The rate and history of a metric, from one of the API's `*_details` fields. */
+export interface MetricDetails {
+  /** Per second, over the last few seconds. */
+  rate?: number
+  /** Per second, averaged over the requested period. */
+  avg_rate?: number
+  /** Newest first. Timestamps are in milliseconds since the Unix epoch. */
+  samples?: {sample: number; timestamp: number}[]
+}
+
+export type MessageStats = Partial<Record<'publish' | 'deliver_get' | 'ack' | 'redeliver', number>> &
+  Partial<Record<`${'publish' | 'deliver_get' | 'ack' | 'redeliver'}_details`, MetricDetails>>
+
+/**
+ * Requests five minutes of queue lengths at 20-second intervals, and one minute of message rates at 5-second intervals.
+ */
+export const trendQuery = {lengths_age: '300', lengths_incr: '20', msg_rates_age: '60', msg_rates_incr: '5'}
+
+export const rateColumns = ['publish', 'deliver_get', 'ack', 'redeliver']
+  .map((name) => `message_stats.${name}_details.rate`)
+  .join()

@@ -362,3 +362,13 @@ export async function explainNotFound(client: HttpClient, name: string): Promise
     'noPermission',
   )
 }
+
+/** Returns the path that lists a resource in one virtual host, or in all. */
+export const toListPath = (resource: string, vhost?: string) =>
+  vhost === undefined ? `/${resource}` : path`/${resource}/${vhost}`
+
+export type VhostResource = 'queues' | 'exchanges' | 'bindings' | 'consumers' | 'policies' | 'operator-policies'
+
+/** Lists a resource in one virtual host, or in all that the user can see: `GET /api/{resource}[/{vhost}]`. */
+export const listVisible = <T>(client: HttpClient, resource: VhostResource, vhost?: string, query = {}) =>
+  client.list<T>(toListPath(resource, vhost), query)

@@ -5,6 +5,7 @@ import {planFlags} from '../../cli/plans/plan_runner.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {isPartialFailure, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
 import type {Risk} from '../../model/risks/risk.js'
+import {keyOf} from '../../model/topology.js'
 import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
   findShovelRisks,
@@ -15,7 +16,6 @@ import {
 import {type MigrationStep, preflightOwnCredentials} from '../../operations/migrate/requirements.js'
 import {ensureShovelUser, removeShovelUsers} from '../../operations/migrate/shovel_users.js'
 import {fetchLinks, type MigrationLink} from '../../operations/migrate/stored_links.js'
-import {keyOf} from '../../operations/snapshot/snapshot.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Start a blue-green migration: copy definitions and connect the queues'

@@ -1,8 +1,8 @@
+import type {MetricDetails} from '../../client/api/statistics.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {countPolls, findPollingChannels} from '../../model/polling.js'
 import {isAvailable} from '../../model/queue_counts.js'
 import {addChannelHistories, addQueueHistories, type QueueSnapshot} from '../snapshot/history.js'
-import type {MetricDetails} from '../snapshot/monitor.js'
 import type {Snapshot} from '../snapshot/snapshot.js'
 import {ClusterView} from './cluster_view.js'
 

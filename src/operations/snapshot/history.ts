@@ -1,10 +1,13 @@
-import type {Channel} from '../../client/api/channels.js'
+import {type Channel, getChannel} from '../../client/api/channels.js'
+import {getStatistics} from '../../client/api/queues/statistics.js'
+import type {MetricDetails} from '../../client/api/statistics.js'
+import {listVisible} from '../../client/api/vhosts.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
-import {type HttpClient, path} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {InvalidName, ignoreError} from '../../lib/errors.js'
 import {type PollCounters, pollFields} from '../../model/polling.js'
 import type {Queue} from '../../model/queue.js'
-import type {MetricDetails} from './monitor.js'
+import {keyOf} from '../../model/topology.js'
 
 export type RateStats<Name extends string> = Partial<Record<`${Name}_details`, MetricDetails>>
 
@@ -40,8 +43,6 @@ export const lastMinuteQuery = {lengths_age: '60', lengths_incr: '15', msg_rates
 const findHistory = <T>(fetchHistory: () => Promise<T>): Promise<T | undefined> =>
   ignoreNotFound(Promise.resolve().then(fetchHistory)).catch(ignoreError(InvalidName))
 
-const keyOf = ({vhost, name}: Queue) => JSON.stringify([vhost, name])
-
 const merge = <T extends {message_stats?: object}>(item: T, history: Partial<T> | undefined): T =>
   history ? {...item, ...history, message_stats: {...item.message_stats, ...history.message_stats}} : item
 
@@ -65,7 +66,7 @@ export function addChannelHistories(
   const selected = new Set(stalled.slice(0, maxHistoryRequests))
   const addHistory = async (channel: ChannelSnapshot): Promise<ChannelSnapshot> => {
     if (!selected.has(channel)) return isStalled(channel) ? {...channel, lacksHistory: true} : channel
-    return merge(channel, await findHistory(() => client.get<ChannelSnapshot>(path`/channels/${channel.name}`, query)))
+    return merge(channel, await findHistory(() => getChannel(client, channel.name, query)))
   }
   return Promise.all(channels.map(addHistory))
 }
@@ -111,16 +112,16 @@ export async function addQueueHistories(
 
 async function fetchQueueHistories(client: HttpClient, queues: readonly QueueSnapshot[]) {
   if (queues.length <= maxHistoryRequests) {
-    const fetchOne = ({vhost, name}: QueueSnapshot) =>
-      findHistory(() => client.get<QueueSnapshot>(path`/queues/${vhost}/${name}`, queueHistoryQuery))
+    const fetchOne = (queue: QueueSnapshot) =>
+      findHistory(() => getStatistics<QueueSnapshot>(client, queue, queueHistoryQuery))
     const entries = await Promise.all(queues.map(async (queue) => [keyOf(queue), await fetchOne(queue)] as const))
     // Only a listing tells a deleted queue from one that is named `..`, or before 3.13 from one that is down.
     if (entries.every(([, history]) => history)) return new Map(entries)
   }
-  const list = (requestPath: string) => client.list<QueueSnapshot>(requestPath, {...queueHistoryQuery, sort: ''})
+  const list = (vhost?: string) => listVisible<QueueSnapshot>(client, 'queues', vhost, {...queueHistoryQuery, sort: ''})
   const vhost = String(queues[0]?.vhost)
   const isOneVhost = queues.every((queue) => queue.vhost === vhost)
-  const inVhost = isOneVhost ? await findHistory(() => list(path`/queues/${vhost}`)) : undefined
-  const histories = inVhost ?? (await list('/queues'))
+  const inVhost = isOneVhost ? await findHistory(() => list(vhost)) : undefined
+  const histories = inVhost ?? (await list())
   return new Map(histories.map((history) => [keyOf(history), history]))
 }

@@ -1,9 +1,7 @@
-import type {Connection} from '../../client/api/connections/index.js'
+import {listAllProtocols} from '../../client/api/connections/index.js'
 import * as limits from '../../client/api/limits.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {type LimitUsage, listIfVisible, type Snapshot} from './snapshot.js'
-
-type UserConnection = Pick<Connection, 'user' | 'vhost' | 'channels'>
 
 /**
  * Adds the limits of virtual hosts and users to a snapshot: `GET /api/vhost-limits` and `GET /api/user-limits`.
@@ -22,9 +20,9 @@ export async function addLimits(client: HttpClient, snapshot: Snapshot, vhost?: 
   const ofUsers = ofAllUsers.filter(
     ({user}) => vhost === undefined || snapshot.connections.some((connection) => connection.user === user),
   )
-  const connections: UserConnection[] =
+  const connections =
     vhost !== undefined && ofUsers.length > 0
-      ? await client.list<UserConnection>('/connections', {columns: 'user,vhost,channels'})
+      ? await listAllProtocols(client, ['name', 'user', 'vhost', 'channels'])
       : snapshot.connections
   const vhostUsages = ofVhosts
     .filter((entry) => (vhost ?? entry.vhost) === entry.vhost)

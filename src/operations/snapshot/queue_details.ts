@@ -1,10 +1,12 @@
+import {listAttached} from '../../client/api/bindings/index.js'
 import type {Consumer} from '../../client/api/consumers.js'
 import {areAllInService} from '../../client/api/nodes/index.js'
 import {hasManyQueues} from '../../client/api/overview.js'
 import {withEffectivePolicies} from '../../client/api/policies/rules.js'
 import * as queues from '../../client/api/queues/index.js'
+import {getStatistics} from '../../client/api/queues/statistics.js'
 import * as session from '../../client/api/session/index.js'
-import {type HttpClient, path} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {ignoreStatus, translateStatus} from '../../lib/errors.js'
 import {replicaFields} from '../../model/queue.js'
 import {countOf, hasStaleCounts, isAvailable, totalFields} from '../../model/queue_counts.js'
@@ -53,13 +55,13 @@ export async function findDetails(client: HttpClient, vhost: string, name: strin
   const query = {...lastMinuteQuery, columns: [...statisticsFields, ...policyFields].join()}
   const explainNotFound = translateStatus({404: () => queues.explainNotFound(client, vhost, name)})
   const [statistics, bindings, replicas, [withPolicies = queue]] = await Promise.all([
-    client.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(explainNotFound),
-    client.list<Binding>(path`/queues/${vhost}/${name}/bindings`),
+    getStatistics<Partial<QueueDetails>>(client, {vhost, name}, query).catch(explainNotFound),
+    listAttached(client, {vhost, name, kind: 'queue'}),
     queues.get(client, vhost, name, replicaFields),
     policyFields.length > 0 ? withEffectivePolicies(client, [queue]) : [],
   ])
   const {message_stats: _, ...live} = {...replicas, ...withPolicies}
-  const details = {...statistics, ...live, bindings: bindings.filter(({source}) => source !== '')}
+  const details = {...statistics, ...live, bindings}
   if (isAvailable(details)) return details
   // The statistics keep the last values from before the outage.
   const isKept = ([field]: [string, unknown]) => !/^(messages?_|messages$|consumer|memory)/.test(field)
@@ -77,6 +79,6 @@ async function findInStatistics(client: HttpClient, vhost: string, name: string)
   if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined
   if (!session.isAdministrator(await session.whoami(client))) return undefined
   const query = {columns: listedFields.filter((field) => field !== 'policy').join()}
-  const queue = await client.get<queues.Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
+  const queue = await getStatistics<queues.Queue>(client, {vhost, name}, query).catch(ignoreStatus(404, 500))
   return queue && hasStaleCounts(queue) && countOf(queue) !== 'unknown' ? queue : undefined
 }

@@ -1,17 +1,19 @@
 import {listDeclaredFrom} from '../../client/api/bindings/index.js'
-import type {Connection} from '../../client/api/connections/index.js'
+import {list as listChannels} from '../../client/api/channels.js'
+import {type Connection, listAllProtocols} from '../../client/api/connections/index.js'
 import type {Consumer} from '../../client/api/consumers.js'
 import type * as federation from '../../client/api/federation.js'
 import * as health from '../../client/api/health.js'
-import {list as listNodes} from '../../client/api/nodes/index.js'
+import {list as listNodes, type MonitoredNode} from '../../client/api/nodes/index.js'
 import * as overview from '../../client/api/overview.js'
 import {listAtPath} from '../../client/api/queues/listing.js'
 import {listUnsynchronised} from '../../client/api/queues/mirrors.js'
 import * as session from '../../client/api/session/index.js'
 import type * as shovels from '../../client/api/shovels.js'
 import {hasRates, hasStatistics} from '../../client/api/statistics.js'
+import {listVisible, toListPath, type VhostResource} from '../../client/api/vhosts.js'
 import {PluginDisabled} from '../../client/broker_errors.js'
-import {type HttpClient, path} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {countBy} from '../../lib/collections.js'
 import {HttpError, StatisticsDisabled, UnsupportedFeature} from '../../lib/errors.js'
 import type {NamedPolicy} from '../../model/policy.js'
@@ -19,10 +21,9 @@ import {pollFields} from '../../model/polling.js'
 import type {Queue} from '../../model/queue.js'
 import {isAvailable} from '../../model/queue_counts.js'
 import {bindingFields} from '../../model/routing.js'
-import type {Binding, Exchange} from '../../model/topology.js'
+import {type Binding, type Exchange, keyOf} from '../../model/topology.js'
 import {applicationFields} from '../state/clients.js'
 import {type ChannelSnapshot, type QueueSnapshot, type RateStats, recentRatesQuery} from './history.js'
-import type {MonitoredNode} from './monitor.js'
 
 /**
  * A point-in-time view of the parts of a cluster that are visible to the user. Rates cover the last 20 seconds and are
@@ -79,16 +80,7 @@ const columns = {
     'vhost,name,type,auto_delete,arguments,policy,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
   bindings: ['vhost', ...bindingFields].join(),
   channels: `vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.publish_details.avg_rate,message_stats.drop_unroutable_details.avg_rate,message_stats.ack_details.rate,${pollFields.join()}`,
-  connections: [
-    'vhost',
-    'type',
-    'protocol',
-    'state',
-    'channels',
-    'channel_max',
-    'frame_max',
-    ...applicationFields,
-  ].join(),
+  connections: ['vhost', 'type', 'protocol', 'state', 'channels', 'channel_max', 'frame_max', ...applicationFields],
   nodes:
     'name,type,running,being_drained,applications.name,applications.version,enabled_plugins,mem_used,mem_limit,disk_free,disk_free_limit,partitions,fd_used,fd_total,proc_used,proc_total',
 }
@@ -113,9 +105,6 @@ export async function findIfVisible<T>(name: string, request: Promise<T>, hidden
 export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, hidden: string[]): Promise<T[]> =>
   (await findIfVisible(resource, request, hidden)) ?? []
 
-const toListPath = (resource: string, vhost?: string) =>
-  vhost === undefined ? `/${resource}` : path`/${resource}/${vhost}`
-
 const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: string): T[] =>
   items.filter((item) => vhost === undefined || (item.vhost ?? vhost) === vhost)
 
@@ -124,14 +113,15 @@ const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: string): 
  * may not see a resource, its list is empty and its name is appended to `hidden`.
  */
 export function createSnapshotLists(client: HttpClient, vhost: string | undefined, hidden: string[]) {
-  const listClusterWide = async <T extends object>(resource: string, query: Record<string, string>) =>
-    filterByVhost(await listIfVisible(resource, client.list<T>(`/${resource}`, query), hidden), vhost)
-  const listInVhost = <T>(resource: string, query: Record<string, string> = {}) =>
-    listIfVisible(resource.replace('-', ' '), client.list<T>(toListPath(resource, vhost), query), hidden)
+  const listClusterWide = async <T extends object>(resource: string, request: Promise<T[]>) =>
+    filterByVhost(await listIfVisible(resource, request, hidden), vhost)
+  const listInVhost = <T>(resource: VhostResource, query: Record<string, string> = {}) =>
+    listIfVisible(resource.replace('-', ' '), listVisible<T>(client, resource, vhost, query), hidden)
   return {
     consumers: () => listInVhost<ConsumerSnapshot>('consumers', {columns: columns.consumers}),
-    channels: () => listClusterWide<ChannelSnapshot>('channels', {columns: columns.channels, ...recentRatesQuery}),
-    connections: () => listClusterWide<Connection>('connections', {columns: columns.connections}),
+    channels: () =>
+      listClusterWide<ChannelSnapshot>('channels', listChannels(client, columns.channels.split(','), recentRatesQuery)),
+    connections: () => listClusterWide('connections', listAllProtocols(client, columns.connections)),
     nodes: () => listIfVisible('nodes', listNodes<MonitoredNode>(client, columns.nodes.split(',')), hidden),
     exchanges: (query: Record<string, string>) =>
       listInVhost<ExchangeSnapshot>('exchanges', {columns: columns.exchanges, ...query}),
@@ -229,15 +219,10 @@ const usesDeadLettering = (queues: readonly QueueSnapshot[], policies: readonly 
 export async function hasInaccessibleVhosts(client: HttpClient, {exchanges}: Snapshot): Promise<boolean> {
   const caller = await session.whoami(client)
   if (session.isAdministrator(caller) || !session.canMonitor(caller)) return false
-  const query = {columns: 'object_totals.exchanges'}
-  const {object_totals: totals} = await client.get<{object_totals?: {exchanges?: number}}>('/overview', query)
-  return exchanges.length < Number(totals?.exchanges ?? 0)
+  return exchanges.length < (await overview.countObjects(client, 'exchanges'))
 }
 
 function withConsumerCounts(queues: readonly QueueSnapshot[], consumers: readonly ConsumerSnapshot[]): QueueSnapshot[] {
   const counts = countBy(consumers, ({queue}) => keyOf(queue))
   return queues.map((queue) => (isAvailable(queue) ? {...queue, consumers: counts.get(keyOf(queue)) ?? 0} : queue))
 }
-
-/** Returns a map key that distinguishes objects of the same name in different virtual hosts. */
-export const keyOf = ({vhost, name}: {vhost: string; name: string}) => JSON.stringify([vhost, name])

@@ -105,13 +105,13 @@ const toBindingPath = ({vhost, source, destination_type: type, destination}: Sou
 export async function listAttached(
   client: HttpClient,
   {vhost, name, kind}: {vhost: string; name: string; kind: 'queue' | 'exchange'},
-): Promise<BindingIdentity[]> {
+): Promise<(Binding & {vhost: string})[]> {
   const paths =
     kind === 'queue'
       ? [path`/queues/${vhost}/${name}/bindings`]
       : [path`/exchanges/${vhost}/${name}/bindings/source`, path`/exchanges/${vhost}/${name}/bindings/destination`]
   const responses = await Promise.all(
-    paths.map((requestPath) => client.list<BindingIdentity>(requestPath, {}, {source: 'string'})),
+    paths.map((requestPath) => client.list<Binding & {vhost: string}>(requestPath, {}, {source: 'string'})),
   )
   return responses.flat().filter(({source}) => source !== '')
 }

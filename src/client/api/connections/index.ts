@@ -6,7 +6,7 @@ import {supports} from '../../../model/capabilities.js'
 import {ConnectionNotFound, ignoreNotFound} from '../../broker_errors.js'
 import {collectionDelayMs, selectFields} from '../../data_sources.js'
 import {type HttpClient, path} from '../../http/client.js'
-import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
+import {assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
 import {findOtherProtocolPorts, listTracked, type TrackedConnection} from './tracked.js'
 
@@ -299,4 +299,17 @@ export async function countOnNode(client: HttpClient, node: string, version: str
  */
 export async function listAmqp10(client: HttpClient, fields: string[]): Promise<Connection[]> {
   return deduplicate(await listByProtocol(client, /^AMQP 1[.-]0$/, fields))
+}
+
+export interface MonitoredConnection extends Partial<Connection> {
+  name: string
+  recv_oct_details?: MetricDetails
+  send_oct_details?: MetricDetails
+}
+
+/** Lists the connections from which the broker receives the most bytes per second: `GET /api/connections`. */
+export async function listBusiest(client: HttpClient, count: number): Promise<MonitoredConnection[]> {
+  const columns = 'name,user_provided_name,user,vhost,state,channels,recv_oct_details.rate,send_oct_details.rate'
+  const query = {page: '1', page_size: `${count}`, sort: 'recv_oct_details.rate', sort_reverse: 'true', columns}
+  return (await client.get<{items: MonitoredConnection[]}>('/connections', query, {items: 'list'})).items
 }

@@ -201,3 +201,25 @@ export async function getMemory(client: HttpClient, name: string): Promise<Memor
     throw new ToolError(`node ${name} did not report its memory use in time: try again.`, 'unavailable')
   return memory
 }
+
+export interface MonitoredNode extends Partial<ClusterNode> {
+  name: string
+  enabled_plugins?: string[]
+  mem_used?: number
+  mem_limit?: number
+  disk_free?: number
+  disk_free_limit?: number
+  fd_used?: number
+  fd_total?: number
+  proc_used?: number
+  proc_total?: number
+}
+
+/**
+ * Lists the nodes with their resource usage: `GET /api/nodes`. Returns an empty array if the user may not list nodes.
+ */
+export async function listUsage(client: HttpClient): Promise<MonitoredNode[]> {
+  const columns = 'name,running,mem_used,mem_limit,mem_alarm,disk_free,disk_free_limit,disk_free_alarm,partitions'
+  const nodes = await client.list<MonitoredNode>('/nodes', {columns}, {name: 'string'}).catch(ignoreStatus(401, 403))
+  return nodes ?? []
+}

@@ -1,6 +1,6 @@
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
-import {keyOf} from '../../snapshot/snapshot.js'
+import {keyOf} from '../../../model/topology.js'
 import {gainsCapability, type UpgradeRule} from './rule.js'
 
 /** Definitions files omit these. */

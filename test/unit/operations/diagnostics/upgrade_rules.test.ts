@@ -2,6 +2,7 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {describe, expect, it} from 'vitest'
 import type {Connection} from '../../../../src/client/api/connections/index.js'
 import type {FeatureFlag} from '../../../../src/client/api/features.js'
+import type {MonitoredNode} from '../../../../src/client/api/nodes/index.js'
 import type {Grant} from '../../../../src/client/api/permissions/index.js'
 import {parseTerm} from '../../../../src/lib/erlang/parse.js'
 import type {JsonObject} from '../../../../src/lib/json.js'
@@ -13,7 +14,6 @@ import {runUpgradeRules, upgradeRules} from '../../../../src/operations/diagnost
 import type {UpgradeContext} from '../../../../src/operations/diagnostics/upgrade/rule.js'
 import {findUpgradePath} from '../../../../src/operations/diagnostics/upgrade/versions.js'
 import type {ChannelSnapshot} from '../../../../src/operations/snapshot/history.js'
-import type {MonitoredNode} from '../../../../src/operations/snapshot/monitor.js'
 import type {ConsumerSnapshot, ExchangeSnapshot, Snapshot} from '../../../../src/operations/snapshot/snapshot.js'
 
 const nothing: Snapshot = {

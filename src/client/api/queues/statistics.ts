@@ -1,0 +1,91 @@
+import {HttpError} from '../../../lib/errors.js'
+import {toPrefixPattern} from '../../../model/byte_pattern.js'
+import type {Queue} from '../../../model/queue.js'
+import {availabilityFields, isAvailable} from '../../../model/queue_counts.js'
+import {ignoreNotFound} from '../../broker_errors.js'
+import {type HttpClient, path} from '../../http/client.js'
+import {
+  type MessageStats,
+  type MetricDetails,
+  noStatistics,
+  queueTotalsOnly,
+  rateColumns,
+  trendQuery,
+} from '../statistics.js'
+import * as vhosts from '../vhosts.js'
+
+export interface MonitoredQueue extends Partial<Queue> {
+  vhost: string
+  name: string
+  type: string
+  messages_details?: MetricDetails
+  message_stats?: MessageStats
+}
+
+type QueuePage = {items: MonitoredQueue[]; filtered_count: number}
+
+/** The filter, sort order and page size of a queue listing, which the broker applies. */
+export interface QueueSelection {
+  vhost?: string | undefined
+  /** A substring of the queue name. */
+  filter: string
+  sort: 'messages_ready' | 'messages_unacknowledged' | 'name' | 'vhost'
+  isDescending: boolean
+  count: number
+}
+
+/**
+ * Lists the first page of queues with their message counts, without statistics: `GET /api/queues[/{vhost}]`.
+ *
+ * @returns the page, and the total number of queues that match the filter
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function listFirstPage(
+  client: HttpClient,
+  selection: QueueSelection,
+): Promise<{items: MonitoredQueue[]; total: number}> {
+  const {vhost, filter, sort, isDescending, count} = selection
+  const query = {
+    page: '1',
+    page_size: `${count}`,
+    sort,
+    sort_reverse: `${isDescending}`,
+    ...(filter !== '' && {name: toPrefixPattern(filter).slice(1), use_regex: 'true'}),
+    ...queueTotalsOnly,
+    columns: 'vhost,name,type,state,messages_ready,messages_unacknowledged',
+  }
+  const {items, filtered_count: total} = await client
+    .get<QueuePage>(vhosts.toListPath('queues', vhost), query, {items: 'list', filtered_count: 'number'})
+    .catch(async (error) => {
+      throw vhost !== undefined && HttpError.is(error, 404) ? await vhosts.explainNotFound(client, vhost) : error
+    })
+  return {items, total}
+}
+
+/**
+ * Lists the queues of a selection that are down: `GET /api/queues[/{vhost}]`. `listFirstPage` omits those of a killed
+ * node. The request is not paginated, so send it only while a node is down.
+ */
+export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueSelection): Promise<MonitoredQueue[]> {
+  const query = {columns: ['vhost', 'name', ...availabilityFields].join(), ...noStatistics}
+  const queues = await vhosts.listVisible<MonitoredQueue>(client, 'queues', vhost, query)
+  return queues.filter((queue) => !isAvailable(queue) && queue.name.toLowerCase().includes(filter.toLowerCase()))
+}
+
+/** Fetches the columns and samples of a queue that a query selects: `GET /api/queues/{vhost}/{name}`. */
+export const getStatistics = <T>(
+  client: HttpClient,
+  queue: Pick<Queue, 'vhost' | 'name'>,
+  query: Record<string, string>,
+) => client.get<T>(path`/queues/${queue.vhost}/${queue.name}`, query)
+
+const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
+
+/** Adds statistics to a queue: `GET /api/queues/{vhost}/{name}`. Returns the queue unchanged if it has been deleted. */
+export async function addStatistics(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
+  const query = {...trendQuery, columns: queueColumns}
+  const statistics = await ignoreNotFound(getStatistics<Partial<MonitoredQueue>>(client, queue, query))
+  // 3.10 has no totals for a single queue until it has statistics.
+  return {...statistics, ...queue}
+}
