@@ -3,9 +3,9 @@ import {pluralize} from '../lib/text.js'
 import {countsFromStatistics, type Queue} from './queue.js'
 
 /**
- * A number of messages or bytes. The API has no count for an unavailable queue, nor from the statistics until they have
- * refreshed. That is `'unknown'` rather than `undefined`, so that no default can turn it into 0 and a comparison does
- * not compile without a check.
+ * A number of messages, bytes, consumers or channels. The API has no count for an unavailable queue, nor from the
+ * statistics until they have refreshed. That is `'unknown'` rather than `undefined`, so that no default can turn it into
+ * 0 and a comparison does not compile without a check.
  */
 export type Count = number | 'unknown'
 
@@ -48,13 +48,18 @@ export const totalFields = ['messages', 'messages_ready', 'messages_unacknowledg
 export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStatistics>): boolean =>
   queue.type !== 'classic' || queue[countsFromStatistics] === true
 
-type CountField = 'messages' | 'messages_ready' | 'messages_unacknowledged' | 'message_bytes'
+type CountField = (typeof totalFields)[number] | 'message_bytes' | 'message_bytes_ready' | 'consumers' | 'channels'
 
-/** Returns a count of a queue, or `'unknown'` if the field is absent or the queue is unavailable. */
-export function countOf(queue: Pick<Queue, CountField> & Availability, field: CountField = 'messages'): Count {
-  const value = queue[field]
-  return typeof value === 'number' && isAvailable(queue) ? value : 'unknown'
+type Counted = Partial<Record<CountField, number>> & Availability
+
+/** Returns a count of a queue, channel or connection, or `'unknown'` if it is absent or the queue is unavailable. */
+export function countOf(owner: Counted, field: CountField = 'messages'): Count {
+  const value = owner[field]
+  return typeof value === 'number' && isAvailable(owner) ? value : 'unknown'
 }
+
+/** Whether a count is known to be at least `limit`. `false` does not mean that it is lower. */
+export const isKnownToReach = (count: Count, limit: number): boolean => count !== 'unknown' && count >= limit
 
 /** Adds counts. The sum is unknown if one of them is. */
 export const sumOf = (counts: readonly Count[]): Count =>

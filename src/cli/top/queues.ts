@@ -1,7 +1,7 @@
 import type {MonitoredQueue} from '../../client/api/queues/statistics.js'
 import type {MetricDetails} from '../../client/api/statistics.js'
 import {formatCount, formatPerSecond, formatSize, toPlainNumber} from '../../lib/numbers.js'
-import {isAvailable} from '../../model/queue_counts.js'
+import {countOf, isAvailable, isKnownToReach} from '../../model/queue_counts.js'
 import type {ScreenLine} from '../../output/screen/lines.js'
 import {drawChart, drawSparkline} from '../../output/screen/sparkline.js'
 import {isDescending, type TopViewState} from './state.js'
@@ -25,7 +25,8 @@ export const getPublishRate = ({message_stats: stats}: MonitoredQueue) => stats?
 export const getDeliverRate = ({message_stats: stats}: MonitoredQueue) => stats?.deliver_get_details?.rate
 
 /** Whether the queue has ready messages and no consumers. */
-const hasUnconsumedMessages = ({consumers, messages_ready: ready = 0}: MonitoredQueue) => consumers === 0 && ready > 0
+const hasUnconsumedMessages = (queue: MonitoredQueue) =>
+  countOf(queue, 'consumers') === 0 && isKnownToReach(countOf(queue, 'messages_ready'), 1)
 
 const createQueueColumns = ({isAscii}: Viewport): (ScreenColumn<MonitoredQueue> & {sort?: TopViewState['sort']})[] => [
   {heading: 'VHOST', width: 10, minScreenWidth: 80, text: ({vhost}) => vhost, sort: 'vhost'},

@@ -3,10 +3,13 @@ import {getStatistics} from '../../client/api/queues/statistics.js'
 import type {MetricDetails} from '../../client/api/statistics.js'
 import {listVisible} from '../../client/api/vhosts.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
+import {collectionDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {InvalidName, ignoreError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import {type PollCounters, pollFields} from '../../model/polling.js'
 import type {Queue} from '../../model/queue.js'
+import {countOf, isKnownToReach} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
 
 export type RateStats<Name extends string> = Partial<Record<`${Name}_details`, MetricDetails>>
@@ -15,6 +18,8 @@ export type ChannelSnapshot = Channel & {
   message_stats?: RateStats<'publish' | 'drop_unroutable' | 'ack' | 'deliver_get'> & PollCounters
   /** Set if the channel should have got a history, but too many others did. */
   lacksHistory?: true
+  /** For a channel without counts: `true` if they were awaited in vain, `false` if it was opened during the wait. */
+  isOverdue?: boolean
 }
 
 export type QueueSnapshot = Queue & {
@@ -71,12 +76,22 @@ export function addChannelHistories(
   return Promise.all(channels.map(addHistory))
 }
 
-/** Whether a channel is at its prefetch limit and not acknowledging. */
-export const isStalled = ({
-  messages_unacknowledged: count = 0,
-  prefetch_count: limit = 0,
-  message_stats: stats,
-}: ChannelSnapshot) => count > 0 && count >= limit && Number(stats?.ack_details?.rate ?? 0) === 0
+/** Whether a channel is known to be at its prefetch limit and not acknowledging. */
+export const isStalled = (channel: ChannelSnapshot) =>
+  isKnownToReach(countOf(channel, 'messages_unacknowledged'), channel.prefetch_count || 1) &&
+  Number(channel.message_stats?.ack_details?.rate ?? 0) === 0
+
+/** Whether a channel has not got its first statistics yet. */
+export const lacksCounts = (channel: Channel) => countOf(channel, 'messages_unacknowledged') === 'unknown'
+
+/** Lists channels until those of the first listing have counts or are closed. A busy broker always has newer ones. */
+export async function awaitChannelCounts(list: () => Promise<ChannelSnapshot[]>): Promise<ChannelSnapshot[]> {
+  const initial = await list()
+  const names = new Set(initial.map(({name}) => name))
+  const until = (listed: Channel[]) => !listed.some((channel) => names.has(channel.name) && lacksCounts(channel))
+  const channels = await poll(list, {initial, until, intervalMs: 2000, timeoutMs: collectionDelayMs})
+  return channels.map((channel) => (lacksCounts(channel) ? {...channel, isOverdue: names.has(channel.name)} : channel))
+}
 
 const queueHistoryQuery = {
   ...lastMinuteQuery,

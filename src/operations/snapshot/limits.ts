@@ -32,8 +32,8 @@ export async function addLimits(client: HttpClient, snapshot: Snapshot, vhost?: 
     })
   const userUsages = ofUsers.flatMap(({user: name, limits: values}) => {
     const own = connections.filter(({user}) => user === name)
-    const channelCount = own.reduce((sum, {channels = 0}) => sum + channels, 0)
-    return toUsages({kind: 'user', name}, values, {connection: own.length, channel: channelCount})
+    const knownChannelCount = own.flatMap(({channels}) => channels ?? []).reduce((sum, count) => sum + count, 0)
+    return toUsages({kind: 'user', name}, values, {connection: own.length, channel: knownChannelCount})
   })
   return {...snapshot, limits: [...vhostUsages, ...userUsages], hidden: hidden.sort()}
 }

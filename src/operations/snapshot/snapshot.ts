@@ -23,7 +23,13 @@ import {isAvailable} from '../../model/queue_counts.js'
 import {bindingFields} from '../../model/routing.js'
 import {type Binding, type Exchange, keyOf} from '../../model/topology.js'
 import {applicationFields} from '../state/clients.js'
-import {type ChannelSnapshot, type QueueSnapshot, type RateStats, recentRatesQuery} from './history.js'
+import {
+  awaitChannelCounts,
+  type ChannelSnapshot,
+  type QueueSnapshot,
+  type RateStats,
+  recentRatesQuery,
+} from './history.js'
 
 /**
  * A point-in-time view of the parts of a cluster that are visible to the user. Rates cover the last 20 seconds and are
@@ -63,7 +69,7 @@ export interface LimitUsage {
   owner: {kind: 'vhost' | 'user'; name: string}
   resource: 'connection' | 'channel' | 'queue'
   limit: number
-  /** A lower bound if the user cannot see all connections. */
+  /** A lower bound if the user cannot see all connections, or if some have no statistics yet. */
   used: number
 }
 
@@ -152,14 +158,15 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
   const hidden: string[] = []
   const ifVisible = <T>(resource: string, request: Promise<T[]>) => listIfVisible(resource, request, hidden)
   const list = createSnapshotLists(client, vhost, hidden)
+  // First, so that the consumers and connections are not older than the counts of their channels.
+  const channels = await awaitChannelCounts(list.channels)
   const [
     {rabbitmq_version: version},
-    ...[consumers, queues, channels, connections, nodes, exchanges, policies, operatorPolicies, alarms]
+    ...[consumers, queues, connections, nodes, exchanges, policies, operatorPolicies, alarms]
   ] = await Promise.all([
     overview.get(client),
     list.consumers(),
     ifVisible('queues', fetchQueues(client, toListPath('queues', vhost), hasStats && !session.isAdministrator(caller))),
-    list.channels(),
     list.connections(),
     list.nodes(),
     list.exchanges(recentRatesQuery),

@@ -2,8 +2,9 @@ import type {Connection} from '../../../client/api/connections/index.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
 import {formatApproximateDuration, formatQuantity} from '../../../lib/numbers.js'
 import type {ClientApplication} from '../../../model/application.js'
+import {countOf, isKnownToReach} from '../../../model/queue_counts.js'
 import {keyOf} from '../../../model/topology.js'
-import type {ChannelSnapshot} from '../../snapshot/history.js'
+import {type ChannelSnapshot, lacksCounts} from '../../snapshot/history.js'
 import {groupByApplication} from '../../state/clients.js'
 import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, type RuleFinding, subjectsOrVhost, vhostSubject} from '../finding.js'
@@ -58,10 +59,12 @@ export const stuckConsumerRule: DiagnosticRule<ClusterView> = {
 }
 
 function findStuckConsumer(cluster: ClusterView, channel: ChannelSnapshot): RuleFinding | undefined {
-  const {vhost, connection_details: {name: connection} = {}, messages_unacknowledged: unackedCount = 0} = channel
+  const {vhost, connection_details: {name: connection} = {}} = channel
+  const unackedCount = countOf(channel, 'messages_unacknowledged')
+  if (unackedCount === 'unknown' || unackedCount === 0) return undefined
   const client = cluster.findConnection(connection)
   const {ms: inactiveMs, isLowerBound} = measureInactivity(channel)
-  if (unackedCount === 0 || inactiveMs < thresholdsMs.neverAcknowledged || isBlocked(client)) return undefined
+  if (inactiveMs < thresholdsMs.neverAcknowledged || isBlocked(client)) return undefined
   const consumers = cluster.snapshot.consumers.filter(({channel_details: {name}}) => name === channel.name)
   const limits = [channel.global_prefetch_count, ...[channel, ...consumers].map(({prefetch_count: count}) => count)]
   const prefetchLimit = Math.max(...limits.map((limit) => limit ?? 0))
@@ -88,7 +91,7 @@ function findStuckConsumer(cluster: ClusterView, channel: ChannelSnapshot): Rule
   }
 }
 
-/** Channels get their counts a few seconds after they were opened. Those without consumers come and go all the time. */
+/** Channels get their counts a few seconds after they were opened. See `awaitChannelCounts`. */
 export const uncheckedConsumersRule: DiagnosticRule<ClusterView> = {
   name: 'unchecked-consumers',
   category: 'unknown',
@@ -100,8 +103,8 @@ export const uncheckedConsumersRule: DiagnosticRule<ClusterView> = {
     const consuming = new Set(checkedConsumers.map(({channel_details: {name}}) => name))
     const unchecked = channels.filter((channel) =>
       consuming.has(channel.name)
-        ? channel.lacksHistory || channel.messages_unacknowledged === undefined
-        : channel.lacksHistory && checksAllQueues,
+        ? channel.lacksHistory || (channel.isOverdue ?? lacksCounts(channel))
+        : (channel.lacksHistory || channel.isOverdue) && checksAllQueues,
     )
     return groupValues(unchecked, ({vhost}) => vhost).map((group) => ({
       objects: [vhostSubject(group[0].vhost)],
@@ -137,7 +140,7 @@ export const channelLeakRule: DiagnosticRule<ClusterView> = {
   category: 'leak',
   find: (cluster) =>
     cluster.snapshot.connections
-      .filter(({channels = 0, channel_max: limit}) => channels >= leakThreshold && channels !== limit)
+      .filter((each) => isKnownToReach(countOf(each, 'channels'), leakThreshold) && each.channels !== each.channel_max)
       .map(({name, vhost, channels}) => ({
         objects: [vhostSubject(vhost)],
         message: `has a client with ${channels} channels on one connection`,

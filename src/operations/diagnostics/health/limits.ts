@@ -1,4 +1,5 @@
 import {formatQuantity, formatSize} from '../../../lib/numbers.js'
+import {countOf, isKnownToReach, sumOf} from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import type {LimitUsage} from '../../snapshot/snapshot.js'
 import {isConsumed} from '../activity.js'
@@ -11,6 +12,7 @@ const severityOfLimit = (limit: number): Severity => (limit > 1 ? 'error' : 'war
 /**
  * Returns the length limit that a queue has reached, if any. A queue stays below `max-length-bytes`, and is full when
  * another message of average size does not fit. For a stream, that setting is its retention.
+ * `uncheckedQueuesRule` reports the queues whose counts are unknown.
  *
  * @see https://www.rabbitmq.com/docs/maxlength
  */
@@ -18,13 +20,14 @@ export function findReachedLimit(
   cluster: ClusterView,
   queue: QueueSnapshot,
 ): {limit: number; text: string} | undefined {
-  const {type, messages_ready: ready = 0, messages_dlx: deadLetters = 0, message_bytes_ready: bytes = 0} = queue
-  if (type === 'stream' || ready + deadLetters === 0) return undefined
+  // Only a quorum queue with the `at-least-once` strategy holds dead letters.
+  const length = sumOf([countOf(queue, 'messages_ready'), queue.messages_dlx ?? 0])
+  if (queue.type === 'stream' || length === 0) return undefined
   const retention = cluster.retention(queue)
   const [maxLength, maxBytes] = [retention.limit('max-length'), retention.limit('max-length-bytes')]
-  if (ready + deadLetters >= maxLength) return {limit: maxLength, text: formatQuantity(maxLength, 'message')}
-  if (bytes + (queue.averageMessageBytes ?? 0) > maxBytes) return {limit: maxBytes, text: formatSize(maxBytes)}
-  return undefined
+  if (isKnownToReach(length, maxLength)) return {limit: maxLength, text: formatQuantity(maxLength, 'message')}
+  const nextBytes = sumOf([countOf(queue, 'message_bytes_ready'), queue.averageMessageBytes ?? 0])
+  return nextBytes !== 'unknown' && nextBytes > maxBytes ? {limit: maxBytes, text: formatSize(maxBytes)} : undefined
 }
 
 export const queueFullRule: DiagnosticRule<ClusterView> = {
@@ -79,7 +82,7 @@ export const channelLimitRule: DiagnosticRule<ClusterView> = {
   category: 'limit',
   find: (cluster) =>
     cluster.snapshot.connections
-      .filter(({channels = 0, channel_max: limit = 0}) => limit > 1 && channels >= limit)
+      .filter(({channels, channel_max: limit = 0}) => limit > 1 && isKnownToReach(channels ?? 'unknown', limit))
       .map(({name, vhost, channel_max: limit}) => ({
         objects: [vhostSubject(vhost)],
         message: `has a connection that has reached its limit of ${limit} channels (channel_max), so it cannot open another`,

@@ -68,6 +68,9 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
             `applications, plugins, mirrors and the versions of other nodes were not checked: ${statisticsDisabledReason}`,
           ]
         : []),
+      ...(snapshot.channels.some(({isOverdue}) => isOverdue)
+        ? ['some channels have no statistics yet, so their prefetch settings were not checked']
+        : []),
       ...(cluster.unknownMaintenanceReason ? [cluster.unknownMaintenanceReason] : []),
     ],
   }

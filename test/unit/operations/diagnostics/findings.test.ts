@@ -150,6 +150,8 @@ describe('the rules of doctor', () => {
       {rule: 'unchecked-consumers', severity: 'warning', message: expect.stringContaining('no statistics')},
     ])
     expect(describeFindings({channels: [channel]})).toEqual([])
+    expect(find({channels: [{...channel, isOverdue: true}]})).toMatchObject([{rule: 'unchecked-consumers'}])
+    expect(find({channels: [{...channel, isOverdue: false}], consumers})).toEqual([])
     expect(describeFindings({channels: [{...held(5, 5, [], []), lacksHistory: true}]})).toEqual([
       expect.stringContaining('too many'),
     ])
