@@ -23,8 +23,12 @@ const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority
 export const isAvailable = (queue: Availability): boolean =>
   !unavailableStates.includes(queue.state ?? '') && !hasLostQuorum(queue)
 
+/** Returns how many more members of a quorum queue or stream may stop. It is negative if the majority is lost. */
+export const countSpareMembers = (members: readonly string[], online: readonly string[]): number =>
+  online.length - Math.floor(members.length / 2) - 1
+
 const hasLostQuorum = ({type, members, online}: Availability): boolean =>
-  type === 'quorum' && Array.isArray(members) && Array.isArray(online) && online.length <= members.length / 2
+  type === 'quorum' && Array.isArray(members) && Array.isArray(online) && countSpareMembers(members, online) < 0
 
 /**
  * Whether a quorum queue is electing a leader: it is `down` for a few seconds although a majority of its members is

@@ -3,7 +3,7 @@ import {afterAll, expect, it} from 'vitest'
 import {shellJoin} from '../../src/lib/shell_quote.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {startNodes} from '../helpers/live/dedicated_brokers.js'
-import {applySuggestion, runSuggestion, waitForFinding} from '../helpers/live/doctor.js'
+import {applySuggestion, runDoctor, runSuggestion, waitForFinding} from '../helpers/live/doctor.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 
@@ -32,6 +32,24 @@ it('the command that doctor suggests revives a drained node, given a way to its 
   const settings = Object.entries({...env, PATH: `${bin}:${env.PATH}`}).map(([name, value]) => `${name}=${value}`)
   await applySuggestion(first, 'maintenance', undefined, {RMQCTL_VIA: shellJoin(['env', '-i', ...settings, ...prefix])})
   expect(await drainQueue(third, '/', 'replicated')).toEqual(ids)
+})
+
+it('doctor warns about a dead-letter target and a quorum queue only while a node is stopped', async () => {
+  await declare(third, 'target')
+  await declare(first, 'source', {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'target'})
+  await declare(first, 'orders', {'x-queue-type': 'quorum'})
+  const queuesByRule = {'dead-letter-target-down': 'source', 'no-spare-member': 'orders'}
+  const listWarnings = async () => (await runDoctor(first)).findings.filter(({rule}) => rule in queuesByRule)
+  expect(await listWarnings()).toEqual([])
+  expect(await third.rabbitmqctl('stop_app')).toMatchObject({exitCode: 0})
+  for (const [rule, name] of Object.entries(queuesByRule)) {
+    const finding = await waitForFinding(first, rule)
+    expect(finding.severity, rule).toBe('warning')
+    expect(finding.objects, rule).toContainEqual({kind: 'queue', vhost: '/', name})
+    expect((await runSuggestion(first, finding)).stdout, rule).toContain(third.node)
+  }
+  expect(await third.rabbitmqctl('start_app')).toMatchObject({exitCode: 0})
+  await expect.poll(listWarnings, {timeout: 60_000, interval: 2000}).toEqual([])
 })
 
 it('doctor names a stopped node, its queue and the dead letters that wait for it, with commands that work', async () => {

@@ -1,3 +1,4 @@
+import {groupValues} from '../../lib/collections.js'
 import type {ClientApplication} from '../../model/application.js'
 
 /** An object that a finding is about. Nodes and users have no virtual host. */
@@ -98,3 +99,14 @@ export const isError = ({severity}: Finding): boolean => severity === 'error'
 /** Prepends connection flags to the suggested commands, so that they target the broker that was checked. */
 export const prependCommandFlags = (findings: readonly Finding[], flags: readonly string[]): Finding[] =>
   findings.map((finding) => (finding.command ? {...finding, command: [...flags, ...finding.command]} : finding))
+
+/** Returns one finding per virtual host for objects of one kind. Objects without one, such as nodes, form one group. */
+export const findingsByVhost = <T extends {vhost?: string; name: string}>(
+  kind: FindingSubject['kind'],
+  objects: readonly T[],
+  describe: (group: [T, ...T[]]) => Omit<RuleFinding, 'objects'>,
+): RuleFinding[] =>
+  groupValues(objects, ({vhost}) => vhost).map((group) => ({
+    objects: group.map(({vhost, name}) => ({kind, ...(vhost !== undefined && {vhost}), name})),
+    ...describe(group),
+  }))

@@ -5,7 +5,7 @@ import {clock} from '../../lib/clock.js'
 import {concurrency, consumeConcurrently} from '../../lib/parallel.js'
 import {formatList, pluralize} from '../../lib/text.js'
 import {supports} from '../../model/capabilities.js'
-import {describeOutage, describeState, isAvailable} from '../../model/queue_counts.js'
+import {countSpareMembers, describeOutage, describeState, isAvailable} from '../../model/queue_counts.js'
 import {listVersions, type NodeState} from './nodes.js'
 import {countRequiredMirrors, describeQueue, hasSingleCopy, needsQuorum, type QueueState, toQueueKey} from './queues.js'
 
@@ -21,8 +21,9 @@ export function listQuorumRisks(
 ): string[] {
   return queues.filter(needsQuorum).flatMap((queue) => {
     const {members = []} = queue
-    const missing = members.filter((node) => !isUsable(queue, node))
-    if (members.length === 0 || members.length - missing.length - 1 > members.length / 2) return []
+    const usable = members.filter((node) => isUsable(queue, node))
+    if (members.length === 0 || countSpareMembers(members, usable) > 0) return []
+    const missing = members.filter((node) => !usable.includes(node))
     const command = queue.type === 'stream' ? 'streams add_replica' : 'queues add_member'
     const cause =
       missing.length > 0

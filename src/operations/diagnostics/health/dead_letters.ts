@@ -1,11 +1,11 @@
-import {groupValues} from '../../../lib/collections.js'
+import {groupBy, groupValues} from '../../../lib/collections.js'
 import {formatCount, formatQuantity} from '../../../lib/numbers.js'
 import type {Messages} from '../../../model/binding_match.js'
 import type {DeadLetterRoute} from '../../../model/dead_letters.js'
 import {describeState, isAvailable} from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, type FindingSubject, queueCommandArgs, queueFinding} from '../finding.js'
+import {type DiagnosticRule, type FindingSubject, findingsByVhost, queueCommandArgs, queueFinding} from '../finding.js'
 import {findReachedLimit} from './limits.js'
 
 /** Why dead letters reach no queue. */
@@ -65,6 +65,22 @@ export const stuckDeadLettersRule: DiagnosticRule<ClusterView> = {
         : `${held} that no target has confirmed yet`
       return {...queueFinding(queue, message), severity: obstacle ? 'error' : 'warning'}
     }),
+}
+
+/** `stuckDeadLettersRule` reports the queues that already hold dead letters. */
+export const deadLetterTargetDownRule: DiagnosticRule<ClusterView> = {
+  name: 'dead-letter-target-down',
+  category: 'down',
+  find(cluster) {
+    const sources = cluster.queues.filter((queue) => isAvailable(queue) && !queue.messages_dlx)
+    const findDownTarget = (queue: QueueSnapshot) =>
+      cluster.findDeadLetterQueues(queue).find((next) => !isAvailable(next))
+    return [...groupBy(sources, findDownTarget)].flatMap(([target, queues]) => {
+      if (!target) return []
+      const message = `cannot dead-letter to queue ${JSON.stringify(target.name)}, which ${describeState(target)}: dead letters may be lost unless the strategy is at-least-once`
+      return findingsByVhost('queue', queues, () => ({severity: 'warning', message, command: ['cluster_status']}))
+    })
+  },
 }
 
 /** Returns, as a sentence, what keeps the dead letters of a queue from being confirmed. */

@@ -2,7 +2,7 @@ import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
 import {growingQueueRule, noConsumerRule} from './backlog.js'
 import {channelLeakRule, connectionLeakRule, stuckConsumerRule, uncheckedConsumersRule} from './clients.js'
-import {deadLettersRule, stuckDeadLettersRule} from './dead_letters.js'
+import {deadLettersRule, deadLetterTargetDownRule, stuckDeadLettersRule} from './dead_letters.js'
 import {channelLimitRule, limitReachedRule, queueFullRule} from './limits.js'
 import {federationLinkDownRule, shovelDownRule} from './links.js'
 import {
@@ -16,7 +16,13 @@ import {
   partitionRule,
 } from './nodes.js'
 import {ineffectivePolicyRule, uncheckedPoliciesRule} from './policies.js'
-import {queueDownRule, redeliveryLoopRule, uncheckedQueuesRule, unsynchronisedMirrorRule} from './queues.js'
+import {
+  noSpareMemberRule,
+  queueDownRule,
+  redeliveryLoopRule,
+  uncheckedQueuesRule,
+  unsynchronisedMirrorRule,
+} from './queues.js'
 import {unroutableRule} from './routing.js'
 
 /** The rules for a running cluster, most severe first. */
@@ -29,6 +35,7 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   unroutableRule,
   deadLettersRule,
   stuckDeadLettersRule,
+  deadLetterTargetDownRule,
   stuckConsumerRule,
   redeliveryLoopRule,
   shovelDownRule,
@@ -43,6 +50,7 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   channelLeakRule,
   noConsumerRule,
   ineffectivePolicyRule,
+  noSpareMemberRule,
   unsynchronisedMirrorRule,
   mixedVersionsRule,
   noStatisticsRule,
@@ -58,6 +66,7 @@ export const queueRules: readonly DiagnosticRule<ClusterView>[] = [
   redeliveryLoopRule,
   deadLettersRule,
   stuckDeadLettersRule,
+  deadLetterTargetDownRule,
   queueFullRule,
   growingQueueRule,
   noConsumerRule,

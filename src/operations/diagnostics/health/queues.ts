@@ -1,8 +1,6 @@
-import {groupValues} from '../../../lib/collections.js'
 import {formatCount, formatQuantity} from '../../../lib/numbers.js'
 import {selectPlural} from '../../../lib/text.js'
-import {describeState, isAvailable} from '../../../model/queue_counts.js'
-import type {QueueSnapshot} from '../../snapshot/history.js'
+import {countSpareMembers, describeState, isAvailable} from '../../../model/queue_counts.js'
 import {
   hasBeenDrainedByPolling,
   hasHadConsumer,
@@ -11,9 +9,7 @@ import {
   sumRecentIncreases,
 } from '../activity.js'
 import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, type Finding, queueCommandArgs, queueFinding} from '../finding.js'
-
-const queueSubjects = ({vhost, name}: QueueSnapshot): Finding['objects'] => [{kind: 'queue', vhost, name}]
+import {type DiagnosticRule, findingsByVhost, queueCommandArgs, queueFinding} from '../finding.js'
 
 export const queueDownRule: DiagnosticRule<ClusterView> = {
   name: 'queue-down',
@@ -21,7 +17,27 @@ export const queueDownRule: DiagnosticRule<ClusterView> = {
   find: ({queues}) =>
     queues
       .filter((queue) => !isAvailable(queue))
-      .map((queue) => ({objects: queueSubjects(queue), message: describeState(queue), command: ['cluster_status']})),
+      .map((queue) => ({...queueFinding(queue, describeState(queue)), command: ['cluster_status']})),
+}
+
+/** A single member is intended on a single node, and if the queue was declared with that group size. */
+export const noSpareMemberRule: DiagnosticRule<ClusterView> = {
+  name: 'no-spare-member',
+  category: 'replication',
+  find({queues, snapshot: {nodes}}) {
+    // `online` includes the members on drained nodes.
+    const stopped = nodes.filter((node) => node.running === false || node.being_drained).map(({name}) => name)
+    const atRisk = queues.filter(isAvailable).filter(({type, members, online, arguments: args}) => {
+      if (type !== 'quorum' || !Array.isArray(members) || !Array.isArray(online)) return false
+      if (members.length === 1 && (nodes.length < 2 || Number(args['x-quorum-initial-group-size']) === 1)) return false
+      const usable = online.filter((node) => !stopped.includes(node))
+      return countSpareMembers(members, usable) <= 0
+    })
+    return findingsByVhost('queue', atRisk, (group) => ({
+      message: `${selectPlural(group, 'has', 'have')} no member to spare, and will lose quorum if one stops: start the offline members, or add members`,
+      command: ['list_queues', '-p', group[0].vhost, '--where', 'type=quorum', 'name', 'members', 'online'],
+    }))
+  },
 }
 
 export const unsynchronisedMirrorRule: DiagnosticRule<ClusterView> = {
@@ -29,8 +45,7 @@ export const unsynchronisedMirrorRule: DiagnosticRule<ClusterView> = {
   category: 'replication',
   find: ({snapshot}) =>
     (snapshot.unsynchronisedQueues ?? []).map((queue) => ({
-      objects: queueSubjects(queue),
-      message: 'has an unsynchronised mirror, and can lose messages if that mirror is promoted',
+      ...queueFinding(queue, 'has an unsynchronised mirror, and can lose messages if that mirror is promoted'),
       command: queueCommandArgs('sync_queue', queue),
     })),
 }
@@ -79,8 +94,7 @@ export const uncheckedQueuesRule: DiagnosticRule<ClusterView> = {
         queue.type !== 'stream' &&
         ([queue.messages, queue.messages_ready, queue.consumers].includes(undefined) || queue.lacksHistory),
     )
-    return groupValues(unchecked, ({vhost}) => vhost).map((group) => ({
-      objects: group.flatMap(queueSubjects),
+    return findingsByVhost('queue', unchecked, (group) => ({
       message: `${selectPlural(group, 'has', 'have')} no statistics yet, and could not be fully checked: try again in a few seconds`,
     }))
   },

@@ -1,8 +1,9 @@
 import {isKhepriEnabled} from '../../../client/api/features.js'
 import {selectPlural} from '../../../lib/text.js'
 import {isAtLeast, seriesOf} from '../../../model/capabilities.js'
+import {findingsByVhost} from '../finding.js'
 import {listTransientQueues} from './queues.js'
-import {clusterFinding, crossesVersion, findingsByVhost, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {clusterFinding, crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
 import {minErlangVersion, oldestSeries} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {

@@ -1,8 +1,9 @@
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import {findUnknownPolicy, findUnsupportedSettings, resolveEffectivePolicy} from '../../../model/effective_policy.js'
+import {findingsByVhost} from '../finding.js'
 import {listMirroredQueues} from './queues.js'
-import {crossesVersion, findingsByVhost, type UpgradeRule} from './rule.js'
+import {crossesVersion, type UpgradeRule} from './rule.js'
 
 export const locatorPoliciesRule: UpgradeRule = {
   name: 'locator-policies',

@@ -6,9 +6,9 @@ import type {Queue} from '../../../model/queue.js'
 import {listRejectedArguments} from '../../../model/queue_arguments.js'
 import {countOf} from '../../../model/queue_counts.js'
 import type {ClusterView} from '../cluster_view.js'
-import {queueCommandArgs, type RuleFinding} from '../finding.js'
+import {findingsByVhost, queueCommandArgs, type RuleFinding} from '../finding.js'
 import {adviseConversion} from './conversion_advice.js'
-import {clusterFinding, findingsByVhost, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {clusterFinding, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const compareQueues = (a: Queue, b: Queue) => compareBytes(a.vhost, b.vhost) || compareBytes(a.name, b.name)
 

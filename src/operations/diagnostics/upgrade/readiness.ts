@@ -1,6 +1,7 @@
 import {selectPlural} from '../../../lib/text.js'
+import {findingsByVhost} from '../finding.js'
 import {alarmRule, maintenanceRule, mixedVersionsRule, nodeDownRule, partitionRule} from '../health/nodes.js'
-import {findingsByVhost, type UpgradeRule} from './rule.js'
+import type {UpgradeRule} from './rule.js'
 
 const source = 'https://www.rabbitmq.com/docs/rolling-upgrade'
 

@@ -1,11 +1,10 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
 import type {Grant} from '../../../client/api/permissions/index.js'
-import {groupValues} from '../../../lib/collections.js'
 import type {Term} from '../../../lib/erlang/term.js'
 import {type Capability, isAtLeast, seriesOf, supports} from '../../../model/capabilities.js'
 import type {Queue} from '../../../model/queue.js'
 import type {ClusterView} from '../cluster_view.js'
-import type {DiagnosticRule, FindingSubject, RuleFinding} from '../finding.js'
+import type {DiagnosticRule, RuleFinding} from '../finding.js'
 
 /** The input of the upgrade rules. Optional fields are `undefined` if the information is not available. */
 export interface UpgradeContext {
@@ -61,14 +60,3 @@ export const toPositionalArgs = (name: string): string[] => (name.startsWith('-'
 export const clusterFinding = (message: string, details: Pick<RuleFinding, 'clients' | 'command'> = {}) => [
   {objects: [], message, ...details},
 ]
-
-/** Returns one finding per virtual host for objects of one kind. Objects without one, such as nodes, form one group. */
-export const findingsByVhost = <T extends {vhost?: string; name: string}>(
-  kind: FindingSubject['kind'],
-  objects: readonly T[],
-  describe: (group: [T, ...T[]]) => Omit<RuleFinding, 'objects'>,
-): RuleFinding[] =>
-  groupValues(objects, ({vhost}) => vhost).map((group) => ({
-    objects: group.map(({vhost, name}) => ({kind, ...(vhost !== undefined && {vhost}), name})),
-    ...describe(group),
-  }))

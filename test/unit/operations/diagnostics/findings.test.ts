@@ -78,6 +78,35 @@ describe('the rules of doctor', () => {
     expect(describeFindings(facts)).toEqual([expect.stringMatching(sentence)])
   })
 
+  it.each([
+    {nodes: 'abc', members: 'abc', online: 'abc', warns: false},
+    {nodes: 'abc', members: 'abc', online: 'ab', warns: true},
+    {nodes: 'abc', members: 'abc', online: 'abc', drained: 'c', warns: true},
+    {nodes: 'abc', members: 'abc', online: 'a', warns: false},
+    {nodes: 'abc', members: 'ab', online: 'ab', warns: true},
+    {nodes: 'abc', members: 'a', online: 'a', warns: true},
+    {nodes: 'abc', members: 'a', online: 'a', size: 1, warns: false},
+    {nodes: 'a', members: 'a', online: 'a', warns: false},
+    {nodes: 'abcde', members: 'abcd', online: 'abc', warns: true},
+    {nodes: 'abcde', members: 'abcde', online: 'abcd', warns: false},
+  ])('judge the spare members of a quorum queue: %j', ({nodes, members, online, drained, size = 3, warns}) => {
+    const args = {'x-quorum-initial-group-size': size}
+    const findings = find({
+      nodes: [...nodes].map((name) => ({...node(name, '4.2.5'), being_drained: name === drained})),
+      queues: [queue('jobs', {type: 'quorum', members: [...members], online: [...online], arguments: args})],
+    })
+    expect(findings.filter(({rule}) => rule === 'no-spare-member')).toMatchObject(warns ? [{severity: 'warning'}] : [])
+  })
+
+  it('warn once about the queues whose dead-letter target is down', () => {
+    const sources = ['a', 'b'].map((name) => queue(name, {arguments: deadLetterTo('dead')}))
+    expect(find({queues: [...sources, queue('dead')]})).toEqual([])
+    expect(find({queues: [...sources, queue('dead', {state: 'down'})]})).toMatchObject([
+      {rule: 'queue-down'},
+      {rule: 'dead-letter-target-down', severity: 'warning', objects: [{name: 'a'}, {name: 'b'}]},
+    ])
+  })
+
   it('find queues that are not running', () => {
     const queues = [
       queue('a', {state: 'minority'}),

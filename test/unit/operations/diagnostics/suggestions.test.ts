@@ -8,6 +8,8 @@ import {unstagedFindings} from '../../../helpers/unstaged_findings.js'
 const testFiles: Record<string, string> = {
   'node-down': 'test/cluster/doctor.test.ts',
   'queue-down': 'test/cluster/doctor.test.ts',
+  'no-spare-member': 'test/cluster/doctor.test.ts',
+  'dead-letter-target-down': 'test/cluster/doctor.test.ts',
   maintenance: 'test/cluster/doctor.test.ts',
   'unsynchronised-mirror': 'test/cluster/doctor.test.ts',
   'limit-reached': 'test/safety/doctor.test.ts',
