@@ -22,11 +22,17 @@ function mockStream({policy, ...queue}: {arguments?: object; policy?: object} = 
 }
 
 const reason = 'Error: the management API can set the retention of a stream only with a policy: '
-const missing = (status: number) =>
+function missing(status: number) {
+  // The default mock of the listing would take precedence.
+  nock.cleanAll()
+  management().get('/api/whoami%2F').optionally().reply(400)
+  management().get('/api/whoami%252F').optionally().reply(404)
+  get().reply(404, notFound)
   management()
     .get('/api/queues/%2F')
     .query(true)
     .reply(status, status === 200 ? {items: []} : notFound)
+}
 
 describe('set_stream_retention_policy', () => {
   testAction({
@@ -102,9 +108,6 @@ describe('set_stream_retention_policy', () => {
   ] as const) {
     for (const status of [200, 404]) {
       it(`fails for an unknown stream on ${version}, if the virtual host request returns ${status}`, async () => {
-        // Replaces the default mock of the listing.
-        nock.cleanAll()
-        get().reply(404, notFound)
         missing(status)
         if (status === 404) mockWhoami(['administrator'])
         mockOverview(version)
@@ -114,9 +117,6 @@ describe('set_stream_retention_policy', () => {
   }
 
   it('exits with 77 when the user cannot see the virtual host', async () => {
-    // Replaces the default mock of the listing.
-    nock.cleanAll()
-    get().reply(404, notFound)
     missing(404)
     mockWhoami(['management'])
     expect(await run(...argv)).toMatchObject({exitCode: 77})
