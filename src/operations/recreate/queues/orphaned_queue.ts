@@ -53,6 +53,11 @@ async function assertMembersRunning(client: HttpClient, {vhost, name}: ResourceR
     throw new ToolError(`the queue '${name}' cannot be checked while ${downMembers.join(', ')} is down.`, 'unavailable')
 }
 
+async function reportsMessages(client: HttpClient, {vhost, name}: ResourceRef): Promise<boolean> {
+  const queue = await queues.find(client, vhost, name, ['type', 'open_files', 'messages'])
+  return queue?.open_files !== undefined && Boolean(queue.messages)
+}
+
 /** Tries to get a message from a queue. If there is one, that counts as a delivery of it. */
 async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<'works' | 'dead' | 'silent'> {
   const probeClient = client.withTimeout(probeTimeout)
@@ -62,6 +67,8 @@ async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<'work
       return 'works'
     } catch (error) {
       if (error instanceof TimedOut || error instanceof QueueUnavailable) return 'silent'
+      // Each further probe would count toward the delivery limit of a message that the API cannot return.
+      if (error instanceof messages.UnreadableMessages && (await reportsMessages(client, queue))) return 'works'
       const response = [error, (error as Error).cause].find((each) => each instanceof HttpError)
       if (response?.brokerCause === 'processNotFound') return 'dead'
       // The broker returns internal errors while the queue process is terminating.

@@ -169,6 +169,19 @@ describe('with an interrupted run', () => {
     expect([broker.getPayloads('orders'), broker.leftovers]).toEqual([payloads, []])
   })
 
+  it('resumes after one probe if the API cannot return the first message of the new queue', async () => {
+    storeJournal({...createJournal(), items: [createItem('orders', {pending: {action: 'create', queue: 'orders'}})]})
+    interrupt()
+    broker.addQueue('orders', [{payload: 'binary'}], quorum).overrides = {open_files: {}}
+    let probeCount = 0
+    broker.on(/^POST \/queues\/orders\/get/, () => {
+      probeCount++
+      return [500]
+    })
+    expect(await rerun()).toMatchObject({exitCode: 0})
+    expect([probeCount, broker.getPayloads('orders'), broker.leftovers]).toEqual([1, ['binary', ...payloads], []])
+  })
+
   describe.each(['convert_queues', 'apply'])('%s --abort', (command) => {
     const abort = (...args: string[]) => run(command, '--abort', ...args)
 
