@@ -1,6 +1,5 @@
 import * as overview from '../../client/api/overview.js'
-import * as session from '../../client/api/session/index.js'
-import {hasStatistics, noStatistics} from '../../client/api/statistics.js'
+import {noStatistics} from '../../client/api/statistics.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {InvalidName} from '../../lib/errors.js'
 import {supports} from '../../model/capabilities.js'
@@ -9,7 +8,7 @@ import {countPolls} from '../../model/polling.js'
 import {isAvailable, QueueUnavailable} from '../../model/queue_counts.js'
 import {addChannelHistories, isStalled, type QueueSnapshot} from '../snapshot/history.js'
 import {findDetails, type QueueDetails} from '../snapshot/queue_details.js'
-import {createSnapshotLists, type Snapshot, takeSnapshot} from '../snapshot/snapshot.js'
+import {createSnapshotLists, type Snapshot, takeBaseSnapshot, takeSnapshot} from '../snapshot/snapshot.js'
 import {addHistories} from './activity.js'
 import {ClusterView} from './cluster_view.js'
 import {noConsumerRule} from './health/backlog.js'
@@ -50,7 +49,7 @@ class PartialSnapshotReader {
   }
 
   async read(): Promise<Snapshot> {
-    const topology = await this.#readBase()
+    const topology = {...(await takeBaseSnapshot(this.#client, this.#queue.vhost, this.#hidden)), isPartial: true}
     this.#addQueue(topology, this.#queue)
     // Iterating over an array also visits the elements added during the iteration.
     for (const queue of topology.queues) await this.#addDeadLetterRoute(topology, queue)
@@ -61,36 +60,6 @@ class PartialSnapshotReader {
     if (findings.some(({severity}) => severity === 'error') && !(await overview.hasManyQueues(this.#client)))
       throw new NeedsFullSnapshot()
     return {...snapshot, hidden: [...new Set(this.#hidden)].sort()}
-  }
-
-  async #readBase(): Promise<Snapshot> {
-    const [{rabbitmq_version: version}, caller, hasStats, nodes, policies, operatorPolicies] = await Promise.all([
-      overview.get(this.#client),
-      session.whoami(this.#client),
-      hasStatistics(this.#client),
-      this.#list.nodes(),
-      this.#list.policies(),
-      this.#list.operatorPolicies(),
-    ])
-    if (!session.canMonitor(caller)) this.#hidden.push('connections of other users')
-    return {
-      version,
-      nodes,
-      policies,
-      operatorPolicies,
-      lacksStatistics: !hasStats,
-      isPartial: true,
-      queues: [],
-      exchanges: [],
-      bindings: [],
-      consumers: [],
-      channels: [],
-      connections: [],
-      alarms: [],
-      shovels: [],
-      links: [],
-      hidden: [],
-    }
   }
 
   #addQueue(snapshot: Snapshot, {bindings, consumer_details: consumers = [], ...queue}: QueueDetails): void {

@@ -1,7 +1,7 @@
 import {listAllProtocols} from '../../client/api/connections/index.js'
 import * as limits from '../../client/api/limits.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {type LimitUsage, listIfVisible, type Snapshot} from './snapshot.js'
+import {filterByVhost, type LimitUsage, listIfVisible, type Snapshot} from './snapshot.js'
 
 /**
  * Adds the limits of virtual hosts and users to a snapshot: `GET /api/vhost-limits` and `GET /api/user-limits`.
@@ -24,12 +24,10 @@ export async function addLimits(client: HttpClient, snapshot: Snapshot, vhost?: 
     vhost !== undefined && ofUsers.length > 0
       ? await listAllProtocols(client, ['name', 'user', 'vhost', 'channels'])
       : snapshot.connections
-  const vhostUsages = ofVhosts
-    .filter((entry) => (vhost ?? entry.vhost) === entry.vhost)
-    .flatMap(({vhost: name, limits: values}) => {
-      const count = (items: readonly {vhost: string}[]) => items.filter((item) => item.vhost === name).length
-      return toUsages({kind: 'vhost', name}, values, {connection: count(connections), queue: count(snapshot.queues)})
-    })
+  const vhostUsages = filterByVhost(ofVhosts, vhost).flatMap(({vhost: name, limits: values}) => {
+    const count = (items: readonly {vhost: string}[]) => items.filter((item) => item.vhost === name).length
+    return toUsages({kind: 'vhost', name}, values, {connection: count(connections), queue: count(snapshot.queues)})
+  })
   const userUsages = ofUsers.flatMap(({user: name, limits: values}) => {
     const own = connections.filter(({user}) => user === name)
     const knownChannelCount = own.flatMap(({channels}) => channels ?? []).reduce((sum, count) => sum + count, 0)

@@ -2,7 +2,7 @@ import * as federation from '../../client/api/federation.js'
 import * as shovels from '../../client/api/shovels.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {poll} from '../../lib/poll.js'
-import {findIfVisible, listIfVisible, type Snapshot} from './snapshot.js'
+import {filterByVhost, findIfVisible, listIfVisible, type Snapshot} from './snapshot.js'
 
 /**
  * Adds shovels and federation links to a snapshot: `GET /api/shovels`, `/api/parameters/shovel` and
@@ -12,10 +12,8 @@ import {findIfVisible, listIfVisible, type Snapshot} from './snapshot.js'
  */
 export async function addLinks(client: HttpClient, snapshot: Snapshot, vhost?: string): Promise<Snapshot> {
   const hidden = [...snapshot.hidden]
-  // A static shovel has no virtual host.
-  const isInVhost = (item: {vhost?: string}) => vhost === undefined || (item.vhost ?? vhost) === vhost
-  const listShovels = async () => (await listAllShovels(client, hidden)).filter(isInVhost)
-  const listLinks = async () => (await federation.list(client, 'all')).filter(isInVhost)
+  const listShovels = async () => filterByVhost(await listAllShovels(client, hidden), vhost)
+  const listLinks = async () => filterByVhost(await federation.list(client, 'all'), vhost)
   const settledShovels = pollWhileStarting(listShovels, ({state}) => state)
   const settledLinks = pollWhileStarting(listLinks, ({status}) => status)
   const [shovelStatuses, links] = await Promise.all([

@@ -48,6 +48,7 @@ export interface Snapshot {
   bindings: BindingSnapshot[]
   policies: NamedPolicy[]
   operatorPolicies: NamedPolicy[]
+  /** Filled in by `addLinks`, like `links`. */
   shovels: Pick<shovels.Shovel, 'vhost' | 'name' | 'state' | 'reason'>[]
   links: federation.FederationLink[]
   /** The limits of virtual hosts and users. Filled in by `addLimits`. */
@@ -111,7 +112,8 @@ export async function findIfVisible<T>(name: string, request: Promise<T>, hidden
 export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, hidden: string[]): Promise<T[]> =>
   (await findIfVisible(resource, request, hidden)) ?? []
 
-const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: string): T[] =>
+/** Keeps the items of a virtual host, and those that have none, such as static shovels. */
+export const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: string): T[] =>
   items.filter((item) => vhost === undefined || (item.vhost ?? vhost) === vhost)
 
 /**
@@ -150,64 +152,68 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
  * @param vhost defaults to all virtual hosts visible to the user
  */
 export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<Snapshot> {
-  const [caller, hasStats, collectsRates] = await Promise.all([
-    session.whoami(client),
-    hasStatistics(client),
-    hasRates(client),
-  ])
-  const hidden: string[] = []
-  const ifVisible = <T>(resource: string, request: Promise<T[]>) => listIfVisible(resource, request, hidden)
+  const snapshot = await takeBaseSnapshot(client, vhost)
+  const {hidden, lacksStatistics} = snapshot
+  const isAdministrator = session.isAdministrator(await session.whoami(client))
   const list = createSnapshotLists(client, vhost, hidden)
   // First, so that the consumers and connections are not older than the counts of their channels.
   const channels = await awaitChannelCounts(list.channels)
-  const [
-    {rabbitmq_version: version},
-    ...[consumers, queues, connections, nodes, exchanges, policies, operatorPolicies, alarms]
-  ] = await Promise.all([
-    overview.get(client),
+  const [consumers, listed, connections, exchanges, alarms, collectsRates] = await Promise.all([
     list.consumers(),
-    ifVisible('queues', fetchQueues(client, toListPath('queues', vhost), hasStats && !session.isAdministrator(caller))),
+    listIfVisible('queues', fetchQueues(client, vhost, !lacksStatistics && !isAdministrator), hidden),
     list.connections(),
-    list.nodes(),
     list.exchanges(recentRatesQuery),
+    listIfVisible('alarms', health.listAlarms(client), hidden),
+    hasRates(client),
+  ])
+  const queues = !lacksStatistics && isAdministrator ? withConsumerCounts(listed, consumers) : listed
+  const policies = [...snapshot.policies, ...snapshot.operatorPolicies]
+  if (usesDeadLettering(queues, policies)) snapshot.bindings = await list.bindings(exchanges)
+  if (snapshot.nodes.length !== 1 && policies.some(({definition}) => 'ha-mode' in definition))
+    snapshot.unsynchronisedQueues = filterByVhost(await listUnsynchronised(client), vhost)
+  hidden.sort()
+  return {...snapshot, alarms, queues, consumers, channels, connections, exchanges, lacksRates: !collectsRates}
+}
+
+/** Takes a snapshot that has only the nodes and policies. What the user may not see is appended to `hidden`. */
+export async function takeBaseSnapshot(client: HttpClient, vhost?: string, hidden: string[] = []): Promise<Snapshot> {
+  const list = createSnapshotLists(client, vhost, hidden)
+  const [{rabbitmq_version: version}, caller, hasStats, nodes, policies, operatorPolicies] = await Promise.all([
+    overview.get(client),
+    session.whoami(client),
+    hasStatistics(client),
+    list.nodes(),
     list.policies(),
     list.operatorPolicies(),
-    ifVisible('alarms', health.listAlarms(client)),
   ])
   if (!session.canMonitor(caller)) hidden.push('connections of other users')
-  const bindings = usesDeadLettering(queues, [...policies, ...operatorPolicies]) ? await list.bindings(exchanges) : []
-  const mayHaveMirrors =
-    nodes.length !== 1 && [...policies, ...operatorPolicies].some(({definition}) => 'ha-mode' in definition)
-  const unsynchronisedQueues = mayHaveMirrors ? filterByVhost(await listUnsynchronised(client), vhost) : []
-  const queuesWithConsumers =
-    hasStats && session.isAdministrator(caller) ? withConsumerCounts(queues, consumers) : queues
-  return {
-    version,
-    alarms,
-    nodes,
-    consumers,
-    connections,
-    exchanges,
-    bindings,
-    policies,
-    operatorPolicies,
-    hidden: hidden.sort(),
-    lacksStatistics: !hasStats,
-    lacksRates: !collectsRates,
-    unsynchronisedQueues,
-    queues: queuesWithConsumers,
-    channels,
-    // Filled in by `addLinks`.
-    shovels: [],
-    links: [],
-  }
+  return {...createEmptySnapshot(version), nodes, policies, operatorPolicies, hidden, lacksStatistics: !hasStats}
 }
+
+/** Creates the snapshot of a cluster that has nothing. */
+export const createEmptySnapshot = (version: string): Snapshot => ({
+  version,
+  alarms: [],
+  nodes: [],
+  queues: [],
+  consumers: [],
+  channels: [],
+  connections: [],
+  exchanges: [],
+  bindings: [],
+  policies: [],
+  operatorPolicies: [],
+  shovels: [],
+  links: [],
+  hidden: [],
+})
 
 /**
  * Only administrators are certain to see all consumers and policies. For other users they are read with the queues,
  * which needs statistics and takes ten times as long.
  */
-function fetchQueues(client: HttpClient, requestPath: string, usesStatistics: boolean): Promise<QueueSnapshot[]> {
+function fetchQueues(client: HttpClient, vhost: string | undefined, usesStatistics: boolean): Promise<QueueSnapshot[]> {
+  const requestPath = toListPath('queues', vhost)
   const fields = columns.queues.split(',')
   return usesStatistics
     ? listAtPath(client, requestPath, [...fields, 'consumers', 'effective_policy_definition'])

@@ -204,7 +204,6 @@ export async function getMemory(client: HttpClient, name: string): Promise<Memor
 
 export interface MonitoredNode extends Partial<ClusterNode> {
   name: string
-  enabled_plugins?: string[]
   mem_used?: number
   mem_limit?: number
   disk_free?: number

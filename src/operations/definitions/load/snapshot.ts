@@ -3,7 +3,7 @@ import type {NamedPolicy} from '../../../model/policy.js'
 import type {Queue} from '../../../model/queue.js'
 import {hasUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import type {Context} from '../../../output/context.js'
-import type {ExchangeSnapshot, Snapshot} from '../../snapshot/snapshot.js'
+import {createEmptySnapshot, type ExchangeSnapshot, type Snapshot} from '../../snapshot/snapshot.js'
 import type {AccessOptions} from './access.js'
 import {loadDesiredState} from './reader.js'
 
@@ -24,7 +24,7 @@ export async function readSnapshot(
   const listOfKind = (name: string) => [...present.values()].filter(({kind}) => kind.name === name)
   const listItems = <T>(name: string) => listOfKind(name).map(({item}) => item as T)
   return {
-    version,
+    ...createEmptySnapshot(version),
     // Normalization drops the queue type `undefined`, which the upgrade rules look for.
     vhosts: listOfKind('vhost').map(({item, raw}) => ({name: String(item.name), metadata: raw.metadata})),
     queues: listOfKind('queue').map(({item, raw}) => {
@@ -36,13 +36,5 @@ export async function readSnapshot(
     bindings: listItems<Snapshot['bindings'][number]>('binding'),
     policies: listItems<NamedPolicy>('policy'),
     operatorPolicies: listItems<NamedPolicy>('operator policy'),
-    alarms: [],
-    nodes: [],
-    consumers: [],
-    channels: [],
-    connections: [],
-    shovels: [],
-    links: [],
-    hidden: [],
   }
 }

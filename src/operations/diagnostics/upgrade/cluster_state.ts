@@ -48,6 +48,15 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
   inaccessible.push(...snapshot.hidden)
   if (!session.isAdministrator(currentUser)) inaccessible.unshift('virtual hosts that it has no access to')
   const cluster = new ClusterView(snapshot)
+  const skippedChecks = [
+    inaccessible.length > 0 &&
+      `user '${currentUser.name}' cannot see ${formatList(inaccessible)}: check again with the administrator tag`,
+    snapshot.lacksStatistics &&
+      `applications, plugins, mirrors and the versions of other nodes were not checked: ${statisticsDisabledReason}`,
+    snapshot.channels.some(({isOverdue}) => isOverdue) &&
+      'some channels have no statistics yet, so their prefetch settings were not checked',
+    cluster.unknownMaintenanceReason,
+  ]
   return {
     cluster,
     from,
@@ -58,21 +67,7 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
     permittedFeatures: settings && listPermittedFeatures(settings.environment),
     grants,
     vhosts: allVhosts,
-    unsynchronisedQueues: snapshot.unsynchronisedQueues,
-    skippedChecks: [
-      ...(inaccessible.length > 0
-        ? [`user '${currentUser.name}' cannot see ${formatList(inaccessible)}: check again with the administrator tag`]
-        : []),
-      ...(snapshot.lacksStatistics
-        ? [
-            `applications, plugins, mirrors and the versions of other nodes were not checked: ${statisticsDisabledReason}`,
-          ]
-        : []),
-      ...(snapshot.channels.some(({isOverdue}) => isOverdue)
-        ? ['some channels have no statistics yet, so their prefetch settings were not checked']
-        : []),
-      ...(cluster.unknownMaintenanceReason ? [cluster.unknownMaintenanceReason] : []),
-    ],
+    skippedChecks: skippedChecks.filter((reason) => typeof reason === 'string'),
   }
 }
 

@@ -127,8 +127,8 @@ export const unsynchronisedMirrorsRule: UpgradeRule = {
   name: 'unsynchronised-mirrors',
   category: 'breaking',
   source: 'https://www.rabbitmq.com/docs/3.13/ha#unsynchronised-mirrors',
-  find: ({cluster, unsynchronisedQueues = []}) =>
-    unsynchronisedQueues.toSorted(compareQueues).flatMap((queue) =>
+  find: ({cluster}) =>
+    (cluster.snapshot.unsynchronisedQueues ?? []).toSorted(compareQueues).flatMap((queue) =>
       toQueueFindings(cluster, [queue], () => ({
         message: 'has an unsynchronised mirror: while its node restarts, the queue is unavailable or loses messages',
         command: queueCommandArgs('sync_queue', queue),

@@ -2,7 +2,6 @@ import type {FeatureFlag} from '../../../client/api/features.js'
 import type {Grant} from '../../../client/api/permissions/index.js'
 import type {Term} from '../../../lib/erlang/term.js'
 import {type Capability, isAtLeast, seriesOf, supports} from '../../../model/capabilities.js'
-import type {Queue} from '../../../model/queue.js'
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule, RuleFinding} from '../finding.js'
 
@@ -27,8 +26,6 @@ export interface UpgradeContext {
   /** The permissions of all internal users. */
   grants?: readonly Grant[] | undefined
   vhosts?: readonly {name: string; metadata?: unknown}[] | undefined
-  /** Mirrored queues that have unsynchronised mirrors. */
-  unsynchronisedQueues?: readonly Queue[] | undefined
   /** Sentences that describe what could not be checked. */
   skippedChecks: readonly string[]
 }

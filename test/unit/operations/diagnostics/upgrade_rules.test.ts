@@ -276,7 +276,7 @@ const found: Record<string, Case[]> = {
     {
       from: '3.10.8',
       to: '3.11',
-      extra: {unsynchronisedQueues: [queue('a')]},
+      now: {unsynchronisedQueues: [queue('a')]},
       message: /^queue "a" has an unsynchronised mirror/,
       command: 'sync_queue -p / a',
     },
