@@ -52,7 +52,7 @@ function findArrivalHazards(state: VhostState, name: string, incoming: Incoming,
       ? overflows.flatMap((hazard) =>
           incoming.mustFit ? hazard : followDeadLetters(state, name, retention, hazard, undefined, path),
         )
-      : overflows.flatMap(() => findRejections(retention, incoming))
+      : overflows.flatMap(() => findRejections(state, name, retention, incoming, path))
     const expired = timeouts.flatMap((hazard) =>
       hazard.cause === 'expires'
         ? hazard
@@ -95,11 +95,26 @@ function findTimeouts(state: VhostState, name: string, retention: Retention, mes
   })
 }
 
-function findRejections(retention: Retention, {ifRejected}: Incoming): Hazard[] {
-  if (ifRejected === 'dropped') return [{cause: 'rejection', when: 'now'}]
+function findRejections(
+  state: VhostState,
+  name: string,
+  retention: Retention,
+  incoming: Incoming,
+  path: Path,
+): Hazard[] {
+  const hazards: Hazard[] = incoming.ifRejected === 'dropped' ? [{cause: 'rejection', when: 'now'}] : []
+  if (!retention.deadLettersRejections) return hazards
   const detail = 'has overflow reject-publish-dlx, so a shovel would flood its dead-letter queues whenever it is full'
-  return ifRejected === 'retried' && retention.deadLettersRejections ? [{cause: 'flooding', detail}] : []
+  if (incoming.ifRejected === 'retried') return [{cause: 'flooding', detail}]
+  const {deadLetterExchange = '', deadLetterKey: routingKey = incoming.routingKey} = retention
+  const targets = [...state.routing.findReachableQueues(deadLetterExchange, {routingKey})]
+  const mayOverflow = (target: string) =>
+    findDeadLetterHazards(state, name, target, routingKey, path).some(displacesOthers)
+  return targets.some(mayOverflow) ? [...hazards, {cause: 'flooding'}] : hazards
 }
+
+/** Whether arrivals push other messages out of a queue, which is a loss even if the arrivals are kept elsewhere. */
+export const displacesOthers = ({cause}: Hazard): boolean => cause.startsWith('max-length') || cause === 'flooding'
 
 /**
  * Returns what remains of a hazard if the queue dead-letters the messages: nothing if they are certain to be kept, and
@@ -126,7 +141,7 @@ export function followDeadLetters(
   for (const target of state.routing.findReachableQueues(exchange, {routingKey})) {
     const hazards = findDeadLetterHazards(state, name, target, routingKey, path)
     keptMs.set(target, findEarliestMs(hazards))
-    const overflows = hazards.filter(({cause}) => cause.startsWith('max-length'))
+    const overflows = hazards.filter(displacesOthers)
     untilDisplacementMs = Math.min(untilDisplacementMs, findEarliestMs(overflows))
   }
   const isKeptFor = (ms: number) => reaches((target) => Number(keptMs.get(target)) >= ms) === 'certainly'
@@ -150,7 +165,9 @@ export function findDeadLetterHazards(
   // The broker drops dead letters in a cycle, and those for a queue that is down.
   if (queues.includes(target) || !state.isLongLived(target) || !isAvailable(state.queueState(target).queue))
     return [{cause: 'dead-letter-route'}]
-  const mayForward = state.possibleRetentions(target).some((each) => each.listDroppingLimits().length > 0)
+  const mayForward = state
+    .possibleRetentions(target)
+    .some((each) => each.listDroppingLimits().length > 0 || each.deadLettersRejections)
   if (mayForward && --budget.queues < 0) return [{cause: 'max-length'}]
   const incoming = {...unknownVolume, routingKey, ifRejected: 'dropped'} as const
   return findArrivalHazards(state, target, incoming, {queues: [...queues, target], budget})

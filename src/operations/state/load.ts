@@ -97,7 +97,7 @@ async function loadNamed(
     if (!records.has(name)) records.set(name, await fetchRecord(client, vhost, name))
     const retentions = records.get(name) ? toState().possibleRetentions(name) : []
     for (const {deadLetterExchange, deadLetterKey} of retentions.filter(
-      (each) => each.listDroppingLimits().length > 0,
+      (each) => each.listDroppingLimits().length > 0 || each.deadLettersRejections,
     )) {
       if (deadLetterExchange) wanted.exchange.add(deadLetterExchange)
       // A later queue on the route may pass this key on to the default exchange.

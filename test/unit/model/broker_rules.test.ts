@@ -1,0 +1,46 @@
+import {describe, expect, it} from 'vitest'
+import type {JsonObject} from '../../../src/lib/json.js'
+import {findArrivalRisks} from '../../../src/model/risks/arrivals.js'
+import {VhostState} from '../../../src/model/vhost_state.js'
+
+/** The definition of the policy of each object. */
+type Settings = Record<string, JsonObject>
+
+const names = ['a', 'b', 'c']
+const deadLetterTo = (key: string) => ({'dead-letter-exchange': '', 'dead-letter-routing-key': key})
+const toQueue = (name: string, type: string) => ({name, type, durable: true, auto_delete: false, arguments: {}})
+const toRules = (settings: Settings) => ({
+  policies: Object.entries(settings).map(([name, definition]) => ({
+    vhost: '/',
+    name,
+    pattern: `^${name}$`,
+    'apply-to': 'all',
+    priority: 0,
+    definition,
+  })),
+  operatorPolicies: [],
+  version: '4.2.5',
+})
+
+/** Each queue has one message. Exchange `e` has no bindings, and `f` routes to `b`. */
+const createState = (settings: Settings, type = 'classic') =>
+  new VhostState({
+    vhost: '/',
+    rules: toRules(settings),
+    queues: new Map(names.map((name) => [name, {...toQueue(name, type), messages: 1}])),
+    hasAllQueues: true,
+    consumers: new Map(names.map((name) => [name, 0])),
+    topology: {
+      exchanges: ['e', 'f'].map((name) => ({name, type: 'fanout', arguments: {}})),
+      bindings: [{source: 'f', destination: 'b', destination_type: 'queue', routing_key: '', arguments: {}}],
+    },
+  })
+
+describe('the losses that the model tests have shown on a broker', () => {
+  it('copies of rejected publishes overflow a dead-letter queue', () => {
+    const a = {'max-length': 1, overflow: 'reject-publish-dlx', ...deadLetterTo('b')}
+    const find = (b: JsonObject) => findArrivalRisks(createState({a, b}), 'a', {messages: 1, bytes: 1})
+    expect(find({'max-length': 1})).toMatchObject([{cause: 'flooding'}])
+    expect(find({'message-ttl': 1})).toEqual([])
+  })
+})
