@@ -1,6 +1,6 @@
 import {formatDuration, formatSize} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
-import {type Count, isAvailable, sumOf} from '../queue_counts.js'
+import {type Count, countOf, isAvailable, sumOf} from '../queue_counts.js'
 import {type Retention, timeLimits} from '../retention.js'
 import {unknownVolume, type VhostState, type Volume} from '../vhost_state.js'
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
@@ -81,6 +81,19 @@ export function findOverflows(retention: Retention, {messages, bytes}: Volume): 
     hazards.push({cause: 'max-length-bytes', when: 'now', detail})
   }
   return hazards
+}
+
+/** Adds one message of the average size. */
+export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
+  messages: sumOf([messages, 1]),
+  bytes: messages === 'unknown' || bytes === 'unknown' ? 'unknown' : bytes + (messages > 0 ? bytes / messages : 1),
+})
+
+/** Whether a queue has room for another message, according to its last known count. */
+export function hasRoom(state: VhostState, name: string): boolean {
+  const messages = state.facts.volumes?.get(name)?.messages ?? countOf(state.queueState(name).queue)
+  const volume = withNextMessage({messages, bytes: messages === 0 ? 0 : state.volume(name).bytes})
+  return state.possibleRetentions(name).every((each) => findOverflows(each, volume).length === 0)
 }
 
 function findTimeouts(state: VhostState, name: string, retention: Retention, messages: Count): Hazard[] {

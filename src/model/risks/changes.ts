@@ -2,12 +2,12 @@ import {omitUndefined, toCanonicalJson} from '../../lib/json.js'
 import {listPossiblePolicies} from '../behaviour/settings.js'
 import {findDeadLetterRoute} from '../dead_letters.js'
 import {resolvePossiblePolicies} from '../effective_policy.js'
-import {countOf, hasStaleCounts, isAvailable, sumOf} from '../queue_counts.js'
+import {countOf, hasStaleCounts, isAvailable} from '../queue_counts.js'
 import {lengthLimits, Retention, timeLimits} from '../retention.js'
 import type {VhostState, Volume} from '../vhost_state.js'
-import {findDeadLetterHazards, findEarliestMs, findOverflows, followDeadLetters} from './arrivals.js'
+import {findDeadLetterHazards, findOverflows, followDeadLetters, withNextMessage} from './arrivals.js'
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
-import {findLostRoute} from './routes.js'
+import {findDisplacement, findLostRoute} from './routes.js'
 
 /** One queue in two states, each under one of its possible policies. */
 interface Transition {
@@ -24,7 +24,7 @@ interface Transition {
  * Finds the ways in which a queue loses messages that it would have kept: because it is deleted, or because its settings
  * or its dead-letter route change. If several policies may apply, the worst case counts.
  *
- * @param before has the queue, and all routes if it has a dead-letter exchange
+ * @param before has the queue, and all routes if it has or gets a dead-letter exchange
  * @param after a result of `before.withChanges`, or a virtual host of another cluster
  */
 export function findChangeRisks(before: VhostState, after: VhostState, name: string): Risk[] {
@@ -37,7 +37,8 @@ export function findChangeRisks(before: VhostState, after: VhostState, name: str
   const pairs = successor ? listRetentionPairs(before, after, name, isMoved) : []
   for (const [from, to] of pairs) {
     const transition = {name, before, after, from, to, isMoved}
-    const found = [findLengthHazards, findLimitHazards, findDeadLetterChanges].flatMap((find) => find(transition))
+    const finders = [findLengthHazards, findLimitHazards, findDeadLetterChanges, findNewTargetHazards]
+    const found = finders.flatMap((find) => find(transition))
     hazards.push(...found.map((hazard): Hazard => (pairs.length > 1 ? {...hazard, messages: 'unknown'} : hazard)))
   }
   return toQueueRisks(before, name, hazards)
@@ -95,12 +96,6 @@ function findLengthHazards(transition: Transition): Hazard[] {
   })
 }
 
-/** Adds one message of the average size. */
-const withNextMessage = ({messages, bytes}: Volume): Volume => ({
-  messages: sumOf([messages, 1]),
-  bytes: messages === 'unknown' || bytes === 'unknown' ? 'unknown' : bytes + (messages > 0 ? bytes / messages : 1),
-})
-
 function findLimitHazards(transition: Transition): Hazard[] {
   const {name, before, after, from, to} = transition
   const stricterLimits = [...timeLimits, 'delivery-limit' as const].filter((each) => to.limit(each) < from.limit(each))
@@ -134,24 +129,39 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
   return hazards
 }
 
+const toOutlet = (state: VhostState, name: string, retention: Retention) => ({
+  state,
+  exchange: String(retention.deadLetterExchange),
+  routingKey: retention.deadLetterKey,
+  findHazards: (target: string) => findDeadLetterHazards(state, name, target, retention.deadLetterKey),
+})
+
+const listTargets = (state: VhostState, name: string, retention: Retention) =>
+  findDeadLetterRoute({name, retention}, state.routing, state.isLongLived)?.queues ?? []
+
+function findNewTargetHazards(transition: Transition): Hazard[] {
+  const {name, before, after, from, to} = transition
+  if (to.deadLetterExchange === undefined) return []
+  const sendsMore =
+    to.deadLettersRejections &&
+    (!from.deadLettersRejections || lengthLimits.some((each) => to.limit(each) < from.limit(each)))
+  const oldTargets = new Set(sendsMore || from.deadLetterExchange === undefined ? [] : listTargets(before, name, from))
+  const targets = listTargets(after, name, to).filter((target) => !oldTargets.has(target))
+  const displacement = findDisplacement(toOutlet(after, name, to), targets)
+  const fields = toFields(transition, 'dead-letter-exchange', 'dead-letter-routing-key', 'overflow')
+  return displacement ? [{...displacement, cause: 'dead-letter-route', fields}] : []
+}
+
 function findRouteHazards(transition: Transition): Hazard[] {
   const {name, before, after, from, to, isMoved} = transition
   const fields = toFields(transition, 'dead-letter-exchange', 'dead-letter-routing-key')
-  const toOutlet = (state: VhostState, retention: Retention) => ({
-    state,
-    exchange: String(retention.deadLetterExchange),
-    routingKey: retention.deadLetterKey,
-    keptMs: (target: string) => findEarliestMs(findDeadLetterHazards(state, name, target, retention.deadLetterKey)),
-  })
   // A shovel can deliver messages with any key, whatever the bindings of the queue.
   const contents = [{routingKey: name}, ...before.routing.listBoundMessages(name), ...(isMoved ? [{}] : [])]
-  const lostRoute = findLostRoute(toOutlet(before, from), toOutlet(after, to), contents)
+  const lostRoute = findLostRoute(toOutlet(before, name, from), toOutlet(after, name, to), contents)
   const hazards: Hazard[] = lostRoute ? [{...lostRoute, cause: 'dead-letter-route', fields}] : []
   if (!isMoved) return hazards
-  const listTargets = (state: VhostState, retention: Retention) =>
-    findDeadLetterRoute({name, retention}, state.routing, state.isLongLived)?.queues ?? []
-  const kept = new Set([...listTargets(after, to), ...before.routing.queuesWithUnknownBindings])
-  const lost = listTargets(before, from).find((target) => !kept.has(target))
+  const kept = new Set([...listTargets(after, name, to), ...before.routing.queuesWithUnknownBindings])
+  const lost = listTargets(before, name, from).find((target) => !kept.has(target))
   if (lost === undefined) return hazards
   return [{cause: 'dead-letter-queue', fields, detail: `does not dead-letter to '${lost}'`}, ...hazards]
 }

@@ -3,8 +3,8 @@ import {maxOf} from '../../lib/numbers.js'
 import {type Messages, matchBinding} from '../binding_match.js'
 import {federates} from '../policy.js'
 import {unknownVolume, type VhostState} from '../vhost_state.js'
-import {findArrivalRisks, findEarliestMs} from './arrivals.js'
-import {type Risk, toRisk} from './risk.js'
+import {displacesOthers, findArrivalRisks, findEarliestMs, hasRoom} from './arrivals.js'
+import {type Hazard, type Risk, toRisk} from './risk.js'
 
 /** Where the broker sends the messages that a queue or an exchange cannot keep. */
 interface Outlet {
@@ -12,9 +12,13 @@ interface Outlet {
   exchange: string
   /** Replaces the keys of the messages. */
   routingKey?: string | undefined
-  /** Returns how long a queue is certain to keep them. */
-  keptMs: (queue: string) => number
+  /** Returns the ways in which a queue loses them. */
+  findHazards: (queue: string) => Hazard[]
 }
+
+type RouteHazard = Pick<Risk, 'isDeadLettered' | 'delayMs' | 'isBelowLimit'>
+
+const keptMs = (outlet: Outlet) => (queue: string) => findEarliestMs(outlet.findHazards(queue))
 
 const ranks = {never: 0, possibly: 1, certainly: 2}
 
@@ -22,11 +26,7 @@ const ranks = {never: 0, possibly: 1, certainly: 2}
  * Determines whether some of the messages are less certain to reach a queue through one outlet than through another, or
  * reach only new queues that drop them sooner. A queue that stays a target has its own risks.
  */
-export function findLostRoute(
-  from: Outlet,
-  to: Outlet,
-  contents: readonly Messages[],
-): Pick<Risk, 'isDeadLettered' | 'delayMs'> | undefined {
+export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messages[]): RouteHazard | undefined {
   const toSent = ({routingKey}: Outlet, messages: Messages) => ({
     ...messages,
     routingKey: routingKey ?? messages.routingKey,
@@ -42,12 +42,18 @@ export function findLostRoute(
 
   const shorterTimes = samples.flatMap((messages) => {
     const [oldTargets, newTargets] = [listTargets(from, messages), new Set(listTargets(to, messages))]
-    const requiredMs = maxOf(oldTargets.filter((target) => !newTargets.has(target)).map(from.keptMs))
+    const requiredMs = maxOf(oldTargets.filter((target) => !newTargets.has(target)).map(keptMs(from)))
     if (requiredMs <= 0) return []
-    const keeps = (target: string) => newTargets.has(target) && to.keptMs(target) >= requiredMs
-    return rank(to, messages, keeps) < rank(from, messages) ? [...newTargets].map(to.keptMs) : []
+    const keeps = (target: string) => newTargets.has(target) && keptMs(to)(target) >= requiredMs
+    return rank(to, messages, keeps) < rank(from, messages) ? [...newTargets].map(keptMs(to)) : []
   })
   return shorterTimes.length > 0 ? {isDeadLettered: true, delayMs: Math.min(...new Set(shorterTimes))} : undefined
+}
+
+/** Determines whether an outlet may push other messages out of the queues that it newly reaches. */
+export function findDisplacement({state, findHazards}: Outlet, targets: readonly string[]): RouteHazard | undefined {
+  const limited = targets.filter((target) => findHazards(target).some(displacesOthers))
+  return limited.length > 0 ? {isBelowLimit: limited.every((target) => hasRoom(state, target))} : undefined
 }
 
 /** Both outlets may route some messages of a kind, but not the same. Each binding that is gone gives a sample. */
@@ -82,13 +88,19 @@ export function findExchangeRisks(before: VhostState, after: VhostState, name: s
     () => serialize(before, exchange ?? {}) !== serialize(after, successor ?? {}),
   )
   const [from, to] = [before.routing.findAlternateExchange(name), after.routing.findAlternateExchange(name)]
-  if (from === undefined || !successor) return risks
+  if (!successor) return risks
   const toOutlet = (state: VhostState, alternate: string) => ({
     state,
     exchange: alternate,
-    keptMs: (target: string) => findEarliestMs(findArrivalRisks(state, target, unknownVolume)),
+    findHazards: (target: string) => findArrivalRisks(state, target, unknownVolume),
   })
-  const lostRoute = to === undefined ? {} : findLostRoute(toOutlet(before, from), toOutlet(after, to), [{}])
+  let lostRoute: RouteHazard | undefined
+  if (from !== undefined)
+    lostRoute = to === undefined ? {} : findLostRoute(toOutlet(before, from), toOutlet(after, to), [{}])
+  if (to !== undefined && to !== from) {
+    const targets = [...after.routing.findReachableQueues(to)].filter(after.isLongLived)
+    lostRoute ??= findDisplacement(toOutlet(after, to), targets)
+  }
   if (!lostRoute) return risks
   const fields = from === to ? [] : [{path: 'alternate-exchange', ...omitUndefined({from, to})}]
   const object = {kind: 'exchange', vhost: before.facts.vhost, name} as const

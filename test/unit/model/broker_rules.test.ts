@@ -1,6 +1,8 @@
 import {describe, expect, it} from 'vitest'
 import type {JsonObject} from '../../../src/lib/json.js'
 import {findArrivalRisks} from '../../../src/model/risks/arrivals.js'
+import {findChangeRisks} from '../../../src/model/risks/changes.js'
+import {findExchangeRisks} from '../../../src/model/risks/routes.js'
 import {VhostState} from '../../../src/model/vhost_state.js'
 
 /** The definition of the policy of each object. */
@@ -36,11 +38,26 @@ const createState = (settings: Settings, type = 'classic') =>
     },
   })
 
+function findPolicyRisks(settings: Settings, changes: Settings, type?: string) {
+  const before = createState(settings, type)
+  const after = before.withChanges({rules: toRules({...settings, ...changes})})
+  return [...names.flatMap((name) => findChangeRisks(before, after, name)), ...findExchangeRisks(before, after, 'e')]
+}
+
 describe('the losses that the model tests have shown on a broker', () => {
   it('copies of rejected publishes overflow a dead-letter queue', () => {
     const a = {'max-length': 1, overflow: 'reject-publish-dlx', ...deadLetterTo('b')}
     const find = (b: JsonObject) => findArrivalRisks(createState({a, b}), 'a', {messages: 1, bytes: 1})
     expect(find({'max-length': 1})).toMatchObject([{cause: 'flooding'}])
     expect(find({'message-ttl': 1})).toEqual([])
+  })
+
+  it.each<[string, Settings]>([
+    ['dead-letter-route', {a: deadLetterTo('b')}],
+    ['alternate-exchange', {e: {'alternate-exchange': 'f'}}],
+  ])('a new %s overflows its target', (cause, changes) => {
+    expect(findPolicyRisks({b: {'max-length': 1}}, changes)).toMatchObject([{cause, isBelowLimit: false}])
+    expect(findPolicyRisks({b: {'max-length': 2}}, changes)).toMatchObject([{cause, isBelowLimit: true}])
+    expect(findPolicyRisks({}, changes)).toEqual([])
   })
 })
