@@ -165,7 +165,7 @@ export function followDeadLetters(
 
 /** Returns the time until the first of the hazards takes effect; `Infinity` if there is none. */
 export const findEarliestMs = (hazards: readonly Hazard[]): number =>
-  Math.min(...hazards.map(({delayMs = 0}) => delayMs))
+  Math.min(...new Set(hazards.map(({delayMs = 0}) => delayMs)))
 
 /** Finds the ways in which a target loses the dead letters of a source. */
 export function findDeadLetterHazards(

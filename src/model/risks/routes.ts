@@ -18,8 +18,6 @@ interface Outlet {
 
 type RouteHazard = Pick<Risk, 'isDeadLettered' | 'delayMs' | 'isBelowLimit'>
 
-const keptMs = (outlet: Outlet) => (queue: string) => findEarliestMs(outlet.findHazards(queue))
-
 const ranks = {never: 0, possibly: 1, certainly: 2}
 
 /**
@@ -40,14 +38,27 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
   const samples = [...contents, ...listUnboundSamples(from, to, contents)]
   if (samples.some((messages) => rank(to, messages) < rank(from, messages))) return {}
 
-  const shorterTimes = samples.flatMap((messages) => {
+  const hazards = samples.flatMap((messages) => {
     const [oldTargets, newTargets] = [listTargets(from, messages), new Set(listTargets(to, messages))]
-    const requiredMs = maxOf(oldTargets.filter((target) => !newTargets.has(target)).map(keptMs(from)))
-    if (requiredMs <= 0) return []
-    const keeps = (target: string) => newTargets.has(target) && keptMs(to)(target) >= requiredMs
-    return rank(to, messages, keeps) < rank(from, messages) ? [...newTargets].map(keptMs(to)) : []
+    // An old target may never reach its length limit, so only its time limits lower the requirement.
+    const findKeptMs = (target: string) => findEarliestMs(from.findHazards(target).filter(({delayMs}) => delayMs))
+    const lostTargets = oldTargets.filter((target) => !newTargets.has(target))
+    if (lostTargets.length === 0) return []
+    const requiredMs = maxOf(lostTargets.map(findKeptMs))
+    const findEarlier = (target: string) => to.findHazards(target).filter(({delayMs = 0}) => delayMs < requiredMs)
+    const keeps = (target: string) => newTargets.has(target) && findEarlier(target).length === 0
+    if (rank(to, messages, keeps) >= rank(from, messages)) return []
+    const wasLimited = lostTargets.every((target) => findEarliestMs(from.findHazards(target)) === 0)
+    return [...newTargets].flatMap((target) =>
+      findEarlier(target).map((hazard) => {
+        const isOverflow = displacesOthers(hazard) || hazard.cause === 'rejection'
+        return {...hazard, isBelowLimit: wasLimited && isOverflow && hasRoom(to.state, target)}
+      }),
+    )
   })
-  return shorterTimes.length > 0 ? {isDeadLettered: true, delayMs: Math.min(...new Set(shorterTimes))} : undefined
+  if (hazards.length === 0) return undefined
+  const isBelowLimit = hazards.every((hazard) => hazard.isBelowLimit)
+  return {isDeadLettered: true, delayMs: findEarliestMs(hazards), isBelowLimit}
 }
 
 /** Determines whether an outlet may push other messages out of the queues that it newly reaches. */

@@ -60,4 +60,12 @@ describe('the losses that the model tests have shown on a broker', () => {
     expect(findPolicyRisks({b: {'max-length': 2}}, changes)).toMatchObject([{cause, isBelowLimit: true}])
     expect(findPolicyRisks({}, changes)).toEqual([])
   })
+
+  it('dead letters leave a queue with a length limit for one that drops them sooner', () => {
+    const find = (c: JsonObject) =>
+      findPolicyRisks({a: deadLetterTo('b'), b: {'max-length': 100}, c}, {a: deadLetterTo('c')})
+    expect(find({'message-ttl': 30})).toMatchObject([{cause: 'dead-letter-route', delayMs: 30, isBelowLimit: false}])
+    expect(find({'max-length': 100})).toMatchObject([{isBelowLimit: true}])
+    expect(find({})).toEqual([])
+  })
 })
