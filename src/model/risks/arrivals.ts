@@ -89,10 +89,10 @@ export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
   bytes: messages === 'unknown' || bytes === 'unknown' ? 'unknown' : bytes + (messages > 0 ? bytes / messages : 1),
 })
 
-/** Whether a queue has room for another message, according to its last known count. */
-export function hasRoom(state: VhostState, name: string): boolean {
-  const messages = state.facts.volumes?.get(name)?.messages ?? countOf(state.queueState(name).queue)
-  const volume = withNextMessage({messages, bytes: messages === 0 ? 0 : state.volume(name).bytes})
+/** Whether a queue has room for another message, according to its last known count in `counted`. */
+export function hasRoom(state: VhostState, name: string, counted = state): boolean {
+  const messages = counted.facts.volumes?.get(name)?.messages ?? countOf(counted.queueState(name).queue)
+  const volume = withNextMessage({messages, bytes: messages === 0 ? 0 : counted.volume(name).bytes})
   return state.possibleRetentions(name).every((each) => findOverflows(each, volume).length === 0)
 }
 

@@ -5,7 +5,7 @@ import {resolvePossiblePolicies} from '../effective_policy.js'
 import {countOf, hasStaleCounts, isAvailable} from '../queue_counts.js'
 import {lengthLimits, Retention, timeLimits} from '../retention.js'
 import type {VhostState, Volume} from '../vhost_state.js'
-import {findDeadLetterHazards, findOverflows, followDeadLetters, withNextMessage} from './arrivals.js'
+import {findDeadLetterHazards, findOverflows, followDeadLetters, hasRoom, withNextMessage} from './arrivals.js'
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
 import {findDisplacement, findLostRoute} from './routes.js'
 
@@ -118,7 +118,7 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
   const hazards: Hazard[] =
     to.deadLetterExchange === undefined
       ? [{cause: 'dead-letter-exchange', fields: toFields(transition, 'dead-letter-exchange')}]
-      : findRouteHazards(transition)
+      : [...findRouteHazards(transition), ...findRejectingTargets(transition)]
   if (from.deadLettersAtLeastOnce && !to.deadLettersAtLeastOnce) {
     const fields = [{path: 'dead-letter-strategy', from: 'at-least-once', to: 'at-most-once'}]
     hazards.push({cause: 'dead-letter-strategy', when: 'now', fields})
@@ -150,6 +150,24 @@ function findNewTargetHazards(transition: Transition): Hazard[] {
   const displacement = findDisplacement(toOutlet(after, name, to), targets)
   const fields = toFields(transition, 'dead-letter-exchange', 'dead-letter-routing-key', 'overflow')
   return displacement ? [{...displacement, cause: 'dead-letter-route', fields}] : []
+}
+
+/** A queue that starts to reject messages has no risk of its own, but nobody keeps the dead letters that it rejects. */
+function findRejectingTargets({name, before, after, from, to}: Transition): Hazard[] {
+  if (to.deadLettersAtLeastOnce) return []
+  const oldTargets = new Set(listTargets(before, name, from))
+  return listTargets(after, name, to).flatMap((target) => {
+    if (!oldTargets.has(target) || !after.possibleRetentions(target).some((each) => each.mayReject)) return []
+    const [queue, successor] = [before.findQueue(target), after.findQueue(target)]
+    // A quorum queue accepts messages beyond its limit.
+    const becomesClassic = queue?.type !== 'classic' && successor?.type === 'classic'
+    const rejectsSooner = ([old, next]: readonly [Retention, Retention]) =>
+      next.mayReject &&
+      (becomesClassic || old.dropsOldest || lengthLimits.some((each) => next.limit(each) < old.limit(each)))
+    if (!listRetentionPairs(before, after, target, queue !== successor).some(rejectsSooner)) return []
+    const detail = `loses the dead letters that '${target}' rejects when it is full`
+    return {cause: 'dead-letter-route', detail, isBelowLimit: hasRoom(after, target, before)}
+  })
 }
 
 function findRouteHazards(transition: Transition): Hazard[] {

@@ -68,4 +68,14 @@ describe('the losses that the model tests have shown on a broker', () => {
     expect(find({'max-length': 100})).toMatchObject([{isBelowLimit: true}])
     expect(find({})).toEqual([])
   })
+
+  it('a dead-letter queue starts to reject messages', () => {
+    const a = deadLetterTo('b')
+    const rejectAt = (limit: number) => ({b: {'max-length': limit, overflow: 'reject-publish'}})
+    expect(findPolicyRisks({a}, rejectAt(1))).toMatchObject([
+      {name: 'a', cause: 'dead-letter-route', isBelowLimit: false},
+    ])
+    expect(findPolicyRisks({a}, rejectAt(2))).toMatchObject([{isBelowLimit: true}])
+    expect(findPolicyRisks({a, ...rejectAt(1)}, rejectAt(2))).toEqual([])
+  })
 })
