@@ -122,11 +122,25 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
   if (from.deadLettersAtLeastOnce && !to.deadLettersAtLeastOnce) {
     const fields = [{path: 'dead-letter-strategy', from: 'at-least-once', to: 'at-most-once'}]
     hazards.push({cause: 'dead-letter-strategy', when: 'now', fields})
-  }
+  } else if (from.deadLettersAtLeastOnce) hazards.push(...findHeldHazards(transition))
   // Without reject-publish-dlx, the messages of publishers that ignore rejections are gone.
   if (from.deadLettersRejections && to.mayReject && !to.deadLettersRejections)
     hazards.push({cause: 'rejection', fields: toFields(transition, 'overflow')})
   return hazards
+}
+
+/** A queue holds the at-least-once dead letters that no target accepts. A consumer cannot get them, but a new target can. */
+function findHeldHazards({name, before, after, from, to, isMoved}: Transition): Hazard[] {
+  const route = findDeadLetterRoute({name, retention: from}, before.routing, before.isLongLived)
+  const hazards = route?.queues.flatMap(toOutlet(before, name, from).findHazards) ?? []
+  const mayRefuse = hazards.some(({cause}) => cause === 'rejection' || cause === 'dead-letter-route')
+  if (route?.arrival === 'certainly' && !mayRefuse) return []
+  if (isMoved) return [{cause: 'dead-letter-strategy', when: 'now'}]
+  const newTargets = listTargets(after, name, to).filter((target) => !route?.queues.includes(target))
+  const timeouts = newTargets
+    .flatMap(toOutlet(after, name, to).findHazards)
+    .filter(({delayMs}) => delayMs !== undefined)
+  return timeouts.map(({delayMs = 0}) => ({cause: 'dead-letter-route', isDeadLettered: true, delayMs}))
 }
 
 const toOutlet = (state: VhostState, name: string, retention: Retention) => ({

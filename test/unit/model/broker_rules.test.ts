@@ -78,4 +78,16 @@ describe('the losses that the model tests have shown on a broker', () => {
     expect(findPolicyRisks({a}, rejectAt(2))).toMatchObject([{isBelowLimit: true}])
     expect(findPolicyRisks({a, ...rejectAt(1)}, rejectAt(2))).toEqual([])
   })
+
+  it('a queue holds unroutable at-least-once dead letters', () => {
+    const holdFor = (key: string) => ({
+      a: {...deadLetterTo(key), overflow: 'reject-publish', 'dead-letter-strategy': 'at-least-once'},
+    })
+    const replace = (state: VhostState) =>
+      findChangeRisks(state, state.withChanges({declaredQueues: [toQueue('a', 'quorum')]}), 'a')
+    expect(replace(createState(holdFor('missing'), 'quorum'))).toMatchObject([{cause: 'dead-letter-strategy'}])
+    expect(replace(createState(holdFor('b'), 'quorum'))).toEqual([])
+    const rerouted = findPolicyRisks({...holdFor('missing'), b: {'message-ttl': 30}}, holdFor('b'), 'quorum')
+    expect(rerouted).toMatchObject([{cause: 'dead-letter-route', delayMs: 30}])
+  })
 })
