@@ -313,6 +313,8 @@ const capabilities = {
   globalPrefetchOnQuorumQueues: {since: '4.3', source: 'seen on 4.3.6'},
   /** Quorum queues have 32 priorities, which they follow strictly. */
   strictQuorumPriorities: {since: '4.3', source: 'release notes of 4.3.0'},
+  /** Quorum queues count the properties and headers of a message toward `max-length-bytes`. */
+  quorumMetadataSize: {since: '4.3', source: 'rabbit_fifo.erl'},
   /** A policy or an argument can set the consumer timeout of a queue. */
   queueConsumerTimeout: {since: '3.12', source: 'rabbit_policies.erl'},
   /** Streams have Bloom filters of a configurable size. */

@@ -73,6 +73,11 @@ export class Retention {
     return !this.dropsOldest && Number.isFinite(Math.min(this.limit('max-length'), this.limit('max-length-bytes')))
   }
 
+  /** Whether properties and headers count toward `max-length-bytes`, in addition to bodies. */
+  get countsMetadata(): boolean {
+    return this.#queue.type === 'quorum' && supports(this.#version, 'quorumMetadataSize')
+  }
+
   /** Whether the queue dead-letters the publishes that it rejects. */
   get deadLettersRejections(): boolean {
     return this.mayReject && this.get('overflow') === 'reject-publish-dlx' && this.deadLetterExchange !== undefined

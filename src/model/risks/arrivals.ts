@@ -41,7 +41,8 @@ export const findArrivalRisks = (state: VhostState, name: string, incoming: Inco
 function findArrivalHazards(state: VhostState, name: string, incoming: Incoming, path: Path): Hazard[] {
   const retentions = state.possibleRetentions(name)
   const current = state.volume(name)
-  const total = {messages: sumOf([current.messages, incoming.messages]), bytes: sumOf([current.bytes, incoming.bytes])}
+  const added = state.retention(name).countsMetadata ? withMetadata(incoming) : incoming
+  const total = {messages: sumOf([current.messages, added.messages]), bytes: sumOf([current.bytes, added.bytes])}
   // A stream discards only whole segments.
   const isPredictable = retentions.length === 1 && state.findQueue(name)?.type !== 'stream'
   const hazards = retentions.flatMap((retention) => {
@@ -82,6 +83,15 @@ export function findOverflows(retention: Retention, {messages, bytes}: Volume): 
   }
   return hazards
 }
+
+/** An allowance for the properties and headers of a message, whose size the API does not report. */
+const metadataBytes = 4096
+
+/** Adds properties and headers to the size of message bodies. */
+export const withMetadata = ({messages, bytes}: Volume): Volume => ({
+  messages,
+  bytes: messages === 'unknown' ? 'unknown' : sumOf([bytes, messages * metadataBytes]),
+})
 
 /** Adds one message of the average size. */
 export const withNextMessage = ({messages, bytes}: Volume): Volume => ({

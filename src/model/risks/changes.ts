@@ -5,7 +5,14 @@ import {resolvePossiblePolicies} from '../effective_policy.js'
 import {countOf, hasStaleCounts, isAvailable} from '../queue_counts.js'
 import {lengthLimits, Retention, timeLimits} from '../retention.js'
 import type {VhostState, Volume} from '../vhost_state.js'
-import {findDeadLetterHazards, findOverflows, followDeadLetters, hasRoom, withNextMessage} from './arrivals.js'
+import {
+  findDeadLetterHazards,
+  findOverflows,
+  followDeadLetters,
+  hasRoom,
+  withMetadata,
+  withNextMessage,
+} from './arrivals.js'
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
 import {findDisplacement, findLostRoute} from './routes.js'
 
@@ -82,12 +89,14 @@ function findLengthHazards(transition: Transition): Hazard[] {
   const {name, before, after, from, to, isMoved} = transition
   // A classic queue applies a new length limit before it switches from dropping messages to rejecting them.
   const dropsOnce = !isMoved && before.findQueue(name)?.type === 'classic' && from.dropsOldest
-  const volume = before.volume(name)
+  const addsMetadata = to.countsMetadata && !from.countsMetadata
+  const volume = addsMetadata ? withMetadata(before.volume(name)) : before.volume(name)
   return lengthLimits.flatMap((cause) => {
     const findExcess = (each: Volume) => findOverflows(to, each).find((hazard) => hazard.cause === cause)
     const excess = findExcess(volume)
     const isLower = to.limit(cause) < (from.dropsOldest ? from.limit(cause) : Number.POSITIVE_INFINITY)
-    if (!isLower || !(to.dropsOldest || (dropsOnce && excess))) return []
+    const fillsSooner = isLower || (addsMetadata && cause === 'max-length-bytes' && Number.isFinite(to.limit(cause)))
+    if (!fillsSooner || !(to.dropsOldest || (dropsOnce && excess))) return []
     const fields = toFields(transition, cause, 'overflow')
     const hazard = {...excess, cause, fields, detail: undefined, isBelowLimit: !findExcess(withNextMessage(volume))}
     // A replacement or a migration promises that the backlog stays in its queue.

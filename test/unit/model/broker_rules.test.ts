@@ -90,4 +90,15 @@ describe('the losses that the model tests have shown on a broker', () => {
     const rerouted = findPolicyRisks({...holdFor('missing'), b: {'message-ttl': 30}}, holdFor('b'), 'quorum')
     expect(rerouted).toMatchObject([{cause: 'dead-letter-route', delayMs: 30}])
   })
+
+  it.each([
+    ['4.2.5', []],
+    ['4.3.0', [{cause: 'max-length-bytes'}]],
+  ])('a quorum queue counts headers toward its size limit from 4.3 on: %s', (version, expected) => {
+    const rules = {...toRules({a: {'max-length-bytes': 15}}), version}
+    const before = createState({}).withFacts({rules, volumes: new Map([['a', {messages: 1, bytes: 10}]])})
+    const after = before.withChanges({declaredQueues: [toQueue('a', 'quorum')]})
+    expect(findArrivalRisks(after, 'a', {messages: 1, bytes: 10})).toMatchObject(expected)
+    expect(findChangeRisks(before, after, 'a')).toMatchObject([...expected, {cause: 'delivery-limit'}])
+  })
 })
