@@ -19,6 +19,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/behaviour': ['3.13.7', '4.2.5', '4.3'],
   'safety/migration_behaviour': ['3.13.7'],
   'safety/migration_tenants': ['4.2.5'],
+  'safety/model_properties': ['3.13.7', '4.2.5', '4.3'],
   'safety/creator_permissions': ['4.2.5'],
   'safety/doctor': ['3.13.7', '4.2.5'],
   'safety/dumps': ['3.13.7', '4.2.5', '4.3'],

@@ -1,0 +1,57 @@
+import type {HttpClient} from '../../../src/client/http/client.js'
+import {findArrivalRisks} from '../../../src/model/risks/arrivals.js'
+import {findChangeRisks} from '../../../src/model/risks/changes.js'
+import type {Risk} from '../../../src/model/risks/risk.js'
+import {findExchangeRisks} from '../../../src/model/risks/routes.js'
+import type {VhostState} from '../../../src/model/vhost_state.js'
+import {loadVhost, measureRisks} from '../../../src/operations/state/load.js'
+import type {Arrival, Change} from './scenarios.js'
+import {toId} from './testbed.js'
+
+/** Loads a virtual host as the commands do, and returns the risks of an operation, before exemptions. */
+export async function predictRisks(client: HttpClient, vhost: string, operation: Arrival | Change): Promise<Risk[]> {
+  const isArrival = operation.type === 'arrival'
+  const state = await loadVhost(
+    client,
+    vhost,
+    isArrival ? {queues: [operation.name]} : {queues: 'all', exchanges: 'all'},
+  )
+  const find = (each: VhostState) => (isArrival ? predictArrival(each, operation) : predictChange(each, operation))
+  return (await measureRisks(client, state, find)).risks
+}
+
+const predictArrival = (state: VhostState, {name, count, ifRejected}: Arrival) =>
+  findArrivalRisks(state, name, {messages: count, bytes: count * toId(0).length, routingKey: name, ifRejected})
+
+function predictChange(before: VhostState, change: Change): Risk[] {
+  const after = before.withChanges(toChanges(before, change))
+  return [
+    ...before.queues.flatMap(({name}) => findChangeRisks(before, after, name)),
+    ...before.topology.exchanges.flatMap(({name}) => findExchangeRisks(before, after, name)),
+  ]
+}
+
+function toChanges({facts, topology}: VhostState, change: Change): Parameters<VhostState['withChanges']>[0] {
+  switch (change.type) {
+    case 'delete queue':
+      return {deletedQueues: [change.name]}
+    case 'delete exchange':
+      return {exchanges: topology.exchanges.filter(({name}) => name !== change.name)}
+    case 'delete binding': {
+      const {source, destination, key} = change.binding
+      const bindings = topology.bindings.filter(
+        (each) => each.source !== source || each.destination !== destination || each.routing_key !== key,
+      )
+      return {bindings}
+    }
+    case 'replace queue':
+      return {declaredQueues: [{...change.queue, durable: true, auto_delete: false}]}
+    default: {
+      const {kind, ...policy} = change.policy
+      const field = kind === 'policies' ? kind : 'operatorPolicies'
+      const policies = facts.rules[field].filter(({name}) => name !== policy.name)
+      if (change.type !== 'delete policy') policies.push({...policy, vhost: facts.vhost})
+      return {rules: {...facts.rules, [field]: policies}}
+    }
+  }
+}
