@@ -67,7 +67,7 @@ function judge({operation: {type}}: Scenario, outcome: Outcome): string[] {
 
 describe.concurrent('the risk model', () => {
   it.each(Object.entries(examples))('predicts the loss if %s', async (_, setup) => {
-    expect(judge(setup, await runCase(setup))).toEqual(['possible loss, lost'])
+    expect(judge(setup, await runCase(setup))).toBeOneOf([['certain loss'], ['possible loss, lost']])
   })
 
   it('misses no loss, and is right about every certain loss', {timeout: 300_000 + numRuns * 3000}, async () => {

@@ -1,5 +1,5 @@
 import type {JsonObject} from '../../../src/lib/json.js'
-import {queueNames, type Scenario, shortTtlMs} from './scenarios.js'
+import {queueNames, type Scenario, shortExpiryMs, shortTtlMs} from './scenarios.js'
 
 const deadLetterTo = (key: string) => ({'dead-letter-exchange': '', 'dead-letter-routing-key': key})
 const policyFor = (name: string, definition: JsonObject) =>
@@ -25,8 +25,15 @@ const example = (
 const delay = {'message-ttl': shortTtlMs}
 const atLeastOnce = {overflow: 'reject-publish', 'dead-letter-strategy': 'at-least-once'}
 
-/** Losses that random cases seldom produce. Each must occur, which also tests the oracle. */
+/** Losses that a short random run may not produce. Each must occur, which also tests the oracle. */
 export const examples: Record<string, Scenario> = {
+  'arrivals expire': example({a: delay}, {type: 'arrival', name: 'a', count: 1, ifRejected: undefined}),
+  'a full queue starts to drop messages': example(
+    {a: {'max-length': 1, overflow: 'reject-publish'}},
+    setPolicy('a', {'max-length': 1}),
+  ),
+  'a queue expires': example({}, setPolicy('a', {expires: shortExpiryMs})),
+  'a delivery limit is lowered': example({a: {'delivery-limit': 50}}, setPolicy('a', {'delivery-limit': 1}), 'quorum'),
   'a dead-letter queue starts to reject messages': example(
     {a: {...delay, ...deadLetterTo('b')}},
     setPolicy('b', {'max-length': 2, overflow: 'reject-publish'}),

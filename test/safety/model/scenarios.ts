@@ -11,7 +11,7 @@ export const queueNames = ['a', 'b', 'c']
 export const exchangeNames = ['e', 'f']
 const keys = [...queueNames, 'k']
 
-export type PolicyKind = 'policies' | 'operator-policies'
+type PolicyKind = 'policies' | 'operator-policies'
 export type PolicySetup = Policy & {kind: PolicyKind; name: string}
 export type QueueSetup = {name: string; type: string; arguments: JsonObject}
 export type BindingSetup = {source: string; destination: string; key: string}
