@@ -137,7 +137,8 @@ function findRejections(
 }
 
 /** Whether arrivals push other messages out of a queue, which is a loss even if the arrivals are kept elsewhere. */
-export const displacesOthers = ({cause}: Hazard): boolean => cause.startsWith('max-length') || cause === 'flooding'
+export const displacesOthers = ({cause, overflowsTarget = false}: Hazard): boolean =>
+  overflowsTarget || cause.startsWith('max-length') || cause === 'flooding'
 
 /**
  * Returns what remains of a hazard if the queue dead-letters the messages: nothing if they are certain to be kept, and
@@ -170,7 +171,8 @@ export function followDeadLetters(
   const isKeptFor = (ms: number) => reaches((target) => Number(keptMs.get(target)) >= ms) === 'certainly'
   const safeMs = Math.min(untilDisplacementMs, Math.max(0, ...[...new Set(keptMs.values())].filter(isKeptFor)))
   if (!Number.isFinite(safeMs)) return []
-  return [{...hazard, messages: 'unknown', isDeadLettered: true, delayMs: (hazard.delayMs ?? 0) + safeMs}]
+  const [delayMs, overflowsTarget] = [(hazard.delayMs ?? 0) + safeMs, Number.isFinite(untilDisplacementMs)]
+  return [{...hazard, messages: 'unknown', isDeadLettered: true, overflowsTarget, delayMs}]
 }
 
 /** Returns the time until the first of the hazards takes effect; `Infinity` if there is none. */

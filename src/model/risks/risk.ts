@@ -52,6 +52,8 @@ export interface Risk extends RiskObject {
   delayMs?: number
   /** Whether the messages may reach a dead-letter queue, although it is not certain to keep them. */
   isDeadLettered?: boolean
+  /** Whether they may push other messages out of that queue. */
+  overflowsTarget?: boolean
   /** Whether the queue has not reached the length limit that is the cause. */
   isBelowLimit?: boolean
 }

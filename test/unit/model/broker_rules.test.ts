@@ -102,3 +102,15 @@ describe('the losses that the model tests have shown on a broker', () => {
     expect(findChangeRisks(before, after, 'a')).toMatchObject([...expected, {cause: 'delivery-limit'}])
   })
 })
+
+it('sees that dead letters overflow a queue behind a delay queue, although another queue keeps them', () => {
+  const find = (c: JsonObject) => {
+    const a = {'message-ttl': 1, 'dead-letter-exchange': 'f'}
+    const state = createState({a, b: {'message-ttl': 1, ...deadLetterTo('c')}, c})
+    const bindings = state.topology.bindings.flatMap((each) => [each, {...each, destination: 'archive'}])
+    const withArchive = state.withChanges({declaredQueues: [toQueue('archive', 'classic')], bindings})
+    return findArrivalRisks(withArchive, 'a', {messages: 1, bytes: 1})
+  }
+  expect(find({'max-length': 1})).toMatchObject([{cause: 'message-ttl'}])
+  expect(find({'message-ttl': 1})).toEqual([])
+})
