@@ -22,3 +22,9 @@ export const countBy = <T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K,
 /** Converts each value of a record, and keeps its keys. */
 export const mapValues = <T, U>(record: Record<string, T>, map: (value: T, key: string) => U): Record<string, U> =>
   Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value, key)]))
+
+/** Returns the value of a key, after computing and storing it if the map has none. */
+export function getOrCompute<K, V>(map: Map<K, V>, key: K, compute: () => V): V {
+  if (!map.has(key)) map.set(key, compute())
+  return map.get(key) as V
+}

@@ -1,5 +1,5 @@
 import {compareBytes} from '../lib/byte_order.js'
-import {groupBy} from '../lib/collections.js'
+import {getOrCompute, groupBy} from '../lib/collections.js'
 import {type JsonObject, toCanonicalJson} from '../lib/json.js'
 import {
   type Certainty,
@@ -10,6 +10,7 @@ import {
   toBoundMessages,
 } from './binding_match.js'
 import type {NamedPolicy} from './policy.js'
+import {listPrefixes} from './topics.js'
 import type * as topology from './topology.js'
 
 type Binding = Omit<topology.Binding, 'properties_key'>
@@ -72,11 +73,13 @@ export class Routing {
   readonly #exchanges: ReadonlyMap<string, Exchange>
   readonly #policies: ReadonlyMap<string, NamedPolicy['definition']>
   readonly #bySource: ReadonlyMap<string, Binding[]>
-  /** A direct exchange may have a binding for each of thousands of queues. */
-  readonly #bySourceAndKey: ReadonlyMap<string, Binding[]>
+  /** An exchange may have a binding for each of thousands of queues. */
+  readonly #bySourceAndPrefix: ReadonlyMap<string, Binding[]>
   readonly #byQueue: ReadonlyMap<string, Binding[]>
   readonly #loadedExchanges: ReadonlySet<string> | undefined
-  readonly #reachableBindings = new Map<string, Map<string, Binding>>()
+  readonly #hops = new Map<string, Map<string, Hop>>()
+  readonly #queuesByHops = new Map<Map<string, Hop>, Set<string>>()
+  readonly #lostBindings = new Map<Routing, Map<string, Binding[]>>()
   readonly #topicBudget = createTopicBudget()
 
   constructor(topology: Topology) {
@@ -85,7 +88,9 @@ export class Routing {
     this.#exchanges = new Map(topology.exchanges.map((exchange) => [exchange.name, exchange]))
     this.#policies = new Map(topology.policies.map(({name, definition}) => [name, definition]))
     this.#bySource = groupBy(topology.bindings, ({source}) => source)
-    this.#bySourceAndKey = groupBy(topology.bindings, ({source, routing_key: key}) => JSON.stringify([source, key]))
+    this.#bySourceAndPrefix = groupBy(topology.bindings, ({source, routing_key: key}) =>
+      JSON.stringify([source, listPrefixes(key).at(-1)]),
+    )
     const queueBindings = topology.bindings.filter(({destination_type: type}) => type === 'queue')
     this.#byQueue = groupBy(queueBindings, ({destination}) => destination)
   }
@@ -102,21 +107,25 @@ export class Routing {
     return (args?.['alternate-exchange'] ?? this.#policies.get(policy ?? '')?.['alternate-exchange'])?.toString()
   }
 
-  /** Returns the bindings of all exchanges that messages published to one may pass, by a key that identifies them. */
-  listReachableBindings(exchange: string): ReadonlyMap<string, Binding> {
-    const cached = this.#reachableBindings.get(exchange)
-    if (cached) return cached
-    const bindings = this.findReachableExchanges(exchange).flatMap((source) => this.#bySource.get(source) ?? [])
+  /** Lists the bindings that messages published to an exchange may pass, but not those published to another one. */
+  listLostBindings(exchange: string, other: Routing, otherExchange: string): readonly Binding[] {
+    const list = (routing: Routing, name: string) =>
+      routing.findReachableExchanges(name).flatMap((source) => routing.#bySource.get(source) ?? [])
     const toKey = (binding: JsonObject) => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null))
-    const byKey = new Map(bindings.map((binding) => [toKey(binding), binding]))
-    this.#reachableBindings.set(exchange, byKey)
-    return byKey
+    const cache = getOrCompute(this.#lostBindings, other, () => new Map())
+    return getOrCompute(cache, JSON.stringify([exchange, otherExchange]), () => {
+      const remaining = new Set(list(other, otherExchange).map(toKey))
+      return list(this, exchange).filter((binding) => !remaining.has(toKey(binding)))
+    })
   }
 
   /** Returns the names of the queues that messages published to an exchange possibly or certainly reach. */
-  findReachableQueues(exchange: string, messages: Messages = {}): Set<string> {
-    const targets = [...this.#follow(exchange, messages).values()].flatMap((hop) => hop.targets)
-    return new Set(targets.filter(({isQueue}) => isQueue).map(({name}) => name))
+  findReachableQueues(exchange: string, messages: Messages = {}): ReadonlySet<string> {
+    const hops = this.#follow(exchange, messages)
+    return getOrCompute(this.#queuesByHops, hops, () => {
+      const targets = [...hops.values()].flatMap((hop) => hop.targets)
+      return new Set(targets.filter(({isQueue}) => isQueue).map(({name}) => name))
+    })
   }
 
   /** Returns the names of the queues that all of the messages reach along the same path. */
@@ -219,6 +228,12 @@ export class Routing {
 
   /** Returns the hop of each exchange that the messages may pass. */
   #follow(exchange: string, messages: Messages): Map<string, Hop> {
+    const {routingKey = null, keyPattern = null, headers = null} = messages
+    const key = toCanonicalJson([exchange, routingKey, keyPattern, headers])
+    return getOrCompute(this.#hops, key, () => this.#findHops(exchange, messages))
+  }
+
+  #findHops(exchange: string, messages: Messages): Map<string, Hop> {
     if (exchange === '') return new Map([[exchange, toDefaultHop(messages)]])
     const hops = new Map<string, Hop>()
     const reached = new Set([exchange])
@@ -236,8 +251,10 @@ export class Routing {
 
   #findHop({name, type, policy}: Exchange, messages: Messages): Hop {
     const candidates =
-      type === 'direct' && messages.routingKey !== undefined
-        ? this.#bySourceAndKey.get(JSON.stringify([name, messages.routingKey]))
+      (type === 'direct' || type === 'topic') && messages.routingKey !== undefined
+        ? listPrefixes(messages.routingKey).flatMap(
+            (prefix) => this.#bySourceAndPrefix.get(JSON.stringify([name, prefix])) ?? [],
+          )
         : this.#bySource.get(name)
     const matches = (candidates ?? []).flatMap((binding) => {
       const match = matchBinding(type, binding, messages, this.#topicBudget)

@@ -45,3 +45,12 @@ function walk(left: Words, right: Words, listSteps: (left?: string, right?: stri
   }
   return false
 }
+
+const maxPrefixWords = 8
+
+/** Lists the prefixes of a key that have no wildcard, shortest first. The last one of a pattern is one of each key that it matches. */
+export function listPrefixes(key: string): Words[] {
+  const words = toWords(key).slice(0, maxPrefixWords)
+  const length = [...words, '#'].findIndex((word) => word === '*' || word === '#')
+  return Array.from({length: length + 1}, (_, end) => words.slice(0, end))
+}

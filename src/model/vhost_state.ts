@@ -1,3 +1,4 @@
+import {getOrCompute} from '../lib/collections.js'
 import {type JsonObject, toCanonicalJson} from '../lib/json.js'
 import type {QueueDefinition, QueueState} from './behaviour/settings.js'
 import type {Messages} from './binding_match.js'
@@ -53,6 +54,8 @@ export class VhostState {
   readonly #retentions = new Map<string, Retention[]>()
   readonly #deadLetterRoutes = new Map<string, DeadLetterRoute | undefined>()
   #routing: Routing | undefined
+  #hasRejectingQueues: boolean | undefined
+  #sameRoutesAs: VhostState | undefined
 
   constructor(readonly facts: VhostFacts) {}
 
@@ -70,10 +73,21 @@ export class VhostState {
     return this.#routing
   }
 
+  /** Whether any queue rejects publishes when it is full. */
+  get hasRejectingQueues(): boolean {
+    this.#hasRejectingQueues ??= this.queues.some(({name}) =>
+      this.possibleRetentions(name).some((each) => each.mayReject),
+    )
+    return this.#hasRejectingQueues
+  }
+
+  /** Whether this state was predicted from another, and every exchange routes to the same queues as there. */
+  hasRoutesOf = (other: VhostState): boolean => this.#sameRoutesAs === other
+
   /** Returns `undefined` if the queue does not exist. Two states return the same record unless it is another queue. */
   findQueue(name: string): QueueRecord | undefined {
     const {queues, hasAllQueues} = this.facts
-    return hasAllQueues || queues.has(name) ? queues.get(name) : this.#throwNotLoaded(`queue '${name}'`)
+    return hasAllQueues || name === '' || queues.has(name) ? queues.get(name) : this.#throwNotLoaded(`queue '${name}'`)
   }
 
   /** Returns a queue that exists, with the policies of the virtual host. */
@@ -93,14 +107,12 @@ export class VhostState {
    * @throws ToolError (65) as `resolvePossiblePolicies` does
    */
   possibleRetentions(name: string): Retention[] {
-    const cached = this.#retentions.get(name)
-    if (cached) return cached
-    const {queue, rules} = this.queueState(name)
-    const definition = this.facts.definitions?.get(name)
-    const policies = definition ? [{definition}] : resolvePossiblePolicies({queue: name, type: queue.type}, rules)
-    const retentions = policies.map((policy) => new Retention(queue, policy, rules.version))
-    this.#retentions.set(name, retentions)
-    return retentions
+    return getOrCompute(this.#retentions, name, () => {
+      const {queue, rules} = this.queueState(name)
+      const definition = this.facts.definitions?.get(name)
+      const policies = definition ? [{definition}] : resolvePossiblePolicies({queue: name, type: queue.type}, rules)
+      return policies.map((policy) => new Retention(queue, policy, rules.version))
+    })
   }
 
   /** Returns the first of `possibleRetentions`. A decision about safety must consider all of them. */
@@ -111,11 +123,11 @@ export class VhostState {
   /** Returns where the dead letters of a queue go, or `undefined` if it has no dead-letter exchange. */
   deadLetterRoute(name: string): DeadLetterRoute | undefined {
     const retention = this.retention(name)
-    if (retention.deadLetterExchange !== undefined && !this.#deadLetterRoutes.has(name)) {
-      const exists = (target: string) => this.findQueue(target) !== undefined
-      this.#deadLetterRoutes.set(name, findDeadLetterRoute({name, retention}, this.routing, exists))
-    }
-    return this.#deadLetterRoutes.get(name)
+    if (retention.deadLetterExchange === undefined) return undefined
+    const exists = (target: string) => this.findQueue(target) !== undefined
+    return getOrCompute(this.#deadLetterRoutes, name, () =>
+      findDeadLetterRoute({name, retention}, this.routing, exists),
+    )
   }
 
   /** Returns the existing queues that messages published to an exchange may reach. */
@@ -158,7 +170,12 @@ export class VhostState {
       consumers.set(name, 0)
     }
     const topology = this.facts.topology && this.#predictTopology(changes, rules)
-    return this.withFacts({rules, queues, volumes, consumers, topology, definitions: undefined})
+    const next = this.withFacts({rules, queues, volumes, consumers, topology, definitions: undefined})
+    const hasSameObjects = declaredQueues.length + deletedQueues.length === 0 && !changes.exchanges && !changes.bindings
+    const hasSameAlternate = ({name}: {name: string}) =>
+      this.routing.findAlternateExchange(name) === next.routing.findAlternateExchange(name)
+    if (hasSameObjects && topology?.exchanges.every(hasSameAlternate)) next.#sameRoutesAs = this
+    return next
   }
 
   #predictTopology(changes: VhostChanges, rules: PolicyRules): VhostFacts['topology'] {

@@ -43,7 +43,7 @@ describe.concurrent('a change of definitions', () => {
     ])
       expect(await rmqctl(...args)).toMatchObject({
         exitCode: 2,
-        stdout: expect.stringMatching(/unroutable.*\n +queue jobs: 10 messages/),
+        stdout: expect.stringMatching(/unroutable.*\n +queue jobs: holds 10 messages/),
       })
 
     const rerouted = prune({

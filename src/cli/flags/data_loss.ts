@@ -2,6 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import {NothingChanged} from '../../lib/errors.js'
 import {formatList} from '../../lib/text.js'
 import type {Risk, RiskObject} from '../../model/risks/risk.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
 import {repeatable} from '../parser/flags.js'
 
 /** The flags that accept the risks of a plan. */
@@ -21,6 +22,8 @@ export interface DataLossFlags {
 /** Such as `queue:orders/invoices`. The virtual host is percent-encoded, as in a URL. */
 const toQualifiedName = ({kind, vhost, name}: RiskObject) => `${kind}:${encodeURIComponent(vhost)}/${name}`
 
+export const hasName = (object: RiskObject, name: string) => object.name === name || toQualifiedName(object) === name
+
 /**
  * Returns a test for the objects that may lose messages. A name accepts only an object that has one of `risks`.
  *
@@ -28,10 +31,12 @@ const toQualifiedName = ({kind, vhost, name}: RiskObject) => `${kind}:${encodeUR
  */
 export function resolveConsent(flags: DataLossFlags, risks: readonly Risk[]): (object: RiskObject) => boolean {
   const accepted = flags['allow-data-loss-for']?.flatMap((name) => {
-    const matches = risks.filter((risk) => risk.name === name || toQualifiedName(risk) === name)
+    const matches = risks.filter((risk) => hasName(risk, name))
     const names = [...new Set(matches.map(toQualifiedName))]
     if (names.length <= 1) return names
-    throw new NothingChanged(`--allow-data-loss-for ${name} is ambiguous: use one of ${formatList(names, 5)}.`)
+    throw new NothingChanged(
+      `--allow-data-loss-for ${name} is ambiguous: use one of ${escapeLineForTerminal(formatList(names, 5))}.`,
+    )
   })
   return (object) => flags['allow-data-loss'] === true || accepted?.includes(toQualifiedName(object)) === true
 }

@@ -4,8 +4,7 @@ import {warnOfUnwritable} from '../../client/api/definitions/index.js'
 import * as session from '../../client/api/session/index.js'
 import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
-import {formatList} from '../../lib/text.js'
-import type {Risk} from '../../model/risks/risk.js'
+import {shellJoin} from '../../lib/shell_quote.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan} from '../../operations/definitions/apply/expected_plan.js'
 import {applyRecovery, continuePlan, withRecoveries} from '../../operations/definitions/apply/recovery.js'
@@ -14,14 +13,16 @@ import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
 import {Outcomes} from '../../operations/definitions/plan/outcomes.js'
-import {type Change, hasWrites, type Plan, type RequiredFlag} from '../../operations/definitions/plan/plan.js'
+import {type Change, hasWrites, type RequiredFlag} from '../../operations/definitions/plan/plan.js'
 import {predictFailure, preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags, type PlanReport} from '../../operations/definitions/report/report.js'
+import {redactRisks} from '../../operations/definitions/report/risks.js'
 import {waitForLeaseRelease} from '../../operations/recreate/lease.js'
 import {findTrustProblem} from '../../operations/recreate/recovery.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
-import {type DataLossFlags, dataLossFlags, resolveConsent} from '../flags/data_loss.js'
+import {type DataLossFlags, dataLossFlags, hasName, resolveConsent} from '../flags/data_loss.js'
 import {readDefinitionsText, writeDefinitionsText} from '../flags/definition_files.js'
 import {trustJournalFlag} from '../flags/trust_journal.js'
 import {PlanProgress} from './plan_progress.js'
@@ -110,6 +111,9 @@ export class PlanRunner {
     const printedNotes = new Set(this.#comparison?.notes)
     this.#comparison = await this.#steps.compare()
     for (const note of this.#comparison.notes) if (!printedNotes.has(note)) this.#command.io.warn(`Note: ${note}.`)
+    const {risks} = this.#comparison.plan
+    for (const name of this.#steps.getFlags()['allow-data-loss-for'] ?? [])
+      if (!risks.some((risk) => hasName(risk, name))) this.#command.io.warn(`Note: the plan has no risk for '${name}'.`)
     return this.#comparison
   }
 
@@ -169,15 +173,14 @@ export class PlanRunner {
     return printer.printResult(renderPlan(io.stdout, report, printer.isQuiet))
   }
 
-  #listRefusedRisks({risks}: Plan): Risk[] {
-    const isAccepted = resolveConsent(this.#steps.getFlags(), risks)
-    return risks.filter((risk) => !isAccepted(risk))
-  }
-
-  #listMissingFlags({plan}: Comparison): RequiredFlag[] {
-    return listRequiredFlags(plan).filter((name) =>
-      name === 'allow-data-loss' ? this.#listRefusedRisks(plan).length > 0 : !this.#steps.getFlags()[name],
-    )
+  #listMissingFlags({plan}: Comparison): string[] {
+    const flags = this.#steps.getFlags()
+    return listRequiredFlags(plan).flatMap((flag) => {
+      if (flag !== 'allow-data-loss' || !flags['allow-data-loss-for']) return flags[flag] ? [] : flag
+      const isAccepted = resolveConsent(flags, plan.risks)
+      const refused = redactRisks({...plan, risks: plan.risks.filter((risk) => !isAccepted(risk))})
+      return [...new Set(refused.map(({name}) => `${flag}-for ${escapeLineForTerminal(shellJoin([name]))}`))]
+    })
   }
 
   /**
@@ -228,12 +231,7 @@ export class PlanRunner {
   /** @throws ToolError (2) before anything is changed */
   async #assertAllowed(comparison: Comparison): Promise<void> {
     const {changes} = comparison.plan
-    // With --allow-data-loss-for, the plan does not show which of its risks remain.
-    const refused = this.#steps.getFlags()['allow-data-loss-for'] && this.#listRefusedRisks(comparison.plan)
-    const names = [...new Set(refused?.map(({name}) => `'${name}'`))]
-    const missingFlags = this.#listMissingFlags(comparison).map((flag) =>
-      flag === 'allow-data-loss' && refused ? `--allow-data-loss-for ${formatList(names, 5)}` : `--${flag}`,
-    )
+    const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
     const blocker = changes.find((change) => change.blocker !== undefined)?.blocker
     if (blocker === undefined && missingFlags.length === 0 && !this.#findTrustProblem(comparison)) return
     await this.print(comparison)

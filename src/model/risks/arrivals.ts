@@ -21,7 +21,9 @@ interface Path {
   budget: {queues: number}
 }
 
-const startPath = (name: string): Path => ({queues: [name], budget: {queues: 50}})
+const maxExaminedQueues = 50
+
+const startPath = (name: string): Path => ({queues: [name], budget: {queues: maxExaminedQueues}})
 
 /**
  * Finds the ways in which a queue would lose incoming messages, or drop others for them. A dead-lettered message is not
@@ -137,8 +139,14 @@ function findRejections(
 }
 
 /** Whether arrivals push other messages out of a queue, which is a loss even if the arrivals are kept elsewhere. */
-export const displacesOthers = ({cause, overflowsTarget = false}: Hazard): boolean =>
-  overflowsTarget || cause.startsWith('max-length') || cause === 'flooding'
+export const displacesOthers = ({cause, displaced = []}: Hazard): boolean =>
+  displaced.length > 0 || cause.startsWith('max-length') || cause === 'flooding'
+
+/** Lists the queues that may overflow, given the hazards of arrivals in one of them. */
+export const listDisplaced = (target: string, hazards: readonly Hazard[]): string[] =>
+  hazards
+    .filter(displacesOthers)
+    .flatMap(({cause, displaced = []}) => (cause === 'message-ttl' ? displaced : [target, ...displaced]))
 
 /**
  * Returns what remains of a hazard if the queue dead-letters the messages: nothing if they are certain to be kept, and
@@ -160,19 +168,23 @@ export function followDeadLetters(
   if (reaches((target) => state.findQueue(target) !== undefined) === 'never')
     return [retention.deadLettersAtLeastOnce ? {...hazard, messages: 'unknown'} : hazard]
 
+  const targets = state.routing.findReachableQueues(exchange, {routingKey})
+  const uncertain = {...hazard, messages: 'unknown', isDeadLettered: true} as const
+  if (targets.size > maxExaminedQueues) return [uncertain]
+  const displaced: string[] = []
   const keptMs = new Map<string, number>()
   let untilDisplacementMs = Number.POSITIVE_INFINITY
-  for (const target of state.routing.findReachableQueues(exchange, {routingKey})) {
+  for (const target of targets) {
     const hazards = findDeadLetterHazards(state, name, target, routingKey, path)
     keptMs.set(target, findEarliestMs(hazards))
     const overflows = hazards.filter(displacesOthers)
+    displaced.push(...listDisplaced(target, hazards))
     untilDisplacementMs = Math.min(untilDisplacementMs, findEarliestMs(overflows))
   }
   const isKeptFor = (ms: number) => reaches((target) => Number(keptMs.get(target)) >= ms) === 'certainly'
   const safeMs = Math.min(untilDisplacementMs, Math.max(0, ...[...new Set(keptMs.values())].filter(isKeptFor)))
   if (!Number.isFinite(safeMs)) return []
-  const [delayMs, overflowsTarget] = [(hazard.delayMs ?? 0) + safeMs, Number.isFinite(untilDisplacementMs)]
-  return [{...hazard, messages: 'unknown', isDeadLettered: true, overflowsTarget, delayMs}]
+  return [{...uncertain, displaced: [...new Set(displaced)], delayMs: (hazard.delayMs ?? 0) + safeMs}]
 }
 
 /** Returns the time until the first of the hazards takes effect; `Infinity` if there is none. */

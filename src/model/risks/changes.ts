@@ -99,9 +99,10 @@ function findLengthHazards(transition: Transition): Hazard[] {
     if (!fillsSooner || !(to.dropsOldest || (dropsOnce && excess))) return []
     const fields = toFields(transition, cause, 'overflow')
     const hazard = {...excess, cause, fields, detail: undefined, isBelowLimit: !findExcess(withNextMessage(volume))}
-    // A replacement or a migration promises that the backlog stays in its queue.
-    if (isMoved && excess) return to.deadLetterExchange === undefined ? hazard : {...hazard, messages: 'unknown'}
-    return followDeadLetters(after, name, to, hazard)
+    if (hazard.isBelowLimit) return hazard
+    // The backlog must stay even if it would be dead-lettered, since its route may be changing at the same moment.
+    const remaining = followDeadLetters(after, name, to, hazard)
+    return excess ? {...(remaining[0] ?? {...hazard, messages: 'unknown'}), delayMs: 0} : remaining
   })
 }
 
@@ -168,16 +169,18 @@ function findNewTargetHazards(transition: Transition): Hazard[] {
   const sendsMore =
     to.deadLettersRejections &&
     (!from.deadLettersRejections || lengthLimits.some((each) => to.limit(each) < from.limit(each)))
+  if (!sendsMore && keepsRoute(transition)) return []
   const oldTargets = new Set(sendsMore || from.deadLetterExchange === undefined ? [] : listTargets(before, name, from))
   const targets = listTargets(after, name, to).filter((target) => !oldTargets.has(target))
   const displacement = findDisplacement(toOutlet(after, name, to), targets)
   const fields = toFields(transition, 'dead-letter-exchange', 'dead-letter-routing-key', 'overflow')
-  return displacement ? [{...displacement, cause: 'dead-letter-route', fields}] : []
+  const detail = 'dead-letters to a queue that may be full'
+  return displacement ? [{...displacement, cause: 'dead-letter-route', fields, detail}] : []
 }
 
 /** A queue that starts to reject messages has no risk of its own, but nobody keeps the dead letters that it rejects. */
 function findRejectingTargets({name, before, after, from, to}: Transition): Hazard[] {
-  if (to.deadLettersAtLeastOnce) return []
+  if (to.deadLettersAtLeastOnce || !after.hasRejectingQueues) return []
   const oldTargets = new Set(listTargets(before, name, from))
   return listTargets(after, name, to).flatMap((target) => {
     if (!oldTargets.has(target) || !after.possibleRetentions(target).some((each) => each.mayReject)) return []
@@ -193,7 +196,14 @@ function findRejectingTargets({name, before, after, from, to}: Transition): Haza
   })
 }
 
+/** A shortcut for the usual change of a policy, since following the routes of thousands of queues takes seconds. */
+const keepsRoute = ({before, after, from, to}: Transition): boolean =>
+  after.hasRoutesOf(before) &&
+  from.deadLetterExchange === to.deadLetterExchange &&
+  from.deadLetterKey === to.deadLetterKey
+
 function findRouteHazards(transition: Transition): Hazard[] {
+  if (keepsRoute(transition)) return []
   const {name, before, after, from, to, isMoved} = transition
   const fields = toFields(transition, 'dead-letter-exchange', 'dead-letter-routing-key')
   // A shovel can deliver messages with any key, whatever the bindings of the queue.

@@ -3,24 +3,28 @@ import {describeRisk, type Risk} from './risk.js'
 /**
  * - `move`: messages are moved, restored or shovelled to a queue.
  * - `requeue`: dead letters return to their queues.
+ * - `hold`: messages wait in a temporary queue while their own is replaced.
  * - `update`: a plan changes the policies or the routes of a queue.
  * - `replace`: a plan declares a queue again, with settings that it shows.
  * - `convert`: a plan changes the type of a queue, and its settings change as a side effect.
  * - `migrate`: all future messages of a queue go to another cluster, so its present count means nothing.
  */
-export type Operation = 'move' | 'requeue' | 'update' | 'replace' | 'convert' | 'migrate'
+export type Operation = 'move' | 'requeue' | 'hold' | 'update' | 'replace' | 'convert' | 'migrate'
 
-/** What a plan knows beyond the risk. */
+/** What an operation knows beyond the risk. */
 interface Circumstances {
   /** Whether the queue is known to have no messages. */
   isEmpty?: boolean
   /** Whether the plan itself sets the policy from which the `message-ttl` comes. */
   isTtlExplicit?: boolean
+  /** The `message-ttl` of the queue that the messages come from. */
+  previousTtlMs?: number
 }
 
 type Exemption = (risk: Risk, circumstances: Circumstances) => boolean | undefined
 
-const weekMs = 7 * 24 * 3_600_000
+const hourMs = 3_600_000
+const weekMs = 7 * 24 * hourMs
 
 /** A time limit of a week or more is housekeeping, unless the operation introduces it. */
 const longTimeLimit: Exemption = ({delayMs = 0, fields, isDeadLettered}) =>
@@ -36,6 +40,10 @@ const unreachedLimit: Exemption = ({isBelowLimit}) => isBelowLimit
 /** It applies only to future messages. */
 const explicitTtl: Exemption = ({cause}, {isTtlExplicit}) => cause === 'message-ttl' && isTtlExplicit
 
+/** The messages would expire as soon in their own queue, and a replacement takes minutes. */
+const unchangedTtl: Exemption = ({cause, delayMs = 0}, {previousTtlMs = weekMs}) =>
+  cause === 'message-ttl' && delayMs >= Math.max(hourMs, previousTtlMs)
+
 const emptyQueue =
   (...causes: Risk['cause'][]): Exemption =>
   ({cause}, {isEmpty}) =>
@@ -48,6 +56,7 @@ const exemptions: Record<Operation, readonly Exemption[]> = {
   move: [longTimeLimit],
   // An expired message is dead-lettered again.
   requeue: [longTimeLimit, hasCause('message-ttl')],
+  hold: [longTimeLimit, unchangedTtl],
   update: [
     longTimeLimit,
     unreachedLimit,
@@ -73,7 +82,11 @@ export const isExempt = (operation: Operation, risk: Risk, circumstances: Circum
   exemptions[operation].some((exemption) => exemption(risk, circumstances))
 
 /** Describes the first risk for which an operation needs `--allow-data-loss`, as a clause, if there is one. */
-export function findRefusal(operation: Operation, risks: readonly Risk[]): string | undefined {
-  const risk = risks.find((each) => !isExempt(operation, each))
+export function findRefusal(
+  operation: Operation,
+  risks: readonly Risk[],
+  circumstances?: Circumstances,
+): string | undefined {
+  const risk = risks.find((each) => !isExempt(operation, each, circumstances))
   return risk && describeRisk(risk)
 }

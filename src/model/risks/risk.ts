@@ -15,6 +15,7 @@ export const riskCauses = {
   'delivery-limit': 'a message that exceeds the delivery limit is dropped',
   requeue: 'the operation requeues messages, which counts toward the delivery limit',
   rejection: 'the messages that a full queue rejects are dropped',
+  displacement: 'dead letters or unroutable messages may fill a queue, which then drops its oldest messages',
   flooding: 'a full queue floods its dead-letter queues with copies',
   'dead-letter-exchange': 'rejected and expired messages are no longer dead-lettered',
   'dead-letter-route': 'dead letters become unroutable, or go to a queue that drops them',
@@ -52,8 +53,8 @@ export interface Risk extends RiskObject {
   delayMs?: number
   /** Whether the messages may reach a dead-letter queue, although it is not certain to keep them. */
   isDeadLettered?: boolean
-  /** Whether they may push other messages out of that queue. */
-  overflowsTarget?: boolean
+  /** The queues on their way that they may overflow, so that other messages are dropped. */
+  displaced?: readonly string[]
   /** Whether the queue has not reached the length limit that is the cause. */
   isBelowLimit?: boolean
 }
@@ -90,8 +91,10 @@ export const toRiskKey = ({kind, vhost, name, cause}: Partial<Record<keyof Risk,
   JSON.stringify([kind, vhost, name, cause])
 
 /** Describes a risk as a clause, such as `'orders' keeps at most 10 messages and would drop 5 of 15`. */
-export const describeRisk = (risk: Risk): string =>
-  `'${risk.name}' ${risk.detail ?? `may lose messages: ${describeCause(risk)}`}`
+export function describeRisk(risk: Risk): string {
+  const consequence = risk.displaced?.length ? `, and its dead letters may overflow '${risk.displaced[0]}'` : ''
+  return `'${risk.name}' ${risk.detail ?? `may lose messages: ${describeCause(risk)}`}${consequence}`
+}
 
 /** Describes the cause of a risk as a clause, such as `max-length changes from none to 10`. */
 export function describeCause({cause, fields}: Risk): string {

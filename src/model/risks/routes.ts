@@ -3,7 +3,7 @@ import {maxOf} from '../../lib/numbers.js'
 import {type Messages, matchBinding} from '../binding_match.js'
 import {federates} from '../policy.js'
 import {unknownVolume, type VhostState} from '../vhost_state.js'
-import {displacesOthers, findArrivalRisks, findEarliestMs, hasRoom} from './arrivals.js'
+import {displacesOthers, findArrivalRisks, findEarliestMs, hasRoom, listDisplaced} from './arrivals.js'
 import {type Hazard, type Risk, toRisk} from './risk.js'
 
 /** Where the broker sends the messages that a queue or an exchange cannot keep. */
@@ -16,7 +16,7 @@ interface Outlet {
   findHazards: (queue: string) => Hazard[]
 }
 
-type RouteHazard = Pick<Risk, 'isDeadLettered' | 'delayMs' | 'isBelowLimit'>
+type RouteHazard = Pick<Risk, 'isDeadLettered' | 'delayMs' | 'isBelowLimit' | 'displaced'>
 
 const ranks = {never: 0, possibly: 1, certainly: 2}
 
@@ -35,7 +35,7 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
     [...outlet.state.routing.findReachableQueues(outlet.exchange, toSent(outlet, messages))].filter(
       outlet.state.isLongLived,
     )
-  const samples = [...contents, ...listUnboundSamples(from, to, contents)]
+  const samples = [...new Set([...contents, ...listUnboundSamples(from, to, contents)])]
   if (samples.some((messages) => rank(to, messages) < rank(from, messages))) return {}
 
   const hazards = samples.flatMap((messages) => {
@@ -63,23 +63,21 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
 
 /** Determines whether an outlet may push other messages out of the queues that it newly reaches. */
 export function findDisplacement({state, findHazards}: Outlet, targets: readonly string[]): RouteHazard | undefined {
-  const limited = targets.filter((target) => findHazards(target).some(displacesOthers))
-  return limited.length > 0 ? {isBelowLimit: limited.every((target) => hasRoom(state, target))} : undefined
+  const displaced = targets.flatMap((target) => listDisplaced(target, findHazards(target)))
+  return displaced.length > 0 ? {displaced, isBelowLimit: displaced.every((name) => hasRoom(state, name))} : undefined
 }
 
 /** Both outlets may route some messages of a kind, but not the same. Each binding that is gone gives a sample. */
 function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Messages[]): Messages[] {
-  const remaining = to.state.routing.listReachableBindings(to.exchange)
-  const samples: Messages[] = []
-  for (const [id, binding] of from.state.routing.listReachableBindings(from.exchange)) {
-    if (remaining.has(id)) continue
-    for (const messages of contents) {
-      const mayHaveKey = matchBinding('topic', binding, messages) !== 'never'
-      const routingKey = messages.routingKey ?? (mayHaveKey ? binding.routing_key : undefined)
-      samples.push({...messages, routingKey, headers: binding.arguments})
-    }
-  }
-  return samples
+  return from.state.routing.listLostBindings(from.exchange, to.state.routing, to.exchange).flatMap((binding) =>
+    contents.map((messages) => {
+      const hasHeaders = from.state.routing.findExchange(binding.source)?.type === 'headers'
+      if ((from.routingKey ?? messages.routingKey) !== undefined && !hasHeaders) return messages
+      const mayHaveKey = () => matchBinding('topic', binding, messages) !== 'never'
+      const routingKey = messages.routingKey ?? (mayHaveKey() ? binding.routing_key : undefined)
+      return {...messages, routingKey, headers: binding.arguments}
+    }),
+  )
 }
 
 /**

@@ -25,21 +25,26 @@ export async function measureRisks(
   since = clock.now(),
 ): Promise<{state: VhostState; risks: Risk[]}> {
   const risks = findRisks(state)
-  const isMeasurable = ({cause, name, outage}: Risk) =>
-    cause.startsWith('max-length') && !outage && state.findQueue(name)?.type !== 'stream'
-  const open = risks.filter(isMeasurable).filter(({cause, name}) => {
-    const {messages, bytes} = state.volume(name)
-    return (cause === 'max-length' ? messages : bytes) === 'unknown'
+  const dependsOnSize = ({cause, name}: Risk) =>
+    cause === 'max-length-bytes' || (cause === 'displacement' && hasByteLimit(state, name))
+  const open = risks.filter((risk) => {
+    const {cause, name, outage} = risk
+    if ((cause !== 'max-length' && !dependsOnSize(risk)) || outage || state.findQueue(name)?.type === 'stream')
+      return false
+    return state.volume(name)[dependsOnSize(risk) ? 'bytes' : 'messages'] === 'unknown'
   })
   if (open.length === 0) return {state, risks}
   const volumes = new Map(state.facts.volumes)
   await consumeConcurrently([...groupBy(open, ({name}) => name)], async ([name, group]) => {
-    const needsBytes = group.some(({cause}) => cause === 'max-length-bytes')
+    const needsBytes = group.some(dependsOnSize)
     volumes.set(name, await fetchVolume(client, {vhost: state.facts.vhost, name}, {needsBytes, since}))
   })
   const measured = state.withFacts({volumes})
   return {state: measured, risks: findRisks(measured)}
 }
+
+const hasByteLimit = (state: VhostState, name: string): boolean =>
+  state.possibleRetentions(name).some((retention) => Number.isFinite(retention.limit('max-length-bytes')))
 
 /** Like `measureRisks`, for messages that come from a source queue. Each of the named queues may get all of them. */
 export async function measureArrivalRisks(
@@ -51,10 +56,9 @@ export async function measureArrivalRisks(
 ): Promise<Risk[]> {
   const findRisks = (each: VhostState, bytes: Count) =>
     names.flatMap((name) => findArrivalRisks(each, name, {...incoming, bytes}))
-  const hasByteLimit = ({name}: Risk) =>
-    state.possibleRetentions(name).some((retention) => Number.isFinite(retention.limit('max-length-bytes')))
   let bytes: Count = incoming.messages === 0 ? 0 : 'unknown'
-  if (bytes !== 0 && findRisks(state, bytes).some(hasByteLimit)) bytes = await fetchMessageBytes(client, source, since)
+  if (bytes !== 0 && findRisks(state, bytes).some(({name}) => hasByteLimit(state, name)))
+    bytes = await fetchMessageBytes(client, source, since)
   return (await measureRisks(client, state, (each) => findRisks(each, bytes), since)).risks
 }
 

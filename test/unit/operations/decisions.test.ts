@@ -49,7 +49,7 @@ const decisions: [settings: Settings, refused: string, variant?: 'consumed' | 'q
   [{'max-length': 3, ...rejecting}, 'drop-head', 'quorum'],
   [{'max-length': 2, ...rejecting}, 'set drop-head'],
   [{'max-length': 100, overflow: 'reject-publish-dlx', ...deadLetterTo('dead')}, 'shovel convert clear'],
-  [{'max-length': 2, ...deadLetterTo('dead')}, 'replace clear'],
+  [{'max-length': 2, ...deadLetterTo('dead')}, 'set replace clear'],
   [{'max-length': 2, ...deadLetterTo('limited')}, 'move restore shovel set replace clear'],
   [{'max-length-bytes': 1000}, 'shovel'],
   [{'max-length-bytes': 6}, 'move restore shovel set replace'],

@@ -62,3 +62,8 @@ it('does not rely on a dead-letter queue that is down', async () => {
   broker.addQueue('work').overrides = {state: 'down'}
   expect(findArrivalRisks(await load(), 'delay', unknownVolume)).toMatchObject([{cause: 'message-ttl'}])
 })
+
+it('knows that an empty dead-letter routing key names no queue', async () => {
+  broker.addQueue('delay', [], {'x-message-ttl': 1, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': ''})
+  expect(findArrivalRisks(await load(), 'delay', {messages: 1, bytes: 1})).toMatchObject([{messages: 1}])
+})

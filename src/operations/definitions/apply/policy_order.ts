@@ -1,10 +1,8 @@
 import {randomUUID} from 'node:crypto'
-import {groupBy, groupValues} from '../../../lib/collections.js'
+import {groupBy} from '../../../lib/collections.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {queue} from '../kinds/index.js'
 import {temporaryPolicyPrefix} from '../kinds/policies.js'
-import {toMap} from '../kinds/values.js'
-import {type Change, vhostNameOf} from '../plan/plan.js'
+import type {Change} from '../plan/plan.js'
 
 /**
  * Orders policy changes so that every queue has either its old or its new policy at all times. New policies are set
@@ -49,25 +47,3 @@ function toTemporaryPolicy(change: Change): Record<'change' | 'creation' | 'remo
     removal: {...commonFields, live: item, action: 'delete'},
   }
 }
-
-/**
- * Selects the new queues and bindings behind the dead-letter and alternate exchanges that existing objects get. They are
- * created before the policies, because the broker would drop messages until they exist.
- */
-export const selectNewRoutes = (changes: readonly Change[]): Change[] =>
-  groupValues(changes, vhostNameOf).flatMap((group) => {
-    const settings = group
-      .filter(({action, effects}) => action === 'update' || action === 'replace' || effects.queues)
-      .flatMap(({item}) => Object.entries(toMap(item.definition ?? item.arguments)))
-    const valuesOf = (suffix: string) =>
-      new Set<unknown>(settings.flatMap(([key, value]) => (key.endsWith(suffix) ? value : [])))
-    const targets = {exchange: valuesOf('-exchange'), queue: valuesOf('dead-letter-routing-key')}
-    const creations = group.filter(({action}) => action === 'create')
-    const bySource = groupBy(creations, ({item}): unknown => item.source)
-    for (const source of targets.exchange)
-      for (const {item} of bySource.get(source) ?? [])
-        targets[item.destination_type === 'queue' ? 'queue' : 'exchange'].add(item.destination)
-    return creations.filter(({kind, item}) =>
-      kind === queue ? targets.queue.has(item.name) : targets.exchange.has(item.source),
-    )
-  })

@@ -112,11 +112,14 @@ export const checkRisks: Check = async (execution, changes) => {
   }
 }
 
-/** A limit that the plan moves from a policy to an argument is absent for a moment. Its return is no new risk. */
+/**
+ * What the applied changes have caused is no new risk: a limit that moves from a policy to an argument is absent for a
+ * moment, and a new dead-letter queue exists before its policy.
+ */
 function findRemainingRisks(state: VhostState, changes: readonly Change[], outcomes: Outcomes): Risk[] {
   const pending = changes.filter(outcomes.isPending)
   const risks = findPlanRisks(state, pending)
-  const applied = changes.filter((change) => isPolicyKind(change.kind) && outcomes.isDone(change))
+  const applied = changes.filter(outcomes.isDone).filter(({kind, action}) => isPolicyKind(kind) || action === 'create')
   if (risks.length === 0 || applied.length === 0) return risks
   const original = predictState(
     state,

@@ -7,7 +7,7 @@ import {countOf} from '../../../model/queue_counts.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {findChangeRisks} from '../../../model/risks/changes.js'
 import {isExempt, type Operation} from '../../../model/risks/exemptions.js'
-import {type Hazard, type Risk, type RiskObject, toRisk} from '../../../model/risks/risk.js'
+import {type Hazard, type Risk, type RiskObject, toQueueRisks, toRisk, toRiskKey} from '../../../model/risks/risk.js'
 import {findExchangeRisks} from '../../../model/risks/routes.js'
 import {emptyVolume, type QueueRecord, type VhostState} from '../../../model/vhost_state.js'
 import {temporaryObjectName} from '../../recreate/item.js'
@@ -20,7 +20,7 @@ import {type Kind, keyOf} from '../kinds/kind.js'
 import {toQueueDefinition} from '../kinds/queues.js'
 import {toMap} from '../kinds/values.js'
 import {toResourceRef} from './live_state.js'
-import {type Change, isPolicyKind, keepsMessages, movesMessages, replacesQueue} from './plan.js'
+import {type Change, isPolicyKind, keepsMessages, movesMessages, replacesQueue, vhostNameOf} from './plan.js'
 
 type Step = Pick<Change, 'kind' | 'action' | 'item'>
 
@@ -68,7 +68,8 @@ export function predictState(state: VhostState, changes: readonly Step[]): Vhost
     },
     declaredQueues,
     deletedQueues: queueChanges.filter(({action}) => action === 'delete').map(({item}) => String(item.name)),
-    ...(topology && {exchanges: apply(exchange, topology.exchanges), bindings: apply(binding, topology.bindings)}),
+    ...(topology && changesByKind.has(exchange) && {exchanges: apply(exchange, topology.exchanges)}),
+    ...(topology && changesByKind.has(binding) && {bindings: apply(binding, topology.bindings)}),
   })
 }
 
@@ -79,11 +80,7 @@ export function predictState(state: VhostState, changes: readonly Step[]): Vhost
  */
 export function findPlanRisks(before: VhostState, changes: readonly Change[]): Risk[] {
   const after = predictState(before, changes)
-  // Policies change first, then operator policies, and then the queues.
-  const stages = [[policy], [policy, operatorPolicy]]
-    .map((kinds) => changes.filter(({kind}) => kinds.includes(kind)))
-    .filter((steps, index, all) => steps.length > (all[index - 1]?.length ?? 0) && steps.length < changes.length)
-    .map((steps) => predictState(before, steps))
+  const stages = listStages(changes).map((steps) => predictState(before, steps))
   const withOldTypes = predictState(before, changes.map(withOldType))
   const plannedItems = new Set<unknown>(changes.map(({item}) => item))
 
@@ -91,11 +88,11 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
     const {name, type} = live
     const successor = after.findQueue(name)
     const final = findChangeRisks(before, after, name)
-    const passing = stages.flatMap((stage) => findChangeRisks(before, stage, name)).filter(({when}) => when === 'now')
+    const passing = successor ? stages.flatMap((stage) => findChangeRisks(before, stage, name)) : []
     if (final.length + passing.length === 0) return []
     const sideEffects = successor && successor.type !== type ? findChangeRisks(withOldTypes, after, name) : []
     const toOperation = (risk: Risk): Operation => {
-      if (successor === live) return 'update'
+      if (successor === live || passing.includes(risk)) return 'update'
       return sideEffects.some(({cause}) => cause === risk.cause) ? 'convert' : 'replace'
     }
     const isTtlExplicit = resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
@@ -104,15 +101,34 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
       ),
     )
     const circumstances = {isEmpty: before.volume(name).messages === 0, isTtlExplicit}
-    const risks = [...final, ...passing].filter((risk) => !isExempt(toOperation(risk), risk, circumstances))
-    return groupValues(risks, ({cause}) => cause).map(([first]) => first)
+    return [...final, ...passing].filter((risk) => !isExempt(toOperation(risk), risk, circumstances))
   }
-  const exchangeRisks = before.facts.topology?.exchanges.flatMap(({name}) => findExchangeRisks(before, after, name))
-  return [
-    ...before.queues.flatMap(findQueueRisks),
-    ...(exchangeRisks ?? []).filter((risk) => !isExempt('update', risk)),
-    ...findReplacementRisks(before, after, changes).filter((risk) => !isExempt('move', risk)),
+  const exchangeRisks = (before.facts.topology?.exchanges ?? [])
+    .flatMap(({name}) =>
+      [after, ...(after.routing.findExchange(name) ? stages : [])].flatMap((state) =>
+        findExchangeRisks(before, state, name),
+      ),
+    )
+    .filter((risk) => !isExempt('update', risk))
+  const changeRisks = groupValues([...before.queues.flatMap(findQueueRisks), ...exchangeRisks], toRiskKey)
+  const risks = [...changeRisks.map(([first]) => first), ...findReplacementRisks(before, after, changes)]
+  // Accepting the risk of one queue does not allow it to push messages out of another.
+  const displaced = [...new Set(risks.flatMap((risk) => risk.displaced ?? []))].filter((name) => before.findQueue(name))
+  return [...risks, ...displaced.flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))]
+}
+
+/** Lists what has been applied after each stage that may remove something which a later one restores. */
+function listStages(changes: readonly Change[]): Change[][] {
+  const ofKind = (selected: Kind) => changes.filter(({kind}) => kind === selected)
+  const stages = [
+    ofKind(exchange).filter(({action}) => action !== 'delete'),
+    selectNewRoutes(changes),
+    ofKind(policy),
+    ofKind(operatorPolicy),
   ]
+  return stages
+    .map((_, index) => stages.slice(0, index + 1).flat())
+    .filter((applied, index) => stages[index]?.some(needsState) && applied.length < changes.length)
 }
 
 const withOldType = (change: Change): Step =>
@@ -157,7 +173,9 @@ function findReplacementRisks(before: VhostState, after: VhostState, changes: re
         .map(prefix('gets the unacknowledged messages of its disconnected consumers back, but')),
       ...whileMoved.map(prefix('is moved through a temporary queue, which because of an operator policy')),
       ...(atLimit && keepsMessages(change) && countOf(live) !== 0 ? [atLimit] : []),
-    ].map((risk) => ({...risk, backlog: countOf(live), ...(risk.when === 'later' && {messages: 'unknown'})}))
+    ]
+      .filter((risk) => !isExempt('hold', risk, {previousTtlMs: emptied.retention(name).limit('message-ttl')}))
+      .map((risk) => ({...risk, backlog: countOf(live), ...(risk.when === 'later' && {messages: 'unknown'})}))
   }
   return replacements.flatMap((change) => {
     const object = toRiskObject(change)
@@ -181,3 +199,25 @@ export const toRiskObject = ({kind, item}: Change): RiskObject => ({
   kind: kind === queue ? 'queue' : 'exchange',
   ...toResourceRef(item),
 })
+
+/**
+ * Selects the new queues and bindings behind the dead-letter and alternate exchanges that existing objects get. They are
+ * created before the policies, because the broker would drop messages until they exist.
+ */
+export const selectNewRoutes = (changes: readonly Change[]): Change[] =>
+  groupValues(changes, vhostNameOf).flatMap((group) => {
+    const settings = group
+      .filter(({action, effects}) => action === 'update' || action === 'replace' || effects.queues)
+      .flatMap(({item}) => Object.entries(toMap(item.definition ?? item.arguments)))
+    const valuesOf = (suffix: string) =>
+      new Set<unknown>(settings.flatMap(([key, value]) => (key.endsWith(suffix) ? value : [])))
+    const targets = {exchange: valuesOf('-exchange'), queue: valuesOf('dead-letter-routing-key')}
+    const creations = group.filter(({action}) => action === 'create')
+    const bySource = groupBy(creations, ({item}): unknown => item.source)
+    for (const source of targets.exchange)
+      for (const {item} of bySource.get(source) ?? [])
+        targets[item.destination_type === 'queue' ? 'queue' : 'exchange'].add(item.destination)
+    return creations.filter(({kind, item}) =>
+      kind === queue ? targets.queue.has(item.name) : targets.exchange.has(item.source),
+    )
+  })

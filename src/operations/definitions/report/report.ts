@@ -48,8 +48,8 @@ const marks: Readonly<Record<ChangeAction, string>> = {create: '+', update: '~',
 export interface PlanReport {
   cluster: string
   plan: Plan
-  /** The flags that are still required to apply it. */
-  missingFlags: readonly RequiredFlag[]
+  /** The flags that are still required to apply it, with any values, but without the dashes. */
+  missingFlags: readonly string[]
   /** Why it cannot be applied, as redacted sentences. */
   failure?: string | undefined
   /** Set once it has been applied. */

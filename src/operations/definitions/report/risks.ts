@@ -31,11 +31,11 @@ export function describeSharedCause({kind, cause, detail, fields}: Risk): string
   return `${detail === undefined ? riskCauses[cause] : `the ${kind} ${detail}`}${settings}`
 }
 
-function describeCounts({cause, messages, backlog, outage}: Risk): string {
-  if (outage) return 'unavailable, message count unknown'
+function describeCounts({cause, when, messages, backlog, outage}: Risk): string {
+  if (outage) return `is unavailable, and ${when === 'now' ? 'loses' : 'holds'} ${describeMessages('unknown')}`
   if (backlog === undefined) return ''
   if (messages === 'unknown')
-    return cause === 'deletion' && backlog === 0 ? 'may hold messages' : describeMessages(backlog)
+    return cause === 'deletion' && backlog === 0 ? 'may hold messages' : `holds ${describeMessages(backlog)}`
   return `loses ${backlog !== 'unknown' && messages < backlog ? `${messages} of ${describeMessages(backlog)}` : describeMessages(messages)}`
 }
 
@@ -45,7 +45,9 @@ export function listPlanSections(plan: Plan): PlanSection[] {
   const vhosts = new Set([...changes.flatMap(({item}) => item.vhost ?? []), ...risks.map(({vhost}) => vhost)])
   const label = (kind: string, {vhost, name}: {vhost?: unknown; name?: unknown}) =>
     `${kind} ${name}${vhosts.size > 1 ? ` in vhost ${vhost}` : ''}`
-  const riskKeys = new Set(risks.map(toRiskKey))
+  // A setting that is a risk is not also listed as a change in behaviour.
+  const listSettings = ({cause, fields}: Risk) => [cause, ...fields.map(({path}) => path)]
+  const riskKeys = new Set(risks.flatMap((risk) => listSettings(risk).map((cause) => toRiskKey({...risk, cause}))))
   const listBehaviour = (impact: BehaviourChange['impact']) =>
     changes.flatMap(({item, redactedItem = item, effects: {behaviour = []}}) =>
       behaviour

@@ -33,7 +33,8 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
     const {item, tempQueue, movedAt} = member
     if (item.allowsLoss) return
     const incoming = {source: item, messages: counts.get(member) ?? 'unknown', mustFit: true} as const
-    const reason = findRefusal('move', await measureArrivalRisks(client, state, [tempQueue.name], incoming, movedAt))
+    const risks = await measureArrivalRisks(client, state, [tempQueue.name], incoming, movedAt)
+    const reason = findRefusal('hold', risks, {previousTtlMs: oldState.retention(item.name).limit('message-ttl')})
     if (reason !== undefined)
       throw new ToolError(
         `an operator policy applies to all queues, including the temporary queue: ${reason}.`,

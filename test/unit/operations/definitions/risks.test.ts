@@ -53,7 +53,7 @@ Symbols: + create, ~ change, ± replace (delete and declare again), - delete
 Risk of message loss:
   a full queue drops its oldest messages (max-length: none → 5)
       queue ${a}: loses 15 of 20 messages
-      queue ${b}: 5 messages
+      queue ${b}: holds 5 messages
 
 2 to replace.
 To apply this, add --replace --allow-data-loss.
@@ -72,7 +72,7 @@ describe('--allow-data-loss-for', () => {
     broker.addQueue('b', createMessages(3))
     expect(await apply(limit, '--allow-data-loss-for', 'a')).toMatchObject({
       exitCode: 2,
-      stderr: "Error: nothing was changed: it needs --allow-data-loss-for 'b'.\n",
+      stderr: 'Error: nothing was changed: it needs --allow-data-loss-for b.\n',
     })
     expect(broker.writes).toEqual([])
     expect(await apply(limit, '--allow-data-loss-for', 'a', '--allow-data-loss-for', 'b')).toMatchObject({exitCode: 0})
@@ -85,6 +85,23 @@ describe('--allow-data-loss-for', () => {
       stdout: expect.stringContaining('the queue "b" would now lose messages'),
     })
     expect(broker.policies.size).toBe(0)
+  })
+
+  it('notes a name without a risk, and escapes the names that are missing', async () => {
+    broker.addQueue('\x1b[2J', createMessages(3))
+    const {stdout, stderr} = await apply(limit, '--allow-data-loss-for', 'typo')
+    expect(stdout).toContain('To apply this, add --allow-data-loss-for a --allow-data-loss-for ')
+    expect(stderr).toContain("Note: the plan has no risk for 'typo'.")
+    expect(stdout + stderr).not.toContain('\x1b')
+  })
+
+  it('does not let the named queue push messages out of its dead-letter queue', async () => {
+    broker.addQueue('b', createMessages(2), {'x-max-length': 2})
+    setPolicy({'dead-letter-exchange': '', 'dead-letter-routing-key': 'b'}, '^a')
+    expect(await run('update_policy', 'p', 'max-length=1', '--allow-data-loss-for', 'a')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('it needs --allow-data-loss-for b.'),
+    })
   })
 
   it('refuses a name that stands for several objects, and accepts their qualified names', async () => {
@@ -138,7 +155,25 @@ describe('a dead-letter route', () => {
     expect(broker.writes).toEqual(['POST /definitions'])
   })
 
+  it('is not interrupted between the deletion of a policy and the replacement that restores it', async () => {
+    broker.addQueue('jobs', createMessages(3))
+    const yaml =
+      'rmqctl: {absent: {policies: [{name: p}]}}\nqueues: [{name: jobs, arguments: {x-dead-letter-exchange: dlx}}]'
+    expect(await apply(yaml, '--replace')).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('no longer dead-lettered'),
+    })
+  })
+
+  it('may lead to a queue that is far below its size limit', async () => {
+    setPolicy({'max-length': 100}, '^jobs')
+    broker.addQueue('jobs', createMessages(3))
+    broker.addQueue('dead', createMessages(1), {'x-max-length-bytes': 1000})
+    expect(await run('update_policy', 'p', 'dead-letter-exchange=dlx')).toMatchObject({exitCode: 0})
+  })
+
   it('is complete before a policy points to it', async () => {
+    broker.addQueue('jobs', createMessages(3))
     let destinations: string[] = []
     broker.on(/^PUT \/policies/, () => {
       destinations = broker.bindings.map(({destination}) => destination)
@@ -147,7 +182,9 @@ describe('a dead-letter route', () => {
 exchanges: [{name: new, type: fanout}]
 queues: [{name: parked}]
 bindings: [{source: new, destination: parked}]
-policies: [{name: p, pattern: ^jobs, definition: {dead-letter-exchange: new}}]`)
+policies:
+  - {name: p, pattern: ^jobs, definition: {dead-letter-exchange: new}}
+  - {name: cleanup, pattern: ^parked, definition: {expires: 2419200000}}`)
     expect({exitCode, destinations}).toEqual({exitCode: 0, destinations: ['dead', 'parked']})
   })
 })
@@ -178,4 +215,11 @@ it('shows the risk of a temporary queue before the first change, and takes it wi
   expect(broker.writes).toEqual([])
   expect(await run('convert_queues', 'a', '--allow-data-loss-for', 'a')).toMatchObject({exitCode: 0})
   expect(broker.getPayloads('a')).toEqual(['m1', 'm2', 'm3'])
+})
+
+it('converts a queue whose temporary queue has the same TTL of a day', async () => {
+  broker.addQueue('a', createMessages(3))
+  broker.addQueue('stays')
+  setOperatorPolicy({'message-ttl': 86_400_000})
+  expect(await run('convert_queues', 'a')).toMatchObject({exitCode: 0})
 })
