@@ -25,7 +25,7 @@ export interface ClusterStatus {
   listeners?: Listener[]
   nodes: nodes.ClusterNode[]
   /** Absent if the user may not list feature flags. */
-  feature_flags?: FeatureFlag[]
+  feature_flags?: FeatureFlag[] | undefined
 }
 
 const overviewFields = ['node', 'rabbitmq_version', 'erlang_version', 'product_name', 'cluster_name', 'cluster_tags']
@@ -71,8 +71,7 @@ export async function listListeners(client: HttpClient, node: string): Promise<L
  */
 export async function getBootState(client: HttpClient, name: string): Promise<'booted' | 'booting' | 'stopped'> {
   const protocols = await listProtocols(client, name)
-  if (!(await nodes.list(client, ['name', 'running'])).some((node) => node.name === name && node.running))
-    return 'stopped'
+  if (!(await nodes.listRunning(client)).includes(name)) return 'stopped'
   return protocols.some((protocol) => /^clustering/.test(protocol)) ? 'booted' : 'booting'
 }
 
@@ -116,14 +115,9 @@ export async function getStatus(client: HttpClient): Promise<ClusterStatus> {
   return {
     ...overview,
     nodes: await health.withAlarms(client, await nodes.list(client, fields)),
-    ...(await listFeatureFlags(client)),
+    // 3.10.8 shows feature flags only to administrators.
+    feature_flags: await listFlags(client).catch(ignoreStatus(401)),
   }
-}
-
-/** 3.10.8 shows feature flags only to administrators. */
-async function listFeatureFlags(client: HttpClient): Promise<Pick<ClusterStatus, 'feature_flags'>> {
-  const flags = await listFlags(client).catch(ignoreStatus(401))
-  return flags ? {feature_flags: flags} : {}
 }
 
 /** Sets the cluster name: `PUT /api/cluster-name`. */

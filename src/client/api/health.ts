@@ -3,11 +3,7 @@ import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes/index.js'
 import * as vhosts from './vhosts.js'
 
-/** A resource alarm on one node. File descriptor alarms exist up to 4.2, and only the serving node reports them. */
-export interface Alarm {
-  node: string
-  resource: 'disk' | 'memory' | 'file descriptors'
-}
+export type Alarm = nodes.NodeAlarm
 
 /** Resource names that differ between the API and rabbitmqctl. */
 const resourceNames: Readonly<Record<string, Alarm['resource']>> = {'disk space': 'disk'}

@@ -1,4 +1,4 @@
-import {compareBytes} from '../../lib/byte_order.js'
+import {compareBytes, sortEntries} from '../../lib/byte_order.js'
 import {HttpError, InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
 import {emptyIfUnsupported, ParameterNotFound, rejectionError, UserNotFound, VhostNotFound} from '../broker_errors.js'
@@ -184,5 +184,4 @@ async function combineUnknownLimitErrors(
   return rejectionError(message)
 }
 
-const sortByName = (value: Limits | []): Limits =>
-  Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareBytes(a, b)))
+const sortByName = (value: Limits | []): Limits => Object.fromEntries(sortEntries(value as Limits))

@@ -55,11 +55,8 @@ export function list(client: HttpClient, fields: string[]): Promise<Vhost[]> {
  */
 function isDeleted(item: unknown): boolean {
   if (Array.isArray(item)) return item.length === 0
-  return (
-    Object.keys(item ?? {})
-      .sort()
-      .join() === 'default_queue_type,metadata'
-  )
+  const fields = Object.keys(item ?? {})
+  return fields.sort().join() === 'default_queue_type,metadata'
 }
 
 /** Lists the names of the virtual hosts that are not running on a node: `GET /api/vhosts`. */

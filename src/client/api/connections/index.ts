@@ -1,4 +1,5 @@
 import {clock} from '../../../lib/clock.js'
+import {groupValues} from '../../../lib/collections.js'
 import {HttpError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {poll} from '../../../lib/poll.js'
@@ -53,13 +54,8 @@ const connectionShape = {protocol: 'string?'} as const
  * localhost. The API closes connections by name, so it might close the wrong one.
  */
 export function markDuplicateNames<T extends {node: string}>(items: T[], nameOf: (item: T) => string | undefined): T[] {
-  const nodeByName = new Map<string | undefined, string>()
-  const duplicates = new Set<string | undefined>()
-  for (const item of items) {
-    const name = nameOf(item)
-    if ((nodeByName.get(name) ?? item.node) !== item.node) duplicates.add(name)
-    nodeByName.set(name, item.node)
-  }
+  const shared = groupValues(items, nameOf).filter((group) => group.some(({node}) => node !== group[0].node))
+  const duplicates = new Set(shared.map(([first]) => nameOf(first)))
   return duplicates.size === 0 ? items : items.map((item) => ({...item, isShared: duplicates.has(nameOf(item))}))
 }
 

@@ -289,31 +289,21 @@ function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
  * Up to 4.0 rabbitmqctl exports the definition of an operator policy as a list of pairs, such as `[["max-length",3]]`,
  * which no version can import.
  */
-function repairOperatorPolicies(definitions: JsonObject): JsonObject {
-  const {parameters} = definitions
-  if (!Array.isArray(parameters)) return definitions
-  return {...definitions, parameters: parameters.map((item) => (isOperatorPolicy(item) ? repairParameter(item) : item))}
-}
+const repairOperatorPolicies = (definitions: JsonObject): JsonObject =>
+  mapItems(definitions, 'parameters', (parameter) => {
+    const {component, value} = parameter
+    if (component !== 'operator_policy' || !isObject(value) || !Array.isArray(value.definition)) return parameter
+    return {...parameter, value: {...value, definition: Object.fromEntries(value.definition)}}
+  })
 
 /** Returns definitions without the queue types and default queue types that are `undefined`. */
-function withoutUndefinedTypes(definitions: JsonObject): JsonObject {
-  const repair = (category: string, repairItem: (item: JsonObject) => JsonObject) => {
-    const items = definitions[category]
-    return Array.isArray(items) && {[category]: items.map((item) => (isObject(item) ? repairItem(item) : item))}
-  }
-  return {
-    ...definitions,
-    ...repair('vhosts', withoutUndefinedDefaultType),
-    ...repair('queues', withoutUndefinedQueueType),
-  }
-}
+const withoutUndefinedTypes = (definitions: JsonObject): JsonObject =>
+  mapItems(mapItems(definitions, 'vhosts', withoutUndefinedDefaultType), 'queues', withoutUndefinedQueueType)
 
-const isOperatorPolicy = (parameter: JsonObject) =>
-  parameter?.component === 'operator_policy' && Array.isArray((parameter.value as JsonObject | null)?.definition)
-
-const repairParameter = ({value, ...parameter}: JsonObject): JsonObject => {
-  const {definition, ...policy} = value as JsonObject
-  return {...parameter, value: {...policy, definition: Object.fromEntries(definition as [string, Json][])}}
+function mapItems(definitions: JsonObject, category: string, map: (item: JsonObject) => JsonObject): JsonObject {
+  const items = definitions[category]
+  if (!Array.isArray(items)) return definitions
+  return {...definitions, [category]: items.map((item) => (isObject(item) ? map(item) : item))}
 }
 
 function toImportError(reason: string, hasNewVhosts: boolean): ToolError {

@@ -1,5 +1,5 @@
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
-import type {Json, JsonObject} from '../../../lib/json.js'
+import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
 import {describeOutage} from '../../../model/queue_counts.js'
 import {ExchangeNotFound} from '../../broker_errors.js'
@@ -154,11 +154,9 @@ export async function get(
   }
 }
 
-const deliveryCountHeaders = new Set(['x-delivery-count', 'x-acquired-count'])
-
 /** Returns headers without the delivery counters that the broker adds. */
 export const omitDeliveryCounts = (headers: JsonObject = {}): JsonObject =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !deliveryCountHeaders.has(name)))
+  omitFields(headers, ['x-delivery-count', 'x-acquired-count'])
 
 /** The AMQP types of the message properties other than `headers`. */
 const propertyTypes: Readonly<Record<string, 'text' | 'number'>> = {

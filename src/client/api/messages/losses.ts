@@ -29,11 +29,7 @@ type ValueCheck = (value: Json) => string | undefined
 /** Applies a check recursively to arrays and tables, and returns the first problem. */
 function findProblem(value: Json, check: ValueCheck): string | undefined {
   const children = Array.isArray(value) ? value : isObject(value) ? Object.values(value) : []
-  for (const item of children) {
-    const problem = findProblem(item, check)
-    if (problem) return problem
-  }
-  return check(value)
+  return children.map((child) => findProblem(child, check)).find(Boolean) ?? check(value)
 }
 
 /** Returns the headers that the management API cannot publish, as a map from header name to reason. */

@@ -28,9 +28,10 @@ export interface ClusterNode {
   enabled_plugins?: string[]
 }
 
+/** A resource alarm on one node. File descriptor alarms exist up to 4.2, and only the serving node reports them. */
 export interface NodeAlarm {
   node: string
-  resource: 'disk' | 'memory'
+  resource: 'disk' | 'memory' | 'file descriptors'
 }
 
 /** Returns the resource alarms in a node's statistics. */
@@ -114,6 +115,10 @@ export function get<T extends ClusterNode = ClusterNode>(
 export const listStates = (client: HttpClient): Promise<ClusterNode[] | undefined> =>
   list(client, ['name', 'running', 'being_drained']).catch(ignoreStatus(401, 403))
 
+/** Lists the names of the running nodes: `GET /api/nodes`. */
+export const listRunning = async (client: HttpClient): Promise<string[]> =>
+  (await list(client, ['name', 'running'])).filter(({running}) => running).map(({name}) => name)
+
 /** Whether all nodes are known to be running and not drained: `GET /api/nodes`. A cheap test before a costly one. */
 export const areAllInService = async (client: HttpClient): Promise<boolean> =>
   (await listStates(client))?.every(({running, being_drained: isDrained}) => running && !isDrained) ?? false
@@ -127,7 +132,7 @@ export const areAllInService = async (client: HttpClient): Promise<boolean> =>
  */
 export async function assertRunning(client: HttpClient, name: string): Promise<void> {
   const {node} = await overview.get(client)
-  if (node === name || (await listRunning(client)).includes(name)) return
+  if (node === name || (await listRunningForAnyUser(client)).includes(name)) return
   throw new NodeNotRunning(name, client.url, node)
 }
 
@@ -142,15 +147,15 @@ export async function qualifyName(client: HttpClient, name: string): Promise<str
   const isMatch = (member = '') => member.startsWith(`${name}@`)
   const {node} = await overview.get(client)
   if (isMatch(node)) return node
-  const members = (await listStates(client))?.map((member) => member.name) ?? (await listRunning(client))
+  const members = (await listStates(client))?.map((member) => member.name) ?? (await listRunningForAnyUser(client))
   const [match = name, ...otherMatches] = new Set(members.filter(isMatch))
   return otherMatches.length === 0 ? match : name
 }
 
 /** Users who may not list nodes can still read the running ones from the `cluster_state` of each virtual host. */
-async function listRunning(client: HttpClient): Promise<string[]> {
-  const members = await list(client, ['name', 'running']).catch(ignoreStatus(401, 403))
-  if (members) return members.flatMap(({name, running}) => (running ? [name] : []))
+async function listRunningForAnyUser(client: HttpClient): Promise<string[]> {
+  const names = await listRunning(client).catch(ignoreStatus(401, 403))
+  if (names) return names
   const visibleVhosts = await vhosts.list(client, ['name', 'cluster_state'])
   if (visibleVhosts.length > 0) return visibleVhosts.flatMap(({cluster_state}) => Object.keys(cluster_state ?? {}))
   throw new ToolError(

@@ -1,10 +1,12 @@
-import {HttpError, ToolError} from '../../../lib/errors.js'
+import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/parse.js'
+import {getPairs, isList, type Term} from '../../../lib/erlang/term.js'
+import {HttpError, ignoreError, MissingFromApi, ToolError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
+import {compileBytePattern} from '../../../model/byte_pattern.js'
 import {type HttpClient, path} from '../../http/client.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
-import {type DefaultPermissions, getDefaultPermissions} from './default_users.js'
 
 /** The virtual hosts were created, but their creator may still have all permissions in them (exit code 3). */
 export class PermissionCleanupError extends ToolError {
@@ -134,3 +136,38 @@ export async function waitForOtherCreators(
 
 const isFullAccess = ({configure, write, read}: UserPermissions) =>
   [configure, write, read].every((pattern) => pattern === '.*')
+
+/** Returns the permissions that a user is granted in a new virtual host, or `undefined` if there are none. */
+type DefaultPermissions = (vhost: string) => Record<'configure' | 'write' | 'read', string> | undefined
+
+/**
+ * Reads the permissions that `default_users.NAME.*` in rabbitmq.conf grants a user in new virtual hosts:
+ * `GET /api/config/effective` (administrators only). Versions without that endpoint (before 3.10.13 and 3.11.5) do not
+ * have the setting either.
+ *
+ * @throws ToolError or SyntaxError if the configuration cannot be read
+ */
+async function getDefaultPermissions(client: HttpClient, username: string): Promise<DefaultPermissions> {
+  const text = await client.getText('/config/effective').catch(ignoreError(MissingFromApi))
+  if (!text?.includes('default_users')) return () => undefined
+  const settings = findValue(getProplistValue(parseTerm(text), 'rabbit', 'default_users'), username)
+  if (settings === undefined) return () => undefined
+  const matches = compileBytePattern(readPattern(settings, 'vhost_pattern'))
+  const permissions = {
+    configure: readPattern(settings, 'configure'),
+    write: readPattern(settings, 'write'),
+    read: readPattern(settings, 'read'),
+  }
+  return (vhost) => (matches(vhost) ? permissions : undefined)
+}
+
+const findValue = (proplist: Term | undefined, key: string): Term | undefined =>
+  getPairs(proplist ?? [])?.find(([name]) => termToString(name) === key)?.[1]
+
+/** A pattern that is not set matches everything (rabbit_db_vhost_defaults.erl). */
+function readPattern(settings: Term, key: string): string {
+  const value = findValue(settings, key) ?? '.*'
+  const pattern = isList(value) && value.length === 0 ? '' : termToString(value)
+  if (pattern === undefined) throw new SyntaxError(`${key} is not text`)
+  return pattern
+}

@@ -61,13 +61,8 @@ export async function find(
   const columns = ['vhost', 'name', ...fields]
   const queue = await fetchTotals(client, vhost, name, columns)
   if (!queue && !(await findRecord(client, vhost, name))) return undefined
-  if (
-    queue &&
-    countOf(
-      queue,
-      totalFields.find((field) => fields.includes(field)),
-    ) !== 'unknown'
-  ) {
+  const countField = totalFields.find((field) => fields.includes(field))
+  if (queue && countOf(queue, countField) !== 'unknown') {
     if (await awaitCounts(client, [queue], fields)) return find(client, vhost, name, fields, findElsewhere)
     // Any node but the leader reports 0 for a quorum queue, or the count from when it last led (3.13.7, 4.2.5).
     if (queue.type === 'classic' || (await countNodes(client)) === 1) return queue

@@ -1,4 +1,5 @@
 import {compareBytes} from '../../../lib/byte_order.js'
+import {countBy, groupBy, groupValues} from '../../../lib/collections.js'
 import {MissingFromApi} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 import type {Queue} from '../../../model/queue.js'
@@ -36,7 +37,7 @@ export async function rebalance(client: HttpClient, type: string): Promise<Leade
     )
   }
   await client.post('/rebalance/queues', {})
-  const runningNodeCount = (await nodes.list(client, ['name', 'running'])).filter((node) => node.running).length
+  const runningNodeCount = (await nodes.listRunning(client)).length
   const refresh = async (resetTimeout: () => void) => {
     const latest = await listReplicated(client, types)
     if (latest.map(getLeader).join() !== queues.map(getLeader).join()) resetTimeout()
@@ -65,20 +66,12 @@ async function listReplicated(client: HttpClient, types: string[]): Promise<Queu
 const getLeader = ({leader, node}: Queue) => leader ?? node
 
 const isBalanced = (queues: Queue[], nodeCount: number) =>
-  listLeaderNodes(queues).every((node) => countOnNode(queues, node) <= Math.ceil(queues.length / nodeCount))
-
-const listLeaderNodes = (queues: Queue[]) =>
-  [...new Set(queues.map((queue) => getLeader(queue) ?? ''))].sort(compareBytes)
-
-const countOnNode = (queues: Queue[], node: string) => queues.filter((queue) => getLeader(queue) === node).length
+  groupValues(queues, getLeader).every(({length}) => length <= Math.ceil(queues.length / nodeCount))
 
 function countLeaders(queues: Queue[], types: string[]): LeaderCounts[] {
-  return listLeaderNodes(queues).map((node) => {
-    const counts: Record<string, number> = {}
-    for (const type of types) {
-      const queuesOfType = queues.filter((queue) => queue.type === type)
-      counts[type] = countOnNode(queuesOfType, node)
-    }
-    return {node, counts}
+  const leaders = [...groupBy(queues, getLeader)].map(([node = '', group]) => {
+    const counts = countBy(group, ({type}) => type)
+    return {node, counts: Object.fromEntries(types.map((type) => [type, counts.get(type) ?? 0]))}
   })
+  return leaders.sort((a, b) => compareBytes(a.node, b.node))
 }

@@ -110,7 +110,7 @@ export async function growToCount(client: HttpClient, count: number, options: Gr
   const {strategy, isMatch, membership} = options
   await assertMembershipSupported(client, membership)
   const queues = await listQuorumQueues(client)
-  const running = (await nodes.list(client, ['name', 'running'])).filter((node) => node.running).map(({name}) => name)
+  const running = await nodes.listRunning(client)
   const load = countBy(
     queues.flatMap(({members}) => members),
     String,
@@ -167,8 +167,7 @@ export async function assertRunningMember(client: HttpClient, node: string): Pro
 }
 
 /** Whether a node is a running cluster member: `GET /api/nodes`. */
-export const isRunning = async (client: HttpClient, node: string) =>
-  (await nodes.list(client, ['name', 'running'])).some(({name, running}) => name === node && running)
+export const isRunning = async (client: HttpClient, node: string) => (await nodes.listRunning(client)).includes(node)
 
 /**
  * Lists the quorum queues of all virtual hosts: `GET /api/queues`.

@@ -1,4 +1,4 @@
-import {ignoreStatus, ToolError} from '../../../lib/errors.js'
+import {ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {availabilityFields, describeOutage, isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import type {HttpClient} from '../../http/client.js'
@@ -20,7 +20,9 @@ export async function listUnavailable(client: HttpClient, vhost: string): Promis
       await listWithAndWithoutTotals(createRequest(client, path), ['name', ...availabilityFields, ...extraFields])
     ).flat(),
   )
-  const drainedNodes = queues.some(({type}) => type === 'quorum') ? await listDrainedNodes(client) : []
+  // Only users with the monitoring tag see maintenance mode, and 3.10.8 does not report it.
+  const states = queues.some(({type}) => type === 'quorum') ? await nodes.listStates(client) : []
+  const drainedNodes = states?.filter((node) => node.being_drained).map(({name}) => name) ?? []
   // 3.13.7 lists the members on a drained node as online, although they are stopped.
   const withoutDrained = ({online, ...queue}: Queue): Queue => ({
     ...queue,
@@ -64,12 +66,6 @@ export async function assertAllBindingsListed(client: HttpClient, vhostNames: re
         'unavailable',
       )
   }
-}
-
-/** Lists the nodes in maintenance mode. Only users with the monitoring tag see them, and 3.10.8 does not report it. */
-async function listDrainedNodes(client: HttpClient): Promise<string[]> {
-  const members = await nodes.list(client, ['name', 'being_drained']).catch(ignoreStatus(401, 403))
-  return members?.filter((node) => node.being_drained).map(({name}) => name) ?? []
 }
 
 /**

@@ -1,6 +1,6 @@
 /** @see https://www.rabbitmq.com/docs/passwords#credential-validation */
 
-import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
+import {getProplistValue} from '../../../lib/erlang/parse.js'
 import {Atom} from '../../../lib/erlang/term.js'
 import type {HttpClient} from '../../http/client.js'
 import * as environment from '../nodes/environment.js'
@@ -12,9 +12,7 @@ import * as environment from '../nodes/environment.js'
  * @returns `undefined` if the settings cannot be read, or if the validator is not one of RabbitMQ's own
  */
 export async function findRejectionMessage(client: HttpClient): Promise<string | undefined> {
-  const text = await environment.findText(client)
-  if (text === undefined) return undefined
-  const settings = getProplistValue(parseTerm(text), 'rabbit', 'credential_validator') ?? []
+  const settings = (await environment.findSetting(client, 'credential_validator')) ?? []
   const backend = getProplistValue(settings, 'validation_backend')
   const minLength = getProplistValue(settings, 'min_length')
   const name = backend instanceof Atom && backend.name
