@@ -1,18 +1,13 @@
 import * as bindings from '../../client/api/bindings/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {ResourceRef} from '../state/counts.js'
 import {isTemporary} from '../temporary.js'
-
-/** A queue or an exchange as the source or destination of bindings. */
-export interface BindingEnd extends ResourceRef {
-  kind: 'queue' | 'exchange'
-}
+import type {ItemRef} from './item.js'
 
 /**
  * Fetches the bindings of `from` and pairs each with the equivalent binding for `to`. Bindings from other temporary
  * exchanges are skipped.
  */
-export async function listBindingCopies(client: HttpClient, from: BindingEnd, to: string) {
+export async function listBindingCopies(client: HttpClient, from: ItemRef, to: string) {
   const liveBindings = (await bindings.listAttached(client, from)).filter(
     ({source}) => source === from.name || !isTemporary(source),
   )
@@ -24,7 +19,7 @@ export async function listBindingCopies(client: HttpClient, from: BindingEnd, to
 }
 
 /** Copies the bindings of `from` to `to`. For an exchange, that includes the bindings of which it is the source. */
-export async function copyBindings(client: HttpClient, from: BindingEnd, to: string): Promise<void> {
+export async function copyBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
   for (const {new: copy} of await listBindingCopies(client, from, to)) await bindings.create(client, copy)
 }
 
@@ -32,7 +27,7 @@ export async function copyBindings(client: HttpClient, from: BindingEnd, to: str
  * Moves the bindings of one queue to another. Each binding is created before the old one is deleted, so no message is
  * dropped. A message that is published while both exist is routed to both queues.
  */
-export async function moveBindings(client: HttpClient, from: BindingEnd, to: string): Promise<void> {
+export async function moveBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
   for (const {old, new: copy} of await listBindingCopies(client, from, to)) {
     await bindings.create(client, copy)
     await bindings.remove(client, old)

@@ -12,9 +12,9 @@ import {blockClients, unblockClients} from './block_clients.js'
 import {replaceExchange} from './exchange.js'
 import type {ItemRef, ReplacementItem} from './item.js'
 import {describeJournal, describeKeptShovels, quoteName, stoppedShovelsWarning} from './journal.js'
-import {abortQueues} from './queues/abort.js'
 import {raiseDeliveryLimits} from './queues/delivery_limits.js'
 import {type ProgressOptions, replaceQueues} from './queues/replace.js'
+import {abortQueues} from './queues/roll_back.js'
 import {inspectObjects, type UnfinishedRun} from './recovery.js'
 import {
   createIncompleteError,

@@ -10,7 +10,7 @@ import {listBlockedUsers} from './block_clients.js'
 import {matchesExchange} from './exchange.js'
 import {type ItemRef, type ReplacementItem, temporaryObjectName} from './item.js'
 import {checksumOf, describeJournal, findVerified, type Journal, quoteName, type StoredJournal} from './journal.js'
-import {definitionFields, matchesDefinition} from './queues/definition.js'
+import {definitionFields, isReplaced} from './queues/definition.js'
 
 /** The objects that a command line names. */
 export interface Selection {
@@ -101,10 +101,7 @@ export async function inspectObjects(client: HttpClient, {vhost, items}: Journal
     return {
       item,
       exists: live[item.kind].has(item.name),
-      isReplaced:
-        item.kind === 'queue'
-          ? queue !== undefined && matchesDefinition(queue, item.to)
-          : matchesExchange(exchange, item.to),
+      isReplaced: item.kind === 'queue' ? isReplaced({item, queue}) : matchesExchange(exchange, item.to),
       hasTemporaryObject: live[item.kind].has(temporaryObjectName(item)),
     }
   })

@@ -27,38 +27,6 @@ export class LeaseLostError extends ToolError {
   }
 }
 
-interface ReplacementSteps {
-  replace: () => Promise<void>
-  /** Restores the old object with its messages, bindings and permissions. */
-  rollBack: () => Promise<void>
-  /** Whether the new object exists. */
-  isReplaced: () => Promise<boolean>
-}
-
-/**
- * Replaces an object, and rolls back if that fails. Succeeds if the new object exists after the rollback attempt.
- *
- * @throws ToolError the original error, after a successful rollback
- * @throws IncompleteReplacementError (3) if the rollback fails, for example because the broker is unreachable
- * @throws LeaseLostError (3) from `replace`, without a rollback
- */
-export async function replaceOrRollBack(
-  item: ReplacementItem,
-  {replace, rollBack, isReplaced}: ReplacementSteps,
-): Promise<void> {
-  try {
-    await replace()
-  } catch (error) {
-    if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
-    const isRolledBack = await rollBack().then(
-      async () => !(await isReplaced()),
-      () => undefined,
-    )
-    if (isRolledBack) throw error
-    if (isRolledBack === undefined) throw createIncompleteError(item, error)
-  }
-}
-
 /** @param error why the replacement failed, before its rollback failed too */
 export const createIncompleteError = ({kind, name}: ReplacementItem, error: ToolError) =>
   new IncompleteReplacementError(

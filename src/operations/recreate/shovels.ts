@@ -21,13 +21,10 @@ export type Shovel = parameters.Parameter
  *
  * @throws ToolError (69) if one in the virtual host of an object is too large to read. Those of other tenants are omitted.
  */
-export const listShovels = async (client: HttpClient, objects: readonly ResourceRef[]): Promise<Shovel[]> =>
-  (
-    await parameters.list(
-      client,
-      objects.map(({vhost}) => vhost),
-    )
-  ).filter(({component}) => component === 'shovel')
+export async function listShovels(client: HttpClient, objects: readonly ResourceRef[]): Promise<Shovel[]> {
+  const requiredVhosts = objects.map(({vhost}) => vhost)
+  return (await parameters.list(client, requiredVhosts)).filter(({component}) => component === 'shovel')
+}
 
 const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost && a.name === b.name
 

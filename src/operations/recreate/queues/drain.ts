@@ -1,9 +1,11 @@
 import * as consumers from '../../../client/api/consumers.js'
+import * as queues from '../../../client/api/queues/index.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
+import {isAvailable, isElecting} from '../../../model/queue_counts.js'
 import {fetchDepth, quorumRefreshMs} from '../../state/counts.js'
-import {moveBindings} from '../bindings.js'
+import {listBindingCopies, moveBindings} from '../bindings.js'
 import {hasOldQueue} from './definition.js'
 import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
 import {countReady, moveMessages} from './moves.js'
@@ -86,4 +88,23 @@ export async function isEmptyAndUnused({client}: QueueGroup, {item, queue, moved
   if ((await fetchDepth(client, item)).messages > 0) return false
   if (queue?.type === 'classic') return true
   return (await consumers.listOfQueue(client, item)).length === 0 && (await countReady(client, item)) === 0
+}
+
+/**
+ * Deletes the old queues that are unavailable, so that their messages cannot be moved, if the plan allows that. The
+ * journal keeps their bindings.
+ */
+export async function discardUnavailableQueues(group: QueueGroup): Promise<void> {
+  const {client, vhost} = group
+  const candidates = group.members.filter((member) => member.item.discardsIfUnavailable && hasOldQueue(member))
+  await group.forEach(candidates, async (member) => {
+    const {item} = member
+    const [queue] = await queues.list(client, vhost, ['name', 'messages'], {name: item.name, source: 'queue'})
+    if (!queue || isAvailable(queue) || isElecting(queue)) return
+    item.bindings = (await listBindingCopies(client, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
+    await group.context.run.saveJournal()
+    await queues.remove(client, vhost, item.name, [])
+    member.queue = undefined
+    member.wasDeleted = true
+  })
 }

@@ -1,11 +1,15 @@
+import * as limits from '../../../client/api/limits.js'
 import * as overview from '../../../client/api/overview.js'
+import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
-import {ToolError} from '../../../lib/errors.js'
+import {groupValues} from '../../../lib/collections.js'
+import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {type PendingRequest, type ReplacementItem, temporaryObjectName} from '../item.js'
+import {minGroupSize} from '../requirements.js'
 import {LeaseLostError} from '../rollback.js'
 import type {ReplacementRun} from '../run.js'
 import type {ShovelScheduler} from './shovel_scheduler.js'
@@ -134,4 +138,56 @@ export class QueueGroup {
 /** Waits until a `clock` time, unless it has passed. */
 export async function sleepUntil(time: number): Promise<void> {
   if (time > clock.now()) await clock.sleep(time - clock.now())
+}
+
+/** A quorum queue that is less than a second old may lose everything if the broker is killed (3.10.8 to 4.3.6). */
+const newQueueDelayMs = 1300
+
+/**
+ * Declares the queue or the temporary queue of a member, in a journaled step. Nothing may be moved or bound to it before
+ * `durableAt`.
+ */
+export async function declareQueue(
+  {client, vhost}: QueueGroup,
+  member: QueueReplacement,
+  name: string,
+  {node, ...declaration}: queues.QueueDeclaration,
+): Promise<void> {
+  try {
+    await queues.declare(client, vhost, name, {...declaration, ...(node !== undefined && {node})})
+  } catch (error) {
+    // That node may have stopped, or may not have learned yet that the old queue is deleted.
+    if (node === undefined || !HttpError.is(error, 400)) throw error
+    await queues.declare(client, vhost, name, declaration)
+  } finally {
+    member.durableAt = clock.now() + newQueueDelayMs
+  }
+}
+
+/** Larger groups wait less often, but have more temporary queues at a time. */
+const maxGroupSize = 100
+
+/**
+ * Splits items into groups. Queues that may be discarded have groups of their own, so that they are not missing while
+ * the messages of others are moved.
+ */
+export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGroupSize): ReplacementItem[][] {
+  return groupValues(items, (item) => item.discardsIfUnavailable === true).flatMap((similarItems) =>
+    Array.from({length: Math.ceil(similarItems.length / size)}, (_, index) =>
+      similarItems.slice(index * size, (index + 1) * size),
+    ),
+  )
+}
+
+/**
+ * Returns how many temporary queues may exist at a time: half of what `max-queues` has to spare, so that applications
+ * can still declare queues, and at least as many as the preflight check has made sure of.
+ */
+export async function fetchGroupSize(client: HttpClient, vhost: string): Promise<number> {
+  const vhostLimits = await limits.listForVhosts(client).catch(ignoreStatus(401, 403))
+  if (!vhostLimits) return minGroupSize
+  const limit = Number(vhostLimits.find((each) => each.vhost === vhost)?.limits['max-queues'] ?? -1)
+  if (limit < 0) return maxGroupSize
+  const spareCount = limit - (await queues.list(client, vhost, ['name'])).length
+  return Math.max(minGroupSize, Math.min(maxGroupSize, Math.floor(spareCount / 2)))
 }

@@ -8,10 +8,15 @@ import {
 } from '../rollback.js'
 import type {ReplacementRun} from '../run.js'
 import {assertAsPlanned, hasOldQueue, isReplaced} from './definition.js'
-import {discardUnavailableQueues} from './discard.js'
-import {CancelledError, confirmQuorumQueuesEmpty, drainOldQueues} from './drain.js'
-import {type GroupContext, QueueGroup, type QueueReplacement, toReplacement} from './group.js'
-import {fetchGroupSize, splitIntoGroups} from './grouping.js'
+import {CancelledError, confirmQuorumQueuesEmpty, discardUnavailableQueues, drainOldQueues} from './drain.js'
+import {
+  fetchGroupSize,
+  type GroupContext,
+  QueueGroup,
+  type QueueReplacement,
+  splitIntoGroups,
+  toReplacement,
+} from './group.js'
 import {inspectQueues} from './inspect.js'
 import {restoreQueues} from './restore.js'
 import {rollBackQueues} from './roll_back.js'
