@@ -11,7 +11,7 @@ import {
 import {ConfigError, UsageError} from '../../lib/errors.js'
 import {redactArgv} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
-import type {NodeCommand, NodeCommands} from '../../operations/restart/node_commands.js'
+import type {NodeCommand, NodeCommands} from '../../operations/restart/nodes.js'
 import type {Context} from '../../output/context.js'
 import {runStep} from './run.js'
 

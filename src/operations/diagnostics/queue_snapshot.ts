@@ -24,7 +24,7 @@ class NeedsFullSnapshot extends Error {}
  */
 export async function takeQueueSnapshot(client: HttpClient, queue: QueueDetails): Promise<Snapshot> {
   try {
-    return await new PartialSnapshotReader(client, queue).read()
+    return await takePartialSnapshot(client, queue)
   } catch (error) {
     // Only a listing has a queue named `..`, or before 3.13 one that is down.
     if (![NeedsFullSnapshot, InvalidName, QueueUnavailable].some((kind) => error instanceof kind)) throw error
@@ -32,98 +32,81 @@ export async function takeQueueSnapshot(client: HttpClient, queue: QueueDetails)
   }
 }
 
-class PartialSnapshotReader {
-  readonly #hidden: string[] = []
-  readonly #list: ReturnType<typeof createSnapshotLists>
-  readonly #requestedQueues = new Set<string>()
+async function takePartialSnapshot(client: HttpClient, subject: QueueDetails): Promise<Snapshot> {
+  const {vhost} = subject
+  const hidden: string[] = []
+  const list = createSnapshotLists(client, vhost, hidden)
+  const requestedQueues = new Set([subject.name])
   /** The exchanges whose bindings have been requested. */
-  readonly #requestedSources = new Set([''])
-  readonly #client: HttpClient
-  readonly #queue: QueueDetails
+  const requestedSources = new Set([''])
+  let snapshot: Snapshot = {...(await takeBaseSnapshot(client, vhost, hidden)), isPartial: true}
 
-  constructor(client: HttpClient, queue: QueueDetails) {
-    this.#client = client
-    this.#queue = queue
-    this.#list = createSnapshotLists(client, queue.vhost, this.#hidden)
-    this.#requestedQueues.add(queue.name)
-  }
-
-  async read(): Promise<Snapshot> {
-    const topology = {...(await takeBaseSnapshot(this.#client, this.#queue.vhost, this.#hidden)), isPartial: true}
-    this.#addQueue(topology, this.#queue)
-    // Iterating over an array also visits the elements added during the iteration.
-    for (const queue of topology.queues) await this.#addDeadLetterRoute(topology, queue)
-    const snapshot = await addHistories(this.#client, topology, this.#queue.name)
-    await this.#addClients(snapshot)
-    // A backlog is only a warning in a dead-letter queue, and any other queue may make it one.
-    const findings = noConsumerRule.find(new ClusterView(snapshot, snapshot.queues.slice(0, 1)))
-    if (findings.some(({severity}) => severity === 'error') && !(await overview.hasManyQueues(this.#client)))
-      throw new NeedsFullSnapshot()
-    return {...snapshot, hidden: [...new Set(this.#hidden)].sort()}
-  }
-
-  #addQueue(snapshot: Snapshot, {bindings, consumer_details: consumers = [], ...queue}: QueueDetails): void {
-    const {vhost, name} = queue
+  function addQueue({bindings, consumer_details: consumers = [], ...queue}: QueueDetails): void {
+    const {name} = queue
     const hasKnownConsumers = isAvailable(queue) && !snapshot.lacksStatistics
     // The broker collects the count and the consumers on separate timers.
     snapshot.queues.push(hasKnownConsumers ? {...queue, consumers: queue.consumers || consumers.length} : queue)
     snapshot.consumers = snapshot.consumers.concat(consumers.map((consumer) => ({...consumer, queue: {vhost, name}})))
-    const newBindings = bindings.filter(({source}) => !this.#requestedSources.has(source))
+    const newBindings = bindings.filter(({source}) => !requestedSources.has(source))
     snapshot.bindings = snapshot.bindings.concat(newBindings.map((binding) => ({...binding, vhost})))
   }
 
-  async #addQueues(snapshot: Snapshot, names: readonly string[]): Promise<void> {
-    const requests = markRequested(this.#requestedQueues, names).map((name) =>
-      findDetails(this.#client, this.#queue.vhost, name),
-    )
-    for (const queue of await Promise.all(requests)) if (queue) this.#addQueue(snapshot, queue)
+  async function addQueues(names: readonly string[]): Promise<void> {
+    const requests = markRequested(requestedQueues, names).map((name) => findDetails(client, vhost, name))
+    for (const queue of await Promise.all(requests)) if (queue) addQueue(queue)
   }
 
-  async #addDeadLetterRoute(snapshot: Snapshot, queue: QueueSnapshot): Promise<void> {
+  async function addDeadLetterRoute(queue: QueueSnapshot): Promise<void> {
     const retention = new ClusterView(snapshot).retention(queue)
     const exchange = retention.get('dead-letter-exchange')?.toString()
     if (exchange === undefined) return
     const {version, nodes} = snapshot
     const areAllNodesRunning = nodes.length > 0 && nodes.every(({running}) => running)
     if (!supports(version, 'bindingsOfDownQueues') && !areAllNodesRunning) throw new NeedsFullSnapshot()
-    if (snapshot.exchanges.length === 0) snapshot.exchanges = await this.#list.exchanges(noStatistics)
-    await this.#addBindings(snapshot, exchange)
+    if (snapshot.exchanges.length === 0) snapshot.exchanges = await list.exchanges(noStatistics)
+    await addBindings(exchange)
     const route = findDeadLetterRoute({name: queue.name, retention}, new ClusterView(snapshot).routing(queue.vhost))
-    await this.#addQueues(snapshot, route?.queues ?? [])
+    await addQueues(route?.queues ?? [])
   }
 
   /** Adds the bindings of an exchange, and of the exchanges that it leads to. */
-  async #addBindings(snapshot: Snapshot, exchange: string): Promise<void> {
-    const {vhost} = this.#queue
+  async function addBindings(exchange: string): Promise<void> {
     const reachable = new ClusterView(snapshot).routing(vhost).findReachableExchanges(exchange)
-    const names = markRequested(this.#requestedSources, reachable)
+    const names = markRequested(requestedSources, reachable)
     if (names.length === 0) return
-    const bindings = await this.#list.bindings(names.map((name) => ({vhost, name})))
+    const bindings = await list.bindings(names.map((name) => ({vhost, name})))
     const isNew = ({source}: {source: string}) => names.includes(source)
     snapshot.bindings = [...snapshot.bindings.filter((binding) => !isNew(binding)), ...bindings.filter(isNew)]
-    await this.#addBindings(snapshot, exchange)
+    await addBindings(exchange)
   }
 
-  async #addClients(snapshot: Snapshot): Promise<void> {
+  async function addClients(): Promise<void> {
     if (!snapshot.queues.some((queue) => queue.consumers || countPolls(queue) > 0)) return
-    const [channels, connections] = await Promise.all([this.#list.channels(), this.#list.connections()])
-    const consuming = new Set(this.#queue.consumer_details?.map(({channel_details: {name}}) => name))
+    const [channels, connections] = await Promise.all([list.channels(), list.connections()])
+    const consuming = new Set(subject.consumer_details?.map(({channel_details: {name}}) => name))
     const stalled = channels.filter((channel) => consuming.has(channel.name) && isStalled(channel))
     const stalledNames = new Set(stalled.map(({name}) => name))
     const others = channels.filter(({name}) => !stalledNames.has(name))
     snapshot.connections = connections
-    snapshot.channels = [...(await addChannelHistories(this.#client, stalled)), ...others]
+    snapshot.channels = [...(await addChannelHistories(client, stalled)), ...others]
     if (stalled.length === 0) return
     // A stuck channel is judged by all the queues that it consumes from.
-    const consumers = await this.#list.consumers()
+    const consumers = await list.consumers()
     const stalledConsumers = consumers.filter(({channel_details: {name}}) => stalledNames.has(name))
-    if (!this.#queue.messages_ready)
-      await this.#addQueues(
-        snapshot,
-        stalledConsumers.map(({queue}) => queue.name),
-      )
+    if (!subject.messages_ready) await addQueues(stalledConsumers.map(({queue}) => queue.name))
     snapshot.consumers = consumers
   }
+
+  addQueue(subject)
+  // Iterating over an array also visits the elements added during the iteration.
+  for (const queue of snapshot.queues) await addDeadLetterRoute(queue)
+  snapshot = await addHistories(client, snapshot, subject.name)
+  await addClients()
+  // A backlog is only a warning in a dead-letter queue, and any other queue may make it one.
+  const findings = noConsumerRule.find(new ClusterView(snapshot, snapshot.queues.slice(0, 1)))
+  if (findings.some(({severity}) => severity === 'error') && !(await overview.hasManyQueues(client)))
+    throw new NeedsFullSnapshot()
+  return {...snapshot, hidden: [...new Set(hidden)].sort()}
 }
 
 /** Adds names to a set, and returns those that were new. */

@@ -15,7 +15,7 @@ import {
   type NodeProcess,
   type NodeState,
 } from './nodes.js'
-import {listConversions, type RestartOptions} from './plan.js'
+import {listConversions, type PlannedNode, type RestartOptions} from './plan.js'
 import {fetchQueueStates} from './queues.js'
 import {listQuorumRisks, ReplicaMonitor} from './replicas.js'
 import {type Check, StepFailed, summarize} from './wait.js'
@@ -88,62 +88,46 @@ export function isComplete({targetVersion}: RestartOptions): Check {
   }
 }
 
-/** Follows a node after the operator's command, until it has restarted, serves clients and has caught up. */
-export class NodeReturn {
-  /** The version of the node, once it has restarted. */
-  version: string | undefined
-  readonly #replicas: ReplicaMonitor
-  /** Since when the old process has been seen without interruption. */
-  #unchangedSince: number | undefined
-  readonly #name: string
-  readonly #before: NodeProcess
-  readonly #options: RestartOptions
-  readonly #startedAt: number
-
-  /** @param startedAt when the command was started, by `clock.now` */
-  constructor(name: string, before: NodeProcess, options: RestartOptions, startedAt: number) {
-    this.#name = name
-    this.#before = before
-    this.#options = options
-    this.#startedAt = startedAt
-    this.#replicas = new ReplicaMonitor((node) => node === name)
+/**
+ * Creates the check that a node has restarted after the operator's command, serves clients and has caught up. It updates
+ * the node's version, and throws StepFailed if that is wrong or the command has restarted nothing.
+ *
+ * @param startedAt when the command was started, by `clock.now`
+ */
+export function isBack(node: PlannedNode, before: NodeProcess, options: RestartOptions, startedAt: number): Check {
+  const {name} = node
+  const replicas = new ReplicaMonitor((member) => member === name)
+  const assertVersion = (version: string) => {
+    node.version = version
+    const expected = options.targetVersion ?? before.version
+    if (matchesTarget(version, expected)) return
+    const advice = options.targetVersion === undefined ? ': an upgrade needs --upgrade-to' : ''
+    throw new StepFailed(`node ${name} runs RabbitMQ ${version} instead of ${expected}${advice}`)
   }
-
-  /** @throws StepFailed if the command has restarted nothing, or the node has the wrong version */
-  check: Check = async (client) => {
-    const unchangedSince = this.#unchangedSince ?? clock.now()
-    this.#unchangedSince = undefined
+  /** Since when the old process has been seen without interruption. */
+  let unchangedSince: number | undefined
+  return async (client) => {
+    const since = unchangedSince ?? clock.now()
+    unchangedSince = undefined
     const states = await fetchNodeStates(client)
-    const state = findState(states, this.#name)
-    if (state.process && !hasRestarted(this.#before, state.process, clock.now() - this.#startedAt)) {
-      this.#unchangedSince = unchangedSince
-      if (clock.now() - unchangedSince < stopGraceMs) return [`the command has not restarted node ${this.#name}`]
+    const state = findState(states, name)
+    if (state.process && !hasRestarted(before, state.process, clock.now() - startedAt)) {
+      unchangedSince = since
+      if (clock.now() - since < stopGraceMs) return [`the command has not restarted node ${name}`]
       throw new StepFailed(
-        `the command has not restarted node ${this.#name}, which was still running ${formatDuration(stopGraceMs)} later`,
+        `the command has not restarted node ${name}, which was still running ${formatDuration(stopGraceMs)} later`,
       )
     }
-    if (state.process) this.#assertVersion(state.process.version)
+    if (state.process) assertVersion(state.process.version)
     const outage = describeOutOfService(state)
     if (outage) return [outage]
-    const downVhosts = await vhosts.listDownOn(client, this.#name)
-    if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${this.#name}`)
+    const downVhosts = await vhosts.listDownOn(client, name)
+    if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${name}`)
     const queues = await fetchQueueStates(client)
-    const unrecovered = queues.filter(
-      (queue) => queue.type === 'classic' && queue.node === this.#name && !isAvailable(queue),
-    )
+    const unrecovered = queues.filter((queue) => queue.type === 'classic' && queue.node === name && !isAvailable(queue))
     if (unrecovered.length > 0) return unrecovered.map(describeOutage)
-    const lagging = await this.#replicas.listLagging(client, states, queues)
+    const lagging = await replicas.listLagging(client, states, queues)
     // Another node that is down is the likely cause: 4.2.5 then reports the status of no member.
     return lagging.length === 0 ? [] : [...states.flatMap((other) => describeOutOfService(other) ?? []), ...lagging]
-  }
-
-  #assertVersion(version: string): void {
-    this.version = version
-    const {targetVersion} = this.#options
-    if (matchesTarget(version, targetVersion ?? this.#before.version)) return
-    const advice = targetVersion === undefined ? ': an upgrade needs --upgrade-to' : ''
-    throw new StepFailed(
-      `node ${this.#name} runs RabbitMQ ${version} instead of ${targetVersion ?? this.#before.version}${advice}`,
-    )
   }
 }

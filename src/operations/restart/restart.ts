@@ -6,10 +6,9 @@ import {ignoreError, ToolError} from '../../lib/errors.js'
 import {toClause} from '../../lib/text.js'
 import type {Io} from '../../output/io.js'
 import {type CurrentNode, LeaseHeldError, RestartJournal} from './journal.js'
-import type {NodeCommand} from './node_commands.js'
-import {fetchNodeStates, type NodeState} from './nodes.js'
+import {fetchNodeStates, type NodeCommand, type NodeState} from './nodes.js'
 import type {PlannedNode, RestartOptions, RestartPlan} from './plan.js'
-import {canStop, findState, isComplete, NodeReturn, stopGraceMs} from './readiness.js'
+import {canStop, findState, isBack, isComplete, stopGraceMs} from './readiness.js'
 import {type Check, StepFailed, Waiter} from './wait.js'
 
 interface RunContext {
@@ -84,10 +83,8 @@ export class RestartRun {
     current.isExecuted = true
     // A package may restart the node at once, and the reboot that the command has scheduled a second time.
     this.#waiter.notSettledBefore = clock.now() + stopGraceMs
-    const nodeReturn = new NodeReturn(node.name, current.before, this.#options, startedAt)
-    await this.#waiter.until('it is back', this.#whileOnlyRun(nodeReturn.check), startedAt).finally(() => {
-      node.version = nodeReturn.version ?? node.version
-    })
+    const check = isBack(node, current.before, this.#options, startedAt)
+    await this.#waiter.until('it is back', this.#whileOnlyRun(check), startedAt)
     Object.assign(node, {status: 'restarted', durationMs: clock.now() - startedAt})
     Object.assign(progress, {done: [...progress.done, node.name], current: null})
     this.#context.onRestarted(node)

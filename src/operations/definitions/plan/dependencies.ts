@@ -5,40 +5,23 @@ import {ProblemList, type ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
 import {binding, exchange, permission, queue, user, vhost} from '../kinds/index.js'
-import type {DefinitionItem} from '../kinds/kind.js'
-import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'
+import {type DefinitionItem, isInVhost, type Kind, keyOf} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import {describeItem} from '../load/naming.js'
-import {LiveState} from './live_state.js'
+import type {LiveState} from './live_state.js'
 
-/** Resolves dependencies against the objects that are in the files, or on the broker and not marked as absent. */
-export class DependencyResolver {
-  readonly #desired: DesiredState
-  readonly #live: LiveState
-
-  constructor(desired: DesiredState, live: LiveState) {
-    this.#desired = desired
-    this.#live = live
-  }
-
-  has(kind: Kind, item: JsonObject): boolean {
-    // Every virtual host has the built-in exchanges. A queue with such a name, however, lives only as long as its
-    // client.
-    if (kind === exchange && exchange.isBuiltIn?.(item)) return true
-    const key = keyOf(kind, item)
-    return (
-      this.#desired.present.has(key) || (!this.#desired.absent.has(key) && this.#live.find(kind, item) !== undefined)
-    )
-  }
-
-  isAbsent = (kind: Kind, item: JsonObject): boolean => this.#desired.absent.has(keyOf(kind, item))
-
-  /** Returns the first dependency of an item that does not exist, or `undefined`. */
-  findMissingDependency({kind, item}: DesiredItem): DefinitionItem | undefined {
-    return listDependencies(kind, item).find((dependency) => !this.has(dependency.kind, dependency.item))
-  }
+/** Whether an object is in the files, or on the broker and not marked as absent. */
+function willExist({kind, item}: DefinitionItem, desired: DesiredState, live?: LiveState): boolean {
+  // Every virtual host has the built-in exchanges. A queue with such a name, however, lives only as long as its client.
+  if (kind === exchange && exchange.isBuiltIn?.(item)) return true
+  const key = keyOf(kind, item)
+  return desired.present.has(key) || (!desired.absent.has(key) && live?.find(kind, item) !== undefined)
 }
+
+/** Returns the first dependency of an item that does not exist, or `undefined`. */
+export const findMissingDependency = ({kind, item}: DesiredItem, desired: DesiredState, live: LiveState) =>
+  listDependencies(kind, item).find((dependency) => !willExist(dependency, desired, live))
 
 /** Lists the objects that an item cannot exist without. Each result has only its identity fields. */
 export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[] {
@@ -56,11 +39,12 @@ export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[]
 /** Creates the error (65) for items whose dependencies are missing or marked as absent. */
 export async function createMissingDependencyError(
   items: readonly DesiredItem[],
-  resolver: DependencyResolver,
+  desired: DesiredState,
+  live: LiveState,
 ): Promise<ToolError> {
-  const pairs = items.map((each) => ({each, missing: resolver.findMissingDependency(each) as DefinitionItem}))
+  const pairs = items.map((each) => ({each, missing: findMissingDependency(each, desired, live) as DefinitionItem}))
   const lines = await formatMissingDependencies(pairs, ({kind, item}) => {
-    if (resolver.isAbsent(kind, item)) return ', which is listed under absent: list both there, or neither'
+    if (desired.absent.has(keyOf(kind, item))) return ', which is listed under absent: list both there, or neither'
     const advice = ` (add it to the files as vhosts: [{name: ${JSON.stringify(item.name)}}], or create it with add_vhost)`
     return `${kind === vhost ? advice : ''}, which is neither in the files nor on the broker`
   })
@@ -73,14 +57,13 @@ export async function createMissingDependencyError(
  * dead-lettered messages.
  */
 export function describeMissingDependencies(desired: DesiredState): Promise<string[]> {
-  const resolver = new DependencyResolver(desired, new LiveState(new Map()))
   const isExpected = ({kind, item}: DefinitionItem) =>
     desired.scopes.some(({category, vhost: name}) => category === kind.category && name === item.vhost) &&
     !kind.isBuiltIn?.(item) &&
     !(kind === vhost && item.name === '/')
   const pairs = [...desired.present.values()].flatMap((each) =>
     [...listDependencies(each.kind, each.item), ...listReferencedExchanges(each.item)]
-      .filter((dependency) => isExpected(dependency) && !resolver.has(dependency.kind, dependency.item))
+      .filter((dependency) => isExpected(dependency) && !willExist(dependency, desired))
       .map((missing) => ({each, missing})),
   )
   return formatMissingDependencies(pairs, () => ', which is not in the files')

@@ -14,7 +14,7 @@ import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, nameOf
 import {compare, type Difference} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import type {Override} from '../load/overrides.js'
-import {createMissingDependencyError, DependencyResolver, listDependencies} from './dependencies.js'
+import {createMissingDependencyError, findMissingDependency, listDependencies} from './dependencies.js'
 import type {LiveState} from './live_state.js'
 
 export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
@@ -184,13 +184,12 @@ interface PlanOptions extends PruneOptions {
 export async function createPlan(desired: DesiredState, live: LiveState, options: PlanOptions): Promise<Plan> {
   const isSelected = ({kind, item}: DesiredItem) => options.isSelected(kind, item)
   const absent = [...desired.absent.values()].filter(isSelected)
-  const resolver = new DependencyResolver(desired, live)
   const validItems: DesiredItem[] = []
   const danglingItems: DesiredItem[] = []
   for (const entry of desired.present.values())
-    if (isSelected(entry)) (resolver.findMissingDependency(entry) ? danglingItems : validItems).push(entry)
+    if (isSelected(entry)) (findMissingDependency(entry, desired, live) ? danglingItems : validItems).push(entry)
   const invalidItems = danglingItems.filter((entry) => !(entry.isExported && entry.kind === binding))
-  if (invalidItems.length > 0) throw await createMissingDependencyError(invalidItems, resolver)
+  if (invalidItems.length > 0) throw await createMissingDependencyError(invalidItems, desired, live)
 
   const comparisons = validItems.map((entry) => planChange(entry, live, options.versions))
   const changes = comparisons.filter((change) => change !== undefined)
