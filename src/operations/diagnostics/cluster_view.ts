@@ -12,18 +12,16 @@ import {
 import {findPollingChannels} from '../../model/polling.js'
 import {isAvailable} from '../../model/queue_counts.js'
 import type {Retention} from '../../model/retention.js'
-import type {Routing} from '../../model/routing.js'
 import {keyOf} from '../../model/topology.js'
 import {VhostState} from '../../model/vhost_state.js'
 import type {QueueSnapshot} from '../snapshot/history.js'
-import type {ExchangeSnapshot, Snapshot} from '../snapshot/snapshot.js'
+import type {Snapshot} from '../snapshot/snapshot.js'
 import {groupByApplication} from '../state/clients.js'
 import type {ResourceRef} from '../state/counts.js'
 
 /** A snapshot with the lookups that rules need: the consumers and limits of a queue, and the routing of an exchange. */
 export class ClusterView {
   readonly #connections: Map<string, Connection>
-  readonly #exchanges: Map<string, ExchangeSnapshot>
   readonly #queues: Map<string, QueueSnapshot>
   readonly #states = new Map<string, VhostState>()
   readonly #policies = new Map<string, PolicyRules>()
@@ -36,7 +34,6 @@ export class ClusterView {
     readonly queues: readonly QueueSnapshot[] = snapshot.queues,
   ) {
     this.#connections = new Map(snapshot.connections.map((connection) => [connection.name, connection]))
-    this.#exchanges = new Map(snapshot.exchanges.map((exchange) => [keyOf(exchange), exchange]))
     this.#queues = new Map(snapshot.queues.map((queue) => [keyOf(queue), queue]))
     this.#consumers = groupBy(snapshot.consumers, ({queue}) => keyOf(queue))
   }
@@ -84,10 +81,6 @@ export class ClusterView {
     return this.findApplications(consumers.map(({channel_details: channel}) => channel.connection_name))
   }
 
-  findExchange(ref: ResourceRef): ExchangeSnapshot | undefined {
-    return this.#exchanges.get(keyOf(ref))
-  }
-
   findQueue(ref: ResourceRef): QueueSnapshot | undefined {
     return this.#queues.get(keyOf(ref))
   }
@@ -126,10 +119,6 @@ export class ClusterView {
     })
     this.#states.set(vhost, state)
     return state
-  }
-
-  routing(vhost: string): Routing {
-    return this.state(vhost).routing
   }
 
   /** Returns the limits of a queue, from its arguments and policies. */

@@ -26,9 +26,9 @@ export interface QueueDescription {
    * The change in queue length over the last minute, in messages per second. Negative if the queue is shrinking;
    * `undefined` without samples.
    */
-  growth?: number
-  policy?: string
-  operatorPolicy?: string
+  growth: number | undefined
+  policy: string | undefined
+  operatorPolicy: string | undefined
   /** The combined definition of the policy and the operator policy. */
   policyDefinition: JsonObject
   /** Policies that match the queue but do not apply to it. */
@@ -41,9 +41,9 @@ export interface QueueDescription {
 export interface ConsumerDescription {
   consumer: Consumer
   /** `undefined` if the user cannot see the consumer's connection. */
-  client?: ClientApplication
+  client: ClientApplication | undefined
   /** The unacknowledged messages on the consumer's channel, including those from other queues. */
-  held?: number
+  held: number | undefined
 }
 
 /** Describes a queue, including the findings of `queueRules`. Sends no requests. */
@@ -67,16 +67,14 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails, collect
   )
   const rules = cluster.policyRules(vhost)
   const {policy, operatorPolicy, definition} = cluster.resolvePolicy(queue)
-  const retention = cluster.retention(queue)
-  const growth = computeGrowthRate(details)
   return {
     queue: details,
     hasKnownActivity,
     hasKnownRates: hasKnownActivity && hasStatistics && collectsRates,
-    retention,
-    ...(growth !== undefined && {growth}),
-    ...(policy && {policy: policy.name}),
-    ...(operatorPolicy && {operatorPolicy: operatorPolicy.name}),
+    retention: cluster.retention(queue),
+    growth: computeGrowthRate(details),
+    policy: policy?.name,
+    operatorPolicy: operatorPolicy?.name,
     policyDefinition: definition,
     ineffectivePolicies: rules.policies.flatMap((candidate) => {
       const blocker = findPolicyBlocker(candidate, details, rules)
@@ -88,11 +86,7 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails, collect
       const [client] = cluster.findApplications([connection])
       const unackedCount = snapshot.channels.find((candidate) => candidate.name === channel)?.messages_unacknowledged
       // 3.6 does not report `active`.
-      return {
-        consumer: {...consumer, active: consumer.active ?? true},
-        ...(client && {client}),
-        ...(unackedCount !== undefined && {held: unackedCount}),
-      }
+      return {consumer: {...consumer, active: consumer.active ?? true}, client, held: unackedCount}
     }),
     findings: runRules(queueRules, cluster)
       .filter(({rule, objects}) => rule !== 'stuck-consumer' || objects.some((candidate) => candidate.name === name))

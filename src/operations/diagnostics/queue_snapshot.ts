@@ -65,13 +65,16 @@ async function takePartialSnapshot(client: HttpClient, subject: QueueDetails): P
     if (!supports(version, 'bindingsOfDownQueues') && !areAllNodesRunning) throw new NeedsFullSnapshot()
     if (snapshot.exchanges.length === 0) snapshot.exchanges = await list.exchanges(noStatistics)
     await addBindings(exchange)
-    const route = findDeadLetterRoute({name: queue.name, retention}, new ClusterView(snapshot).routing(queue.vhost))
+    const route = findDeadLetterRoute(
+      {name: queue.name, retention},
+      new ClusterView(snapshot).state(queue.vhost).routing,
+    )
     await addQueues(route?.queues ?? [])
   }
 
   /** Adds the bindings of an exchange, and of the exchanges that it leads to. */
   async function addBindings(exchange: string): Promise<void> {
-    const reachable = new ClusterView(snapshot).routing(vhost).findReachableExchanges(exchange)
+    const reachable = new ClusterView(snapshot).state(vhost).routing.findReachableExchanges(exchange)
     const names = markRequested(requestedSources, reachable)
     if (names.length === 0) return
     const bindings = await list.bindings(names.map((name) => ({vhost, name})))

@@ -110,7 +110,7 @@ function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | unde
       isCertain: route.arrival === 'certainly',
     }
   // Other exchange types filter on purpose, but a direct exchange needs a binding for every key.
-  const isDirect = cluster.findExchange(object)?.type === 'direct'
+  const isDirect = cluster.state(vhost).routing.findExchange(object.name)?.type === 'direct'
   const uncertainRoute = route.uncertainRoutes.find(({arrival}) => arrival === 'never' || isDirect)
   if (!uncertainRoute) return undefined
   const problem =
@@ -125,8 +125,8 @@ function explainNoArrival(cluster: ClusterView, {vhost, name}: QueueSnapshot, ro
   if (exchange === '')
     return {object: {kind: 'queue', vhost, name: routingKey ?? name} as const, problem: 'does not exist'}
   const object = {kind: 'exchange', vhost, name: exchange} as const
-  if (!cluster.findExchange(object)) return {object, problem: 'does not exist'}
-  if (cluster.routing(vhost).reachesQueue(exchange) === 'never') return {object, problem: 'routes to no queue'}
+  if (!cluster.state(vhost).routing.findExchange(object.name)) return {object, problem: 'does not exist'}
+  if (cluster.state(vhost).routing.reachesQueue(exchange) === 'never') return {object, problem: 'routes to no queue'}
   return {
     object,
     problem: `sends ${describeKeys(uncertainRoutes[0]?.messages ?? {routingKey: routingKey ?? name})} to no queue`,

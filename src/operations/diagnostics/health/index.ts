@@ -1,77 +1,62 @@
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
-import {growingQueueRule, noConsumerRule} from './backlog.js'
-import {channelLeakRule, connectionLeakRule, stuckConsumerRule, uncheckedConsumersRule} from './clients.js'
-import {deadLettersRule, deadLetterTargetDownRule, stuckDeadLettersRule} from './dead_letters.js'
-import {channelLimitRule, limitReachedRule, queueFullRule} from './limits.js'
-import {federationLinkDownRule, shovelDownRule} from './links.js'
-import {
-  alarmRule,
-  erlangProcessesRule,
-  fileDescriptorsRule,
-  maintenanceRule,
-  mixedVersionsRule,
-  nodeDownRule,
-  noStatisticsRule,
-  partitionRule,
-} from './nodes.js'
-import {ineffectivePolicyRule, uncheckedPoliciesRule} from './policies.js'
-import {
-  noSpareMemberRule,
-  queueDownRule,
-  redeliveryLoopRule,
-  uncheckedQueuesRule,
-  unsynchronisedMirrorRule,
-} from './queues.js'
-import {unroutableRule} from './routing.js'
+import * as backlog from './backlog.js'
+import * as clients from './clients.js'
+import * as deadLetters from './dead_letters.js'
+import * as limits from './limits.js'
+import * as links from './links.js'
+import * as nodes from './nodes.js'
+import * as policies from './policies.js'
+import * as queues from './queues.js'
+import * as routing from './routing.js'
 
 /** The rules for a running cluster, most severe first. */
 export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
-  alarmRule,
-  nodeDownRule,
-  maintenanceRule,
-  partitionRule,
-  queueDownRule,
-  unroutableRule,
-  deadLettersRule,
-  stuckDeadLettersRule,
-  deadLetterTargetDownRule,
-  stuckConsumerRule,
-  redeliveryLoopRule,
-  shovelDownRule,
-  federationLinkDownRule,
-  queueFullRule,
-  limitReachedRule,
-  channelLimitRule,
-  growingQueueRule,
-  fileDescriptorsRule,
-  erlangProcessesRule,
-  connectionLeakRule,
-  channelLeakRule,
-  noConsumerRule,
-  ineffectivePolicyRule,
-  noSpareMemberRule,
-  unsynchronisedMirrorRule,
-  mixedVersionsRule,
-  noStatisticsRule,
-  uncheckedQueuesRule,
-  uncheckedConsumersRule,
-  uncheckedPoliciesRule,
+  nodes.alarmRule,
+  nodes.nodeDownRule,
+  nodes.maintenanceRule,
+  nodes.partitionRule,
+  queues.queueDownRule,
+  routing.unroutableRule,
+  deadLetters.deadLettersRule,
+  deadLetters.stuckDeadLettersRule,
+  deadLetters.deadLetterTargetDownRule,
+  clients.stuckConsumerRule,
+  queues.redeliveryLoopRule,
+  links.shovelDownRule,
+  links.federationLinkDownRule,
+  limits.queueFullRule,
+  limits.limitReachedRule,
+  limits.channelLimitRule,
+  backlog.growingQueueRule,
+  nodes.fileDescriptorsRule,
+  nodes.erlangProcessesRule,
+  clients.connectionLeakRule,
+  clients.channelLeakRule,
+  backlog.noConsumerRule,
+  policies.ineffectivePolicyRule,
+  queues.noSpareMemberRule,
+  queues.unsynchronisedMirrorRule,
+  nodes.mixedVersionsRule,
+  nodes.noStatisticsRule,
+  queues.uncheckedQueuesRule,
+  clients.uncheckedConsumersRule,
+  policies.uncheckedPoliciesRule,
 ]
 
 /** The rules that apply to a single queue. */
 export const queueRules: readonly DiagnosticRule<ClusterView>[] = [
-  queueDownRule,
-  stuckConsumerRule,
-  redeliveryLoopRule,
-  deadLettersRule,
-  stuckDeadLettersRule,
-  deadLetterTargetDownRule,
-  queueFullRule,
-  growingQueueRule,
-  noConsumerRule,
-  noStatisticsRule,
-  uncheckedQueuesRule,
-  uncheckedConsumersRule,
-  uncheckedPoliciesRule,
+  queues.queueDownRule,
+  clients.stuckConsumerRule,
+  queues.redeliveryLoopRule,
+  deadLetters.deadLettersRule,
+  deadLetters.stuckDeadLettersRule,
+  deadLetters.deadLetterTargetDownRule,
+  limits.queueFullRule,
+  backlog.growingQueueRule,
+  backlog.noConsumerRule,
+  nodes.noStatisticsRule,
+  queues.uncheckedQueuesRule,
+  clients.uncheckedConsumersRule,
+  policies.uncheckedPoliciesRule,
 ]

@@ -115,9 +115,10 @@ const describeRequirement = ({to}: UpgradeContext) =>
 
 function toFindings(
   upgrade: UpgradeContext,
-  users: readonly AffectedUser[],
+  {isCertain}: Pick<AffectedUser, 'isCertain'>,
   describe: (users: [AffectedUser, ...AffectedUser[]], names: string) => Pick<RuleFinding, 'message' | 'objects'>,
 ): RuleFinding[] {
+  const users = listAffectedUsers(upgrade).filter((user) => user.isCertain === isCertain)
   return groupValues(users, ({vhost}) => vhost).map((group) => ({
     ...describe(
       group,
@@ -133,14 +134,10 @@ export const passiveDeclaresRule: UpgradeRule = {
   category: 'breaking',
   source,
   find: (upgrade) =>
-    toFindings(
-      upgrade,
-      listAffectedUsers(upgrade).filter(({isCertain}) => isCertain),
-      ([{vhost}], names) => ({
-        objects: [vhostSubject(vhost)],
-        message: `has clients of ${names} with no permission on any queue or exchange, which can only declare passively: on ${upgrade.to} they get 403 ACCESS_REFUSED, so grant ${describeRequirement(upgrade)} on what they declare`,
-      }),
-    ),
+    toFindings(upgrade, {isCertain: true}, ([{vhost}], names) => ({
+      objects: [vhostSubject(vhost)],
+      message: `has clients of ${names} with no permission on any queue or exchange, which can only declare passively: on ${upgrade.to} they get 403 ACCESS_REFUSED, so grant ${describeRequirement(upgrade)} on what they declare`,
+    })),
 }
 
 export const possiblePassiveDeclaresRule: UpgradeRule = {
@@ -148,16 +145,12 @@ export const possiblePassiveDeclaresRule: UpgradeRule = {
   category: 'unknown',
   source,
   find: (upgrade) =>
-    toFindings(
-      upgrade,
-      listAffectedUsers(upgrade).filter(({isCertain}) => !isCertain),
-      (users, names) => {
-        const example = users.find((user) => user.example)?.example
-        const subject = example ? formatSubjects([example]) : `those in vhost ${JSON.stringify(users[0].vhost)}`
-        return {
-          objects: [],
-          message: `whether clients of ${names} passively declare queues or exchanges on which they lack ${describeRequirement(upgrade)}, such as ${subject}: on ${upgrade.to} they get 403 ACCESS_REFUSED`,
-        }
-      },
-    ),
+    toFindings(upgrade, {isCertain: false}, (users, names) => {
+      const example = users.find((user) => user.example)?.example
+      const subject = example ? formatSubjects([example]) : `those in vhost ${JSON.stringify(users[0].vhost)}`
+      return {
+        objects: [],
+        message: `whether clients of ${names} passively declare queues or exchanges on which they lack ${describeRequirement(upgrade)}, such as ${subject}: on ${upgrade.to} they get 403 ACCESS_REFUSED`,
+      }
+    }),
 }

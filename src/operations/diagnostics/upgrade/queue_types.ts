@@ -2,8 +2,7 @@ import {selectPlural} from '../../../lib/text.js'
 import {seriesOf} from '../../../model/capabilities.js'
 import {hasUndefinedDefaultType, hasUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import {vhostSubject} from '../finding.js'
-import {adviseConversion} from './conversion_advice.js'
-import {toQueueFindings} from './queues.js'
+import {adviseConversion, toQueueFindings} from './queues.js'
 import {gainsCapability, toPositionalArgs, type UpgradeRule} from './rule.js'
 
 const source = 'rabbit_amqqueue.erl of 4.2.3, seen from 3.13.7 to 4.2.5'
@@ -23,11 +22,8 @@ export const undefinedQueueTypeRule: UpgradeRule = {
       (queue) => queue.durable && !queue.exclusive && hasUndefinedQueueType(queue.arguments),
     )
     return toQueueFindings(upgrade.cluster, affected, (queues) => {
-      const {message, command} = adviseConversion(upgrade, queues[0].vhost)
-      return {
-        message: `${selectPlural(queues, 'has', 'have')} x-queue-type "undefined", so clients that declare ${selectPlural(queues, 'it', 'them')} get 406 PRECONDITION_FAILED on ${upgrade.to}: ${message}`,
-        command,
-      }
+      const problem = `${selectPlural(queues, 'has', 'have')} x-queue-type "undefined", so clients that declare ${selectPlural(queues, 'it', 'them')} get 406 PRECONDITION_FAILED on ${upgrade.to}`
+      return adviseConversion(upgrade, queues[0].vhost, problem)
     })
   },
 }

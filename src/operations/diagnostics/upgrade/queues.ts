@@ -7,7 +7,6 @@ import {listRejectedArguments} from '../../../model/queue_arguments.js'
 import {countOf} from '../../../model/queue_counts.js'
 import type {ClusterView} from '../cluster_view.js'
 import {findingsByVhost, queueCommandArgs, type RuleFinding} from '../finding.js'
-import {adviseConversion} from './conversion_advice.js'
 import {clusterFinding, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const compareQueues = (a: Queue, b: Queue) => compareBytes(a.vhost, b.vhost) || compareBytes(a.name, b.name)
@@ -107,6 +106,24 @@ export function listMirroredQueues(cluster: ClusterView): Queue[] {
     .filter((queue) => 'ha-mode' in cluster.resolvePolicy(queue).definition)
 }
 
+/**
+ * Advises to convert the queues of a virtual host. It has to be all of them: only then does the default queue type
+ * change, without which clients that send no type get 406.
+ */
+export function adviseConversion({cluster, from}: UpgradeContext, vhost: string, problem: string) {
+  const command = ['convert_queues', '-p', vhost]
+  if (!supports(from, 'defaultQueueTypeUpdate'))
+    return {
+      message: `${problem}: convert to quorum queues on 3.13, because on ${from} clients would have to send x-queue-type`,
+      command: [...command, '--dry-run'],
+    }
+  const message = `${problem}: convert the classic queues of the virtual host to quorum queues`
+  const hasClients = cluster.snapshot.connections.some((connection) => connection.vhost === vhost)
+  return hasClients
+    ? {message: `${message}, which temporarily blocks their clients`, command: [...command, '--disconnect']}
+    : {message, command}
+}
+
 export const mirroredQueuesRule: UpgradeRule = {
   name: 'mirrored-queues',
   category: 'breaking',
@@ -114,11 +131,8 @@ export const mirroredQueuesRule: UpgradeRule = {
   source: 'https://www.rabbitmq.com/docs/3.13/ha, release notes of 4.0.1',
   find: (upgrade) =>
     toQueueFindings(upgrade.cluster, listMirroredQueues(upgrade.cluster), (queues) => {
-      const {message, command} = adviseConversion(upgrade, queues[0].vhost)
-      return {
-        message: `${selectPlural(queues, 'is', 'are')} mirrored, but 4.0 removes mirroring, so clients cannot use ${selectPlural(queues, 'it while its node is', 'them while their node is')} down: ${message}`,
-        command,
-      }
+      const problem = `${selectPlural(queues, 'is', 'are')} mirrored, but 4.0 removes mirroring, so clients cannot use ${selectPlural(queues, 'it while its node is', 'them while their node is')} down`
+      return adviseConversion(upgrade, queues[0].vhost, problem)
     }),
 }
 
