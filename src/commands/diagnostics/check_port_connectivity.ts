@@ -5,7 +5,7 @@ import {createReachableResult, createUnreachableResult} from '../../cli/views/ch
 import {sortListeners} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {nodeSupports} from '../../client/api/versions.js'
-import {findUnreachableListeners} from '../../operations/diagnostics/connectivity/ports.js'
+import {findUnreachableListeners} from '../../operations/diagnostics/connectivity/network.js'
 import type {CheckResult} from '../../output/check_result.js'
 import {machineReadableFormatters} from '../../output/formatters/index.js'
 

@@ -18,6 +18,7 @@ import type {QueueSnapshot} from '../snapshot/history.js'
 import type {Snapshot} from '../snapshot/snapshot.js'
 import {groupByApplication} from '../state/clients.js'
 import type {ResourceRef} from '../state/counts.js'
+import type {DiagnosticRule} from './finding.js'
 
 /** A snapshot with the lookups that rules need: the consumers and limits of a queue, and the routing of an exchange. */
 export class ClusterView {
@@ -150,4 +151,11 @@ export class ClusterView {
     this.#policies.set(vhost, rules)
     return rules
   }
+}
+
+type HealthRule = DiagnosticRule<ClusterView>
+
+/** Defines a rule for a running cluster. */
+export function healthRule(name: string, category: HealthRule['category'], find: HealthRule['find']): HealthRule {
+  return {name, category, find}
 }

@@ -1,8 +1,8 @@
 import {formatDuration, formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import {hasBeenDrainedByPolling, hasHadConsumer, isConsumed} from '../activity.js'
-import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, queueFinding, type Severity} from '../finding.js'
+import {type ClusterView, healthRule} from '../cluster_view.js'
+import {queueFinding, type Severity} from '../finding.js'
 import {findReachedLimit} from './limits.js'
 
 /**
@@ -29,28 +29,25 @@ const maxBacklogSeconds = 300
  * Temporary growth is normal. Reports a queue only if it grew in every sample and its backlog exceeds
  * `maxBacklogSeconds`.
  */
-export const growingQueueRule: DiagnosticRule<ClusterView> = {
-  name: 'growing-queue',
-  category: 'backlog',
-  find: (cluster) =>
-    cluster.queues.flatMap((queue) => {
-      const samples = lengthSamples(queue)
-      const [newest] = samples
-      const growth = computeGrowthRate(queue)
-      const isGrowingSteadily = samples.every(
-        ({sample}, index) => index === 0 || sample < Number(samples[index - 1]?.sample),
-      )
-      if (!newest || growth === undefined || !isGrowingSteadily || !isConsumed(cluster, queue)) return []
-      const publishRate = Number(queue.message_stats?.publish_details?.avg_rate ?? 0)
-      const consumeRate = publishRate - growth
-      if (consumeRate <= 0 || newest.sample / consumeRate < maxBacklogSeconds) return []
-      const rates = `${formatPerSecond(publishRate)} published and ${formatPerSecond(consumeRate)} consumed per second`
-      return {
-        ...queueFinding(queue, `has ${formatQuantity(newest.sample, 'message')} and is growing: ${rates}`),
-        clients: cluster.findWorkers(queue),
-      }
-    }),
-}
+export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster) =>
+  cluster.queues.flatMap((queue) => {
+    const samples = lengthSamples(queue)
+    const [newest] = samples
+    const growth = computeGrowthRate(queue)
+    const isGrowingSteadily = samples.every(
+      ({sample}, index) => index === 0 || sample < Number(samples[index - 1]?.sample),
+    )
+    if (!newest || growth === undefined || !isGrowingSteadily || !isConsumed(cluster, queue)) return []
+    const publishRate = Number(queue.message_stats?.publish_details?.avg_rate ?? 0)
+    const consumeRate = publishRate - growth
+    if (consumeRate <= 0 || newest.sample / consumeRate < maxBacklogSeconds) return []
+    const rates = `${formatPerSecond(publishRate)} published and ${formatPerSecond(consumeRate)} consumed per second`
+    return {
+      ...queueFinding(queue, `has ${formatQuantity(newest.sample, 'message')} and is growing: ${rates}`),
+      clients: cluster.findWorkers(queue),
+    }
+  }),
+)
 
 /**
  * Streams keep their messages regardless of consumers, and MQTT subscription queues until a device reconnects. An
@@ -68,30 +65,26 @@ function countBacklog({type, messages, messages_ready: ready, messages_dlx: dead
   return deadLetters === undefined ? Number(ready) : Number(messages) - deadLetters
 }
 
-export const noConsumerRule: DiagnosticRule<ClusterView> = {
-  name: 'no-consumer',
-  category: 'backlog',
-  find(cluster) {
-    // What a delay queue forwards is work, not a failure.
-    const workQueues = cluster.snapshot.queues.filter(
-      (queue) => !cluster.retention(queue).isDelayQueue || isConsumed(cluster, queue),
-    )
-    const deadLetterQueues = new Set(
-      workQueues.flatMap((queue) => cluster.findDeadLetterQueues(queue).filter((next) => next !== queue)),
-    )
-    return cluster.queues
-      .filter((queue) => countBacklog(queue) > 0 && queue.consumers === 0 && needsConsumer(queue))
-      .filter((queue) => !isConsumed(cluster, queue) && findReachedLimit(cluster, queue) === undefined)
-      .sort((a, b) => countBacklog(b) - countBacklog(a))
-      .flatMap((queue) => {
-        const verdict = judgeBacklog(cluster, queue, deadLetterQueues.has(queue))
-        if (!verdict) return []
-        const backlog = `has ${formatQuantity(countBacklog(queue), 'message')} and no consumer`
-        const message = [backlog, verdict.note].filter(Boolean).join('; ')
-        return {...queueFinding(queue, message), severity: verdict.severity}
-      })
-  },
-}
+export const noConsumerRule = healthRule('no-consumer', 'backlog', (cluster) => {
+  // What a delay queue forwards is work, not a failure.
+  const workQueues = cluster.snapshot.queues.filter(
+    (queue) => !cluster.retention(queue).isDelayQueue || isConsumed(cluster, queue),
+  )
+  const deadLetterQueues = new Set(
+    workQueues.flatMap((queue) => cluster.findDeadLetterQueues(queue).filter((next) => next !== queue)),
+  )
+  return cluster.queues
+    .filter((queue) => countBacklog(queue) > 0 && queue.consumers === 0 && needsConsumer(queue))
+    .filter((queue) => !isConsumed(cluster, queue) && findReachedLimit(cluster, queue) === undefined)
+    .sort((a, b) => countBacklog(b) - countBacklog(a))
+    .flatMap((queue) => {
+      const verdict = judgeBacklog(cluster, queue, deadLetterQueues.has(queue))
+      if (!verdict) return []
+      const backlog = `has ${formatQuantity(countBacklog(queue), 'message')} and no consumer`
+      const message = [backlog, verdict.note].filter(Boolean).join('; ')
+      return {...queueFinding(queue, message), severity: verdict.severity}
+    })
+})
 
 /** With a longer TTL, a queue is as likely to be a work queue that discards old messages as a delay queue. */
 const maxUsualDelayMs = 3_600_000

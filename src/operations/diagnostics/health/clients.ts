@@ -6,8 +6,8 @@ import {countOf, isKnownToReach} from '../../../model/queue_counts.js'
 import {keyOf} from '../../../model/topology.js'
 import {type ChannelSnapshot, lacksCounts} from '../../snapshot/history.js'
 import {groupByApplication} from '../../state/clients.js'
-import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, type RuleFinding, subjectsOrVhost, vhostSubject} from '../finding.js'
+import {type ClusterView, healthRule} from '../cluster_view.js'
+import {type RuleFinding, subjectsOrVhost, vhostSubject} from '../finding.js'
 
 interface Inactivity {
   ms: number
@@ -52,11 +52,9 @@ const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
  * A hung consumer looks like one with a long job, or like a Celery worker with countdown tasks. So it is an error only if
  * the consumer has never acknowledged a message, and keeps others waiting because it is at a prefetch limit of several.
  */
-export const stuckConsumerRule: DiagnosticRule<ClusterView> = {
-  name: 'stuck-consumer',
-  category: 'stuck',
-  find: (cluster) => cluster.snapshot.channels.flatMap((channel) => findStuckConsumer(cluster, channel) ?? []),
-}
+export const stuckConsumerRule = healthRule('stuck-consumer', 'stuck', (cluster) =>
+  cluster.snapshot.channels.flatMap((channel) => findStuckConsumer(cluster, channel) ?? []),
+)
 
 function findStuckConsumer(cluster: ClusterView, channel: ChannelSnapshot): RuleFinding | undefined {
   const {vhost, connection_details: {name: connection} = {}} = channel
@@ -92,59 +90,49 @@ function findStuckConsumer(cluster: ClusterView, channel: ChannelSnapshot): Rule
 }
 
 /** Channels get their counts a few seconds after they were opened. See `awaitChannelCounts`. */
-export const uncheckedConsumersRule: DiagnosticRule<ClusterView> = {
-  name: 'unchecked-consumers',
-  category: 'unknown',
-  find(cluster) {
-    const {channels, consumers} = cluster.snapshot
-    const checksAllQueues = cluster.queues === cluster.snapshot.queues
-    const checkedKeys = new Set(cluster.queues.map(keyOf))
-    const checkedConsumers = consumers.filter(({queue}) => checksAllQueues || checkedKeys.has(keyOf(queue)))
-    const consuming = new Set(checkedConsumers.map(({channel_details: {name}}) => name))
-    const unchecked = channels.filter((channel) =>
-      consuming.has(channel.name)
-        ? channel.lacksHistory || (channel.isOverdue ?? lacksCounts(channel))
-        : (channel.lacksHistory || channel.isOverdue) && checksAllQueues,
-    )
-    return groupValues(unchecked, ({vhost}) => vhost).map((group) => ({
-      objects: [vhostSubject(group[0].vhost)],
-      message: `has ${formatQuantity(group.length, 'channel')} that could not be checked for stuck consumers: ${group.some(({lacksHistory}) => lacksHistory) ? 'too many channels hold messages' : 'there are no statistics yet'}`,
-      clients: cluster.findApplications(group.map(({connection_details: connection}) => connection?.name)),
-    }))
-  },
-}
+export const uncheckedConsumersRule = healthRule('unchecked-consumers', 'unknown', (cluster) => {
+  const {channels, consumers} = cluster.snapshot
+  const checksAllQueues = cluster.queues === cluster.snapshot.queues
+  const checkedKeys = new Set(cluster.queues.map(keyOf))
+  const checkedConsumers = consumers.filter(({queue}) => checksAllQueues || checkedKeys.has(keyOf(queue)))
+  const consuming = new Set(checkedConsumers.map(({channel_details: {name}}) => name))
+  const unchecked = channels.filter((channel) =>
+    consuming.has(channel.name)
+      ? channel.lacksHistory || (channel.isOverdue ?? lacksCounts(channel))
+      : (channel.lacksHistory || channel.isOverdue) && checksAllQueues,
+  )
+  return groupValues(unchecked, ({vhost}) => vhost).map((group) => ({
+    objects: [vhostSubject(group[0].vhost)],
+    message: `has ${formatQuantity(group.length, 'channel')} that could not be checked for stuck consumers: ${group.some(({lacksHistory}) => lacksHistory) ? 'too many channels hold messages' : 'there are no statistics yet'}`,
+    clients: cluster.findApplications(group.map(({connection_details: connection}) => connection?.name)),
+  }))
+})
 
 /** This many connections from one host, or channels on one connection, are unlikely to be intended. */
 const leakThreshold = 200
 
 const toFilter = ({name, host}: ClientApplication) => (name === '' ? `peer_host=${host}` : `user_provided_name=${name}`)
 
-export const connectionLeakRule: DiagnosticRule<ClusterView> = {
-  name: 'connection-leak',
-  category: 'leak',
-  find: ({snapshot}) =>
-    [...groupBy(snapshot.connections, ({vhost}) => vhost)].flatMap(([vhost, vhostConnections]) =>
-      groupByApplication(vhostConnections)
-        .filter(({connections}) => connections.length >= leakThreshold)
-        .map((client) => ({
-          objects: [vhostSubject(vhost)],
-          message: `has ${formatQuantity(client.connections.length, 'connection')} from one application on one host`,
-          clients: [client],
-          command: ['list_connections', '--where', toFilter(client), 'user_provided_name', 'name', 'channels'],
-        })),
-    ),
-}
-
-export const channelLeakRule: DiagnosticRule<ClusterView> = {
-  name: 'channel-leak',
-  category: 'leak',
-  find: (cluster) =>
-    cluster.snapshot.connections
-      .filter((each) => isKnownToReach(countOf(each, 'channels'), leakThreshold) && each.channels !== each.channel_max)
-      .map(({name, vhost, channels}) => ({
+export const connectionLeakRule = healthRule('connection-leak', 'leak', ({snapshot}) =>
+  [...groupBy(snapshot.connections, ({vhost}) => vhost)].flatMap(([vhost, vhostConnections]) =>
+    groupByApplication(vhostConnections)
+      .filter(({connections}) => connections.length >= leakThreshold)
+      .map((client) => ({
         objects: [vhostSubject(vhost)],
-        message: `has a client with ${channels} channels on one connection`,
-        clients: cluster.findApplications([name]),
-        command: ['list_channels', 'name', 'consumer_count', 'messages_unacknowledged'],
+        message: `has ${formatQuantity(client.connections.length, 'connection')} from one application on one host`,
+        clients: [client],
+        command: ['list_connections', '--where', toFilter(client), 'user_provided_name', 'name', 'channels'],
       })),
-}
+  ),
+)
+
+export const channelLeakRule = healthRule('channel-leak', 'leak', (cluster) =>
+  cluster.snapshot.connections
+    .filter((each) => isKnownToReach(countOf(each, 'channels'), leakThreshold) && each.channels !== each.channel_max)
+    .map(({name, vhost, channels}) => ({
+      objects: [vhostSubject(vhost)],
+      message: `has a client with ${channels} channels on one connection`,
+      clients: cluster.findApplications([name]),
+      command: ['list_channels', 'name', 'consumer_count', 'messages_unacknowledged'],
+    })),
+)

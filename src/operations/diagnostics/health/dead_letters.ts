@@ -4,8 +4,8 @@ import type {Messages} from '../../../model/binding_match.js'
 import type {DeadLetterRoute} from '../../../model/dead_letters.js'
 import {describeState, isAvailable} from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
-import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, type FindingSubject, findingsByVhost, queueCommandArgs, queueFinding} from '../finding.js'
+import {type ClusterView, healthRule} from '../cluster_view.js'
+import {type FindingSubject, findingsByVhost, queueCommandArgs, queueFinding} from '../finding.js'
 import {findReachedLimit} from './limits.js'
 
 /** Why dead letters reach no queue. */
@@ -21,28 +21,24 @@ interface DeadEnd {
  * One policy can set the same dead-letter target for many queues, so findings are grouped by target instead of by
  * queue.
  */
-export const deadLettersRule: DiagnosticRule<ClusterView> = {
-  name: 'unroutable-dead-letters',
-  category: 'data-loss',
-  find(cluster) {
-    const deadEnds = cluster.queues.flatMap((queue) => {
-      // Those that a queue still holds are not lost. See `stuckDeadLettersRule`.
-      const deadEnd = queue.messages_dlx ? undefined : findDeadEnd(cluster, queue)
-      return deadEnd ? [{deadEnd, queue}] : []
-    })
-    return groupValues(deadEnds, ({deadEnd}) => JSON.stringify(deadEnd)).map((group) => {
-      const [{deadEnd, queue}] = group
-      const [firstName = '', ...otherNames] = group.map(({queue: {name}}) => name).sort()
-      const othersSuffix = otherNames.length > 0 ? ` and ${formatCount(otherNames.length)} more` : ''
-      return {
-        severity: deadEnd.isCertain ? 'error' : 'warning',
-        objects: [deadEnd.object],
-        message: `${deadEnd.problem}, so dead-lettered messages from queue ${JSON.stringify(firstName)}${othersSuffix} ${deadEnd.isCertain ? 'are' : 'may be'} lost`,
-        command: queueCommandArgs('describe_queue', {vhost: queue.vhost, name: firstName}),
-      }
-    })
-  },
-}
+export const deadLettersRule = healthRule('unroutable-dead-letters', 'data-loss', (cluster) => {
+  const deadEnds = cluster.queues.flatMap((queue) => {
+    // Those that a queue still holds are not lost. See `stuckDeadLettersRule`.
+    const deadEnd = queue.messages_dlx ? undefined : findDeadEnd(cluster, queue)
+    return deadEnd ? [{deadEnd, queue}] : []
+  })
+  return groupValues(deadEnds, ({deadEnd}) => JSON.stringify(deadEnd)).map((group) => {
+    const [{deadEnd, queue}] = group
+    const [firstName = '', ...otherNames] = group.map(({queue: {name}}) => name).sort()
+    const othersSuffix = otherNames.length > 0 ? ` and ${formatCount(otherNames.length)} more` : ''
+    return {
+      severity: deadEnd.isCertain ? 'error' : 'warning',
+      objects: [deadEnd.object],
+      message: `${deadEnd.problem}, so dead-lettered messages from queue ${JSON.stringify(firstName)}${othersSuffix} ${deadEnd.isCertain ? 'are' : 'may be'} lost`,
+      command: queueCommandArgs('describe_queue', {vhost: queue.vhost, name: firstName}),
+    }
+  })
+})
 
 /**
  * With the `at-least-once` strategy, a quorum queue holds its dead letters until every target has confirmed them, and
@@ -50,38 +46,31 @@ export const deadLettersRule: DiagnosticRule<ClusterView> = {
  *
  * @see https://www.rabbitmq.com/docs/quorum-queues#dead-lettering
  */
-export const stuckDeadLettersRule: DiagnosticRule<ClusterView> = {
-  name: 'stuck-dead-letters',
-  category: 'stuck',
-  find: (cluster) =>
-    cluster.queues.flatMap((queue) => {
-      if (!queue.messages_dlx) return []
-      const obstacle = findObstacle(cluster, queue)
-      // A busy queue always has some in flight.
-      if (!obstacle && Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= queue.messages_dlx) return []
-      const held = `holds ${formatQuantity(queue.messages_dlx, 'dead letter')}`
-      const message = obstacle
-        ? `${held} that it cannot deliver: ${obstacle}`
-        : `${held} that no target has confirmed yet`
-      return {...queueFinding(queue, message), severity: obstacle ? 'error' : 'warning'}
-    }),
-}
+export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (cluster) =>
+  cluster.queues.flatMap((queue) => {
+    if (!queue.messages_dlx) return []
+    const obstacle = findObstacle(cluster, queue)
+    // A busy queue always has some in flight.
+    if (!obstacle && Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= queue.messages_dlx) return []
+    const held = `holds ${formatQuantity(queue.messages_dlx, 'dead letter')}`
+    const message = obstacle
+      ? `${held} that it cannot deliver: ${obstacle}`
+      : `${held} that no target has confirmed yet`
+    return {...queueFinding(queue, message), severity: obstacle ? 'error' : 'warning'}
+  }),
+)
 
 /** `stuckDeadLettersRule` reports the queues that already hold dead letters. */
-export const deadLetterTargetDownRule: DiagnosticRule<ClusterView> = {
-  name: 'dead-letter-target-down',
-  category: 'down',
-  find(cluster) {
-    const sources = cluster.queues.filter((queue) => isAvailable(queue) && !queue.messages_dlx)
-    const findDownTarget = (queue: QueueSnapshot) =>
-      cluster.findDeadLetterQueues(queue).find((next) => !isAvailable(next))
-    return [...groupBy(sources, findDownTarget)].flatMap(([target, queues]) => {
-      if (!target) return []
-      const message = `cannot dead-letter to queue ${JSON.stringify(target.name)}, which ${describeState(target)}: dead letters may be lost unless the strategy is at-least-once`
-      return findingsByVhost('queue', queues, () => ({severity: 'warning', message, command: ['cluster_status']}))
-    })
-  },
-}
+export const deadLetterTargetDownRule = healthRule('dead-letter-target-down', 'down', (cluster) => {
+  const sources = cluster.queues.filter((queue) => isAvailable(queue) && !queue.messages_dlx)
+  const findDownTarget = (queue: QueueSnapshot) =>
+    cluster.findDeadLetterQueues(queue).find((next) => !isAvailable(next))
+  return [...groupBy(sources, findDownTarget)].flatMap(([target, queues]) => {
+    if (!target) return []
+    const message = `cannot dead-letter to queue ${JSON.stringify(target.name)}, which ${describeState(target)}: dead letters may be lost unless the strategy is at-least-once`
+    return findingsByVhost('queue', queues, () => ({severity: 'warning', message, command: ['cluster_status']}))
+  })
+})
 
 /** Returns, as a sentence, what keeps the dead letters of a queue from being confirmed. */
 function findObstacle(cluster: ClusterView, queue: QueueSnapshot): string | undefined {

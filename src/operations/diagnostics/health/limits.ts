@@ -3,8 +3,8 @@ import {countOf, isKnownToReach, sumOf} from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import type {LimitUsage} from '../../snapshot/snapshot.js'
 import {isConsumed} from '../activity.js'
-import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, queueFinding, type Severity, vhostSubject} from '../finding.js'
+import {type ClusterView, healthRule} from '../cluster_view.js'
+import {queueFinding, type Severity, vhostSubject} from '../finding.js'
 
 /** A limit of 0 or 1 is meant to be reached: it blocks a user, or keeps only the last value or a single instance. */
 const severityOfLimit = (limit: number): Severity => (limit > 1 ? 'error' : 'warning')
@@ -30,46 +30,40 @@ export function findReachedLimit(
   return nextBytes !== 'unknown' && nextBytes > maxBytes ? {limit: maxBytes, text: formatSize(maxBytes)} : undefined
 }
 
-export const queueFullRule: DiagnosticRule<ClusterView> = {
-  name: 'queue-full',
-  category: 'limit',
-  find: (cluster) =>
-    cluster.queues.flatMap((queue) => {
-      const reached = findReachedLimit(cluster, queue)
-      if (!reached) return []
-      const {dropsOldest} = cluster.retention(queue)
-      const arrival = cluster.deadLetterRoute(queue)?.arrival ?? 'never'
-      const overflowText = dropsOldest
-        ? `${arrival === 'never' ? 'drops' : 'dead-letters'} its oldest message for each new one`
-        : 'rejects publishes'
-      const consumerText = queue.consumers === 0 && !isConsumed(cluster, queue) ? ' without a consumer' : ''
-      return {
-        ...queueFinding(queue, `has reached its limit of ${reached.text}${consumerText}, and ${overflowText}`),
-        severity: severityOfLimit(reached.limit),
-        clients: cluster.findWorkers(queue),
-      }
-    }),
-}
+export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
+  cluster.queues.flatMap((queue) => {
+    const reached = findReachedLimit(cluster, queue)
+    if (!reached) return []
+    const {dropsOldest} = cluster.retention(queue)
+    const arrival = cluster.deadLetterRoute(queue)?.arrival ?? 'never'
+    const overflowText = dropsOldest
+      ? `${arrival === 'never' ? 'drops' : 'dead-letters'} its oldest message for each new one`
+      : 'rejects publishes'
+    const consumerText = queue.consumers === 0 && !isConsumed(cluster, queue) ? ' without a consumer' : ''
+    return {
+      ...queueFinding(queue, `has reached its limit of ${reached.text}${consumerText}, and ${overflowText}`),
+      severity: severityOfLimit(reached.limit),
+      clients: cluster.findWorkers(queue),
+    }
+  }),
+)
 
 /** The limits of virtual hosts and users. */
-export const limitReachedRule: DiagnosticRule<ClusterView> = {
-  name: 'limit-reached',
-  category: 'limit',
-  find: (cluster) =>
-    (cluster.snapshot.limits ?? [])
-      .filter(({used, limit}) => used >= limit)
-      .map((usage) => {
-        const {owner, resource, limit} = usage
-        const connections = cluster.snapshot.connections.filter((connection) => connection[owner.kind] === owner.name)
-        return {
-          severity: severityOfLimit(limit),
-          objects: [owner],
-          message: `has reached its limit of ${formatQuantity(limit, resource)} (max-${resource}s), so new ones are refused`,
-          clients: resource === 'queue' ? [] : cluster.findApplications(connections.map(({name}) => name)),
-          command: toListCommand(usage),
-        }
-      }),
-}
+export const limitReachedRule = healthRule('limit-reached', 'limit', (cluster) =>
+  (cluster.snapshot.limits ?? [])
+    .filter(({used, limit}) => used >= limit)
+    .map((usage) => {
+      const {owner, resource, limit} = usage
+      const connections = cluster.snapshot.connections.filter((connection) => connection[owner.kind] === owner.name)
+      return {
+        severity: severityOfLimit(limit),
+        objects: [owner],
+        message: `has reached its limit of ${formatQuantity(limit, resource)} (max-${resource}s), so new ones are refused`,
+        clients: resource === 'queue' ? [] : cluster.findApplications(connections.map(({name}) => name)),
+        command: toListCommand(usage),
+      }
+    }),
+)
 
 const toListCommand = ({owner: {kind, name}, resource}: LimitUsage) =>
   resource === 'queue'
@@ -77,16 +71,13 @@ const toListCommand = ({owner: {kind, name}, resource}: LimitUsage) =>
     : ['list_connections', '--where', `${kind}=${name}`, 'user_provided_name', 'name', 'channels']
 
 /** `channel_max` is negotiated for each connection. 0 means unlimited. */
-export const channelLimitRule: DiagnosticRule<ClusterView> = {
-  name: 'channel-limit',
-  category: 'limit',
-  find: (cluster) =>
-    cluster.snapshot.connections
-      .filter(({channels, channel_max: limit = 0}) => limit > 1 && isKnownToReach(channels ?? 'unknown', limit))
-      .map(({name, vhost, channel_max: limit}) => ({
-        objects: [vhostSubject(vhost)],
-        message: `has a connection that has reached its limit of ${limit} channels (channel_max), so it cannot open another`,
-        clients: cluster.findApplications([name]),
-        command: ['list_channels', 'name', 'consumer_count', 'messages_unacknowledged'],
-      })),
-}
+export const channelLimitRule = healthRule('channel-limit', 'limit', (cluster) =>
+  cluster.snapshot.connections
+    .filter(({channels, channel_max: limit = 0}) => limit > 1 && isKnownToReach(channels ?? 'unknown', limit))
+    .map(({name, vhost, channel_max: limit}) => ({
+      objects: [vhostSubject(vhost)],
+      message: `has a connection that has reached its limit of ${limit} channels (channel_max), so it cannot open another`,
+      clients: cluster.findApplications([name]),
+      command: ['list_channels', 'name', 'consumer_count', 'messages_unacknowledged'],
+    })),
+)

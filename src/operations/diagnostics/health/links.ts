@@ -1,5 +1,4 @@
-import type {ClusterView} from '../cluster_view.js'
-import type {DiagnosticRule} from '../finding.js'
+import {healthRule} from '../cluster_view.js'
 
 /** A shovel or link that is still `starting` after several seconds cannot connect. */
 const failedStates = new Set(['not started', 'starting', 'terminated', 'error', 'shutdown'])
@@ -10,29 +9,23 @@ function describeState(state: string, reason?: string): string {
 }
 
 /** Static shovels are defined in the configuration file of a node, and have no virtual host. */
-export const shovelDownRule: DiagnosticRule<ClusterView> = {
-  name: 'shovel-down',
-  category: 'down',
-  find: ({snapshot}) =>
-    snapshot.shovels
-      .filter(({state}) => failedStates.has(state))
-      .map(({vhost, name, state, reason}) => ({
-        objects: [{kind: 'shovel', ...(vhost !== undefined && {vhost}), name}],
-        message: describeState(state, reason),
-        // The status of a shovel does not show its URIs until it has connected.
-        command: vhost === undefined ? ['shovel_status'] : ['list_parameters', '-p', vhost, '--where', `name=${name}`],
-      })),
-}
+export const shovelDownRule = healthRule('shovel-down', 'down', ({snapshot}) =>
+  snapshot.shovels
+    .filter(({state}) => failedStates.has(state))
+    .map(({vhost, name, state, reason}) => ({
+      objects: [{kind: 'shovel', ...(vhost !== undefined && {vhost}), name}],
+      message: describeState(state, reason),
+      // The status of a shovel does not show its URIs until it has connected.
+      command: vhost === undefined ? ['shovel_status'] : ['list_parameters', '-p', vhost, '--where', `name=${name}`],
+    })),
+)
 
-export const federationLinkDownRule: DiagnosticRule<ClusterView> = {
-  name: 'federation-link-down',
-  category: 'down',
-  find: ({snapshot}) =>
-    snapshot.links
-      .filter(({status}) => failedStates.has(status))
-      .map(({vhost, upstream, exchange, queue, error, status}) => ({
-        objects: [{kind: 'federation link', vhost, name: String(exchange ?? queue ?? upstream)}],
-        message: `from upstream ${JSON.stringify(upstream)} ${describeState(status, error)}`,
-        command: ['federation_status', '--only-down'],
-      })),
-}
+export const federationLinkDownRule = healthRule('federation-link-down', 'down', ({snapshot}) =>
+  snapshot.links
+    .filter(({status}) => failedStates.has(status))
+    .map(({vhost, upstream, exchange, queue, error, status}) => ({
+      objects: [{kind: 'federation link', vhost, name: String(exchange ?? queue ?? upstream)}],
+      message: `from upstream ${JSON.stringify(upstream)} ${describeState(status, error)}`,
+      command: ['federation_status', '--only-down'],
+    })),
+)

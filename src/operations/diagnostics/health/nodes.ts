@@ -2,28 +2,25 @@ import type {Alarm} from '../../../client/api/health.js'
 import {lacksStatistics, type MonitoredNode} from '../../../client/api/nodes/index.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {formatSize} from '../../../lib/numbers.js'
-import type {ClusterView} from '../cluster_view.js'
-import type {DiagnosticRule, RuleFinding} from '../finding.js'
+import {healthRule} from '../cluster_view.js'
+import type {RuleFinding} from '../finding.js'
 import {isBlocked} from './clients.js'
 
-export const alarmRule: DiagnosticRule<ClusterView> = {
-  name: 'alarm',
-  category: 'blocked',
-  find: (cluster) =>
-    cluster.snapshot.alarms.map(({node, resource}) => {
-      const nodeStats = cluster.snapshot.nodes.find(({name}) => name === node)
-      const blockedConnections = cluster.snapshot.connections.filter(isBlocked)
-      return {
-        objects: [{kind: 'node', name: node}],
-        message: `has a ${resource} alarm${formatResourceUsage(resource, nodeStats)}, so publishers are blocked on all nodes`,
-        clients: cluster.findApplications(blockedConnections.map(({name}) => name)),
-        command:
-          resource === 'memory'
-            ? ['diagnostics', 'memory_breakdown', '-n', node]
-            : 'list_queues --all-vhosts --sort message_bytes --reverse --limit 10 vhost name message_bytes'.split(' '),
-      }
-    }),
-}
+export const alarmRule = healthRule('alarm', 'blocked', (cluster) =>
+  cluster.snapshot.alarms.map(({node, resource}) => {
+    const nodeStats = cluster.snapshot.nodes.find(({name}) => name === node)
+    const blockedConnections = cluster.snapshot.connections.filter(isBlocked)
+    return {
+      objects: [{kind: 'node', name: node}],
+      message: `has a ${resource} alarm${formatResourceUsage(resource, nodeStats)}, so publishers are blocked on all nodes`,
+      clients: cluster.findApplications(blockedConnections.map(({name}) => name)),
+      command:
+        resource === 'memory'
+          ? ['diagnostics', 'memory_breakdown', '-n', node]
+          : 'list_queues --all-vhosts --sort message_bytes --reverse --limit 10 vhost name message_bytes'.split(' '),
+    }
+  }),
+)
 
 /** Node statistics lag several seconds behind alarms. */
 function formatResourceUsage(resource: Alarm['resource'], node?: MonitoredNode): string {
@@ -35,81 +32,62 @@ function formatResourceUsage(resource: Alarm['resource'], node?: MonitoredNode):
   return ''
 }
 
-export const nodeDownRule: DiagnosticRule<ClusterView> = {
-  name: 'node-down',
-  category: 'down',
-  find: ({snapshot}) =>
-    snapshot.nodes
-      .filter(({running}) => running === false)
-      .map(({name}) => ({objects: [{kind: 'node', name}], message: 'is down', command: ['cluster_status']})),
-}
+export const nodeDownRule = healthRule('node-down', 'down', ({snapshot}) =>
+  snapshot.nodes
+    .filter(({running}) => running === false)
+    .map(({name}) => ({objects: [{kind: 'node', name}], message: 'is down', command: ['cluster_status']})),
+)
 
-export const maintenanceRule: DiagnosticRule<ClusterView> = {
-  name: 'maintenance',
-  category: 'down',
-  find: ({snapshot}) =>
-    snapshot.nodes
-      .filter(({running, being_drained: isDrained}) => running && isDrained)
-      .map(({name}) => ({
-        objects: [{kind: 'node', name}],
-        message: 'is drained (in maintenance mode), so it accepts no clients and its quorum queue members are stopped',
-        command: ['upgrade', 'revive', '-n', name],
-      })),
-}
+export const maintenanceRule = healthRule('maintenance', 'down', ({snapshot}) =>
+  snapshot.nodes
+    .filter(({running, being_drained: isDrained}) => running && isDrained)
+    .map(({name}) => ({
+      objects: [{kind: 'node', name}],
+      message: 'is drained (in maintenance mode), so it accepts no clients and its quorum queue members are stopped',
+      command: ['upgrade', 'revive', '-n', name],
+    })),
+)
 
-export const mixedVersionsRule: DiagnosticRule<ClusterView> = {
-  name: 'mixed-versions',
-  category: 'version',
-  find({nodeVersions, hasMixedVersions}) {
-    if (!hasMixedVersions) return []
-    const versions = nodeVersions.map(({name, version}) => `${version} on ${name}`).join(', ')
-    const message = `The nodes run different versions (${versions}): finish the upgrade`
-    return [{objects: [], message, command: ['cluster_status']}]
-  },
-}
+export const mixedVersionsRule = healthRule('mixed-versions', 'version', ({nodeVersions, hasMixedVersions}) => {
+  if (!hasMixedVersions) return []
+  const versions = nodeVersions.map(({name, version}) => `${version} on ${name}`).join(', ')
+  const message = `The nodes run different versions (${versions}): finish the upgrade`
+  return [{objects: [], message, command: ['cluster_status']}]
+})
 
-export const noStatisticsRule: DiagnosticRule<ClusterView> = {
-  name: 'no-statistics',
-  category: 'unknown',
-  find({snapshot}) {
-    if (snapshot.lacksStatistics) {
-      const message = `Consumers, clients, rates, byte limits and network partitions were not checked: ${statisticsDisabledReason}`
-      return [{objects: [], message}]
-    }
-    const findings = snapshot.nodes.filter(lacksStatistics).map(
-      ({name}): RuleFinding => ({
-        objects: [{kind: 'node', name}],
-        message:
-          'reports no statistics, so its version, clients and network partitions were not checked: make sure that rabbitmq_management_agent runs on it',
-      }),
-    )
-    if (snapshot.lacksRates)
-      findings.push({objects: [], message: 'Message rates were not checked, because management.rates_mode is none'})
-    return findings
-  },
-}
+export const noStatisticsRule = healthRule('no-statistics', 'unknown', ({snapshot}) => {
+  if (snapshot.lacksStatistics) {
+    const message = `Consumers, clients, rates, byte limits and network partitions were not checked: ${statisticsDisabledReason}`
+    return [{objects: [], message}]
+  }
+  const findings = snapshot.nodes.filter(lacksStatistics).map(
+    ({name}): RuleFinding => ({
+      objects: [{kind: 'node', name}],
+      message:
+        'reports no statistics, so its version, clients and network partitions were not checked: make sure that rabbitmq_management_agent runs on it',
+    }),
+  )
+  if (snapshot.lacksRates)
+    findings.push({objects: [], message: 'Message rates were not checked, because management.rates_mode is none'})
+  return findings
+})
 
-export const partitionRule: DiagnosticRule<ClusterView> = {
-  name: 'network-partition',
-  category: 'down',
-  find: ({snapshot}) =>
-    snapshot.nodes
-      .filter(({partitions}) => partitions && partitions.length > 0)
-      .map(({name, partitions}) => ({
-        objects: [{kind: 'node', name}],
-        message: `reports a network partition: it cannot reach ${partitions?.join(', ')}`,
-        command: ['cluster_status'],
-      })),
-}
+export const partitionRule = healthRule('network-partition', 'down', ({snapshot}) =>
+  snapshot.nodes
+    .filter(({partitions}) => partitions && partitions.length > 0)
+    .map(({name, partitions}) => ({
+      objects: [{kind: 'node', name}],
+      message: `reports a network partition: it cannot reach ${partitions?.join(', ')}`,
+      command: ['cluster_status'],
+    })),
+)
 
 /** The fraction of file descriptors or Erlang processes in use at which a node is about to run out of them. */
 const usageThreshold = 0.9
 
 /** Each connection takes a file descriptor and several Erlang processes. */
-const createNodeLimitRule = (name: string, field: 'fd' | 'proc', noun: string): DiagnosticRule<ClusterView> => ({
-  name,
-  category: 'limit',
-  find: ({snapshot}) =>
+const createNodeLimitRule = (name: string, field: 'fd' | 'proc', noun: string) =>
+  healthRule(name, 'limit', ({snapshot}) =>
     snapshot.nodes.flatMap((node) => {
       const [used = 0, total = 0] = [node[`${field}_used`], node[`${field}_total`]]
       if (total === 0 || used < total * usageThreshold) return []
@@ -119,7 +97,7 @@ const createNodeLimitRule = (name: string, field: 'fd' | 'proc', noun: string): 
         command: ['list_connections', 'user', 'user_provided_name', 'peer_host', 'channels'],
       }
     }),
-})
+  )
 
 export const fileDescriptorsRule = createNodeLimitRule('file-descriptors', 'fd', 'file descriptors')
 

@@ -7,22 +7,19 @@ import {
 } from '../../../model/effective_policy.js'
 import type {NamedPolicy} from '../../../model/policy.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
-import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, queueCommandArgs, type RuleFinding} from '../finding.js'
+import {type ClusterView, healthRule} from '../cluster_view.js'
+import {queueCommandArgs, type RuleFinding} from '../finding.js'
 
 /** Reports policies whose pattern is too slow to match, or has no JavaScript equivalent. */
-export const uncheckedPoliciesRule: DiagnosticRule<ClusterView> = {
-  name: 'unchecked-policies',
-  category: 'unknown',
-  find: (cluster) =>
-    listUnknownPolicies(cluster).map((policy) => {
-      const kind = cluster.snapshot.operatorPolicies.includes(policy) ? 'operator policy' : 'policy'
-      return {
-        objects: [{kind, vhost: policy.vhost, name: policy.name}],
-        message: 'has a pattern that cannot be evaluated, so the objects that it may apply to were not fully checked',
-      }
-    }),
-}
+export const uncheckedPoliciesRule = healthRule('unchecked-policies', 'unknown', (cluster) =>
+  listUnknownPolicies(cluster).map((policy) => {
+    const kind = cluster.snapshot.operatorPolicies.includes(policy) ? 'operator policy' : 'policy'
+    return {
+      objects: [{kind, vhost: policy.vhost, name: policy.name}],
+      message: 'has a pattern that cannot be evaluated, so the objects that it may apply to were not fully checked',
+    }
+  }),
+)
 
 function listUnknownPolicies(cluster: ClusterView): NamedPolicy[] {
   const targets = [
@@ -33,19 +30,15 @@ function listUnknownPolicies(cluster: ClusterView): NamedPolicy[] {
 }
 
 /** Reports policies that match a queue but apply to none. Only one policy applies to each queue. */
-export const ineffectivePolicyRule: DiagnosticRule<ClusterView> = {
-  name: 'ineffective-policy',
-  category: 'unused',
-  find(cluster) {
-    const {policies} = cluster.snapshot
-    if (policies.length === 0) return []
-    const uncheckedVhosts = new Set(listUnknownPolicies(cluster).map(({vhost}) => vhost))
-    const queuesByPolicy = groupQueuesByPolicy(cluster, uncheckedVhosts)
-    return policies
-      .filter((policy) => !uncheckedVhosts.has(policy.vhost) && !queuesByPolicy.has(policy))
-      .flatMap((policy) => explainIneffectivePolicy(policy, cluster, queuesByPolicy) ?? [])
-  },
-}
+export const ineffectivePolicyRule = healthRule('ineffective-policy', 'unused', (cluster) => {
+  const {policies} = cluster.snapshot
+  if (policies.length === 0) return []
+  const uncheckedVhosts = new Set(listUnknownPolicies(cluster).map(({vhost}) => vhost))
+  const queuesByPolicy = groupQueuesByPolicy(cluster, uncheckedVhosts)
+  return policies
+    .filter((policy) => !uncheckedVhosts.has(policy.vhost) && !queuesByPolicy.has(policy))
+    .flatMap((policy) => explainIneffectivePolicy(policy, cluster, queuesByPolicy) ?? [])
+})
 
 type QueuesByPolicy = Map<NamedPolicy | undefined, QueueSnapshot[]>
 

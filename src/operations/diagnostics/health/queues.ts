@@ -8,47 +8,37 @@ import {
   recentSeconds,
   sumRecentIncreases,
 } from '../activity.js'
-import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, findingsByVhost, queueCommandArgs, queueFinding} from '../finding.js'
+import {healthRule} from '../cluster_view.js'
+import {findingsByVhost, queueCommandArgs, queueFinding} from '../finding.js'
 
-export const queueDownRule: DiagnosticRule<ClusterView> = {
-  name: 'queue-down',
-  category: 'down',
-  find: ({queues}) =>
-    queues
-      .filter((queue) => !isAvailable(queue))
-      .map((queue) => ({...queueFinding(queue, describeState(queue)), command: ['cluster_status']})),
-}
+export const queueDownRule = healthRule('queue-down', 'down', ({queues}) =>
+  queues
+    .filter((queue) => !isAvailable(queue))
+    .map((queue) => ({...queueFinding(queue, describeState(queue)), command: ['cluster_status']})),
+)
 
 /** A single member is intended on a single node, and if the queue was declared with that group size. */
-export const noSpareMemberRule: DiagnosticRule<ClusterView> = {
-  name: 'no-spare-member',
-  category: 'replication',
-  find({queues, snapshot: {nodes}}) {
-    // `online` includes the members on drained nodes.
-    const stopped = nodes.filter((node) => node.running === false || node.being_drained).map(({name}) => name)
-    const atRisk = queues.filter(isAvailable).filter(({type, members, online, arguments: args}) => {
-      if (type !== 'quorum' || !Array.isArray(members) || !Array.isArray(online)) return false
-      if (members.length === 1 && (nodes.length < 2 || Number(args['x-quorum-initial-group-size']) === 1)) return false
-      const usable = online.filter((node) => !stopped.includes(node))
-      return countSpareMembers(members, usable) <= 0
-    })
-    return findingsByVhost('queue', atRisk, (group) => ({
-      message: `${selectPlural(group, 'has', 'have')} no member to spare, and will lose quorum if one stops: start the offline members, or add members`,
-      command: ['list_queues', '-p', group[0].vhost, '--where', 'type=quorum', 'name', 'members', 'online'],
-    }))
-  },
-}
+export const noSpareMemberRule = healthRule('no-spare-member', 'replication', ({queues, snapshot: {nodes}}) => {
+  // `online` includes the members on drained nodes.
+  const stopped = nodes.filter((node) => node.running === false || node.being_drained).map(({name}) => name)
+  const atRisk = queues.filter(isAvailable).filter(({type, members, online, arguments: args}) => {
+    if (type !== 'quorum' || !Array.isArray(members) || !Array.isArray(online)) return false
+    if (members.length === 1 && (nodes.length < 2 || Number(args['x-quorum-initial-group-size']) === 1)) return false
+    const usable = online.filter((node) => !stopped.includes(node))
+    return countSpareMembers(members, usable) <= 0
+  })
+  return findingsByVhost('queue', atRisk, (group) => ({
+    message: `${selectPlural(group, 'has', 'have')} no member to spare, and will lose quorum if one stops: start the offline members, or add members`,
+    command: ['list_queues', '-p', group[0].vhost, '--where', 'type=quorum', 'name', 'members', 'online'],
+  }))
+})
 
-export const unsynchronisedMirrorRule: DiagnosticRule<ClusterView> = {
-  name: 'unsynchronised-mirror',
-  category: 'replication',
-  find: ({snapshot}) =>
-    (snapshot.unsynchronisedQueues ?? []).map((queue) => ({
-      ...queueFinding(queue, 'has an unsynchronised mirror, and can lose messages if that mirror is promoted'),
-      command: queueCommandArgs('sync_queue', queue),
-    })),
-}
+export const unsynchronisedMirrorRule = healthRule('unsynchronised-mirror', 'replication', ({snapshot}) =>
+  (snapshot.unsynchronisedQueues ?? []).map((queue) => ({
+    ...queueFinding(queue, 'has an unsynchronised mirror, and can lose messages if that mirror is promoted'),
+    command: queueCommandArgs('sync_queue', queue),
+  })),
+)
 
 /** A consumer that reconnects causes one burst of redeliveries. A loop causes them in several intervals. */
 const minRedeliveryIntervals = 3
@@ -57,45 +47,38 @@ const minRedeliveryIntervals = 3
  * Reports a queue that keeps delivering the same messages: its redeliveries go on, and are several times as many as its
  * first deliveries and its acknowledgements. The broker has no counters for single messages.
  */
-export const redeliveryLoopRule: DiagnosticRule<ClusterView> = {
-  name: 'redelivery-loop',
-  category: 'stuck',
-  find: (cluster) =>
-    cluster.queues.flatMap((queue) => {
-      const {message_stats: stats} = queue
-      const redelivered = sumRecentIncreases(stats?.redeliver_details)
-      const acknowledged = sumRecentIncreases(stats?.ack_details)
-      const firstDelivered = sumRecentIncreases(stats?.deliver_get_details) - redelivered
-      const intervals = listRecentIncreases(stats?.redeliver_details).filter((increase) => increase > 0).length
-      if (intervals < minRedeliveryIntervals || redelivered <= 2 * Math.max(firstDelivered, acknowledged)) return []
-      const counts = `${formatCount(redelivered)} redeliveries and ${formatQuantity(acknowledged, 'acknowledgement')}`
-      return {
-        ...queueFinding(
-          queue,
-          `has had ${counts} in ${recentSeconds} seconds: a client keeps requeueing the same messages`,
-        ),
-        // A monitoring tool that peeks at messages with basic.get requeues them too.
-        severity: hasHadConsumer(queue) || hasBeenDrainedByPolling(queue) ? 'error' : 'warning',
-        clients: cluster.findWorkers(queue),
-      }
-    }),
-}
+export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluster) =>
+  cluster.queues.flatMap((queue) => {
+    const {message_stats: stats} = queue
+    const redelivered = sumRecentIncreases(stats?.redeliver_details)
+    const acknowledged = sumRecentIncreases(stats?.ack_details)
+    const firstDelivered = sumRecentIncreases(stats?.deliver_get_details) - redelivered
+    const intervals = listRecentIncreases(stats?.redeliver_details).filter((increase) => increase > 0).length
+    if (intervals < minRedeliveryIntervals || redelivered <= 2 * Math.max(firstDelivered, acknowledged)) return []
+    const counts = `${formatCount(redelivered)} redeliveries and ${formatQuantity(acknowledged, 'acknowledgement')}`
+    return {
+      ...queueFinding(
+        queue,
+        `has had ${counts} in ${recentSeconds} seconds: a client keeps requeueing the same messages`,
+      ),
+      // A monitoring tool that peeks at messages with basic.get requeues them too.
+      severity: hasHadConsumer(queue) || hasBeenDrainedByPolling(queue) ? 'error' : 'warning',
+      clients: cluster.findWorkers(queue),
+    }
+  }),
+)
 
 /** New queues have no statistics for a few seconds. Exclusive ones come and go all the time. */
-export const uncheckedQueuesRule: DiagnosticRule<ClusterView> = {
-  name: 'unchecked-queues',
-  category: 'unknown',
-  find({queues, snapshot}) {
-    if (snapshot.lacksStatistics) return []
-    const unchecked = queues.filter(
-      (queue) =>
-        isAvailable(queue) &&
-        !queue.exclusive &&
-        queue.type !== 'stream' &&
-        ([queue.messages, queue.messages_ready, queue.consumers].includes(undefined) || queue.lacksHistory),
-    )
-    return findingsByVhost('queue', unchecked, (group) => ({
-      message: `${selectPlural(group, 'has', 'have')} no statistics yet, and could not be fully checked: try again in a few seconds`,
-    }))
-  },
-}
+export const uncheckedQueuesRule = healthRule('unchecked-queues', 'unknown', ({queues, snapshot}) => {
+  if (snapshot.lacksStatistics) return []
+  const unchecked = queues.filter(
+    (queue) =>
+      isAvailable(queue) &&
+      !queue.exclusive &&
+      queue.type !== 'stream' &&
+      ([queue.messages, queue.messages_ready, queue.consumers].includes(undefined) || queue.lacksHistory),
+  )
+  return findingsByVhost('queue', unchecked, (group) => ({
+    message: `${selectPlural(group, 'has', 'have')} no statistics yet, and could not be fully checked: try again in a few seconds`,
+  }))
+})

@@ -2,8 +2,8 @@ import {groupBy} from '../../../lib/collections.js'
 import {formatPerSecond} from '../../../lib/numbers.js'
 import type {ChannelSnapshot} from '../../snapshot/history.js'
 import type {ExchangeSnapshot} from '../../snapshot/snapshot.js'
-import type {ClusterView} from '../cluster_view.js'
-import {type DiagnosticRule, subjectsOrVhost} from '../finding.js'
+import {type ClusterView, healthRule} from '../cluster_view.js'
+import {subjectsOrVhost} from '../finding.js'
 import {mayBeCelery} from './clients.js'
 
 const dropRate = ({message_stats: stats}: ChannelSnapshot) => Number(stats?.drop_unroutable_details?.avg_rate ?? 0)
@@ -17,41 +17,37 @@ const minDropRatio = 0.8
  *
  * It is an error for a direct exchange, whose messages have an addressee. Any other may just have no subscriber.
  */
-export const unroutableRule: DiagnosticRule<ClusterView> = {
-  name: 'unroutable',
-  category: 'data-loss',
-  find(cluster) {
-    const droppingChannels = cluster.snapshot.channels.filter(
-      (channel) =>
-        dropRate(channel) > 0 &&
-        dropRate(channel) >= minDropRatio * Number(channel.message_stats?.publish_details?.avg_rate ?? 0) &&
-        !cluster.findConnection(channel.connection_details?.name)?.protocol?.startsWith('MQTT'),
+export const unroutableRule = healthRule('unroutable', 'data-loss', (cluster) => {
+  const droppingChannels = cluster.snapshot.channels.filter(
+    (channel) =>
+      dropRate(channel) > 0 &&
+      dropRate(channel) >= minDropRatio * Number(channel.message_stats?.publish_details?.avg_rate ?? 0) &&
+      !cluster.findConnection(channel.connection_details?.name)?.protocol?.startsWith('MQTT'),
+  )
+  return [...groupBy(droppingChannels, ({vhost}) => vhost)].flatMap(([vhost, vhostChannels]) => {
+    const exchanges = cluster.snapshot.exchanges.filter(
+      (exchange) => exchange.vhost === vhost && routesNothing(exchange),
     )
-    return [...groupBy(droppingChannels, ({vhost}) => vhost)].flatMap(([vhost, vhostChannels]) => {
-      const exchanges = cluster.snapshot.exchanges.filter(
-        (exchange) => exchange.vhost === vhost && routesNothing(exchange),
-      )
-      const channels = withoutCeleryEvents(cluster, vhostChannels, exchanges)
-      if (channels.length === 0) return []
-      const totalDropRate = sumDropRates(channels)
-      // The broker reports which channels publish unroutable messages, but not to which exchange.
-      const suspects = exchanges.filter(
-        (exchange) => !isCeleryBroadcast(exchange) && mayExplain(totalDropRate, publishRate(exchange)),
-      )
-      return {
-        severity: suspects.some(({type}) => type === 'direct') ? 'error' : 'warning',
-        objects: subjectsOrVhost(
-          'exchange',
-          vhost,
-          suspects.map(({name}) => name),
-        ),
-        message: `${suspects.length > 1 ? 'get' : 'gets'} ${formatPerSecond(totalDropRate)} unroutable messages per second, which are dropped`,
-        clients: cluster.findApplications(channels.map(({connection_details: connection}) => connection?.name)),
-        command: suggestCommand(vhost, suspects),
-      }
-    })
-  },
-}
+    const channels = withoutCeleryEvents(cluster, vhostChannels, exchanges)
+    if (channels.length === 0) return []
+    const totalDropRate = sumDropRates(channels)
+    // The broker reports which channels publish unroutable messages, but not to which exchange.
+    const suspects = exchanges.filter(
+      (exchange) => !isCeleryBroadcast(exchange) && mayExplain(totalDropRate, publishRate(exchange)),
+    )
+    return {
+      severity: suspects.some(({type}) => type === 'direct') ? 'error' : 'warning',
+      objects: subjectsOrVhost(
+        'exchange',
+        vhost,
+        suspects.map(({name}) => name),
+      ),
+      message: `${suspects.length > 1 ? 'get' : 'gets'} ${formatPerSecond(totalDropRate)} unroutable messages per second, which are dropped`,
+      clients: cluster.findApplications(channels.map(({connection_details: connection}) => connection?.name)),
+      command: suggestCommand(vhost, suspects),
+    }
+  })
+})
 
 const sumDropRates = (channels: readonly ChannelSnapshot[]) =>
   channels.reduce((sum, channel) => sum + dropRate(channel), 0)

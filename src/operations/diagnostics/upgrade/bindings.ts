@@ -8,7 +8,6 @@ const builtInTopicExchanges = ['amq.topic', 'amq.rabbitmq.trace', 'amq.rabbitmq.
 
 export const topicWildcardsRule: UpgradeRule = {
   name: 'topic-wildcards',
-  category: 'breaking',
   source: 'release notes of 4.3.5, seen on 4.3.6',
   find(upgrade) {
     if (!gainsCapability(upgrade, 'topicWildcardLimit')) return []

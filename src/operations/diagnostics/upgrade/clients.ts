@@ -20,7 +20,6 @@ const minFrameMaxBytes = 8192
 
 export const frameMaxRule: UpgradeRule = {
   name: 'frame-max',
-  category: 'breaking',
   since: '4.1',
   source: 'release notes of 4.1.0, seen on 4.3.6',
   find({cluster}) {
@@ -37,7 +36,6 @@ export const frameMaxRule: UpgradeRule = {
 
 export const globalPrefetchOnMirrorsRule: UpgradeRule = {
   name: 'global-prefetch-on-mirrored-queues',
-  category: 'breaking',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/quorum-queues#global-qos, seen on 3.10.8 and 4.0.5',
   find({cluster, from}) {
@@ -59,7 +57,6 @@ export const globalPrefetchOnMirrorsRule: UpgradeRule = {
 
 export const globalPrefetchRule: UpgradeRule = {
   name: 'global-prefetch',
-  category: 'change',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/deprecated-features, seen on 4.3.6',
   find({cluster, from, permittedFeatures}) {
@@ -75,7 +72,6 @@ export const globalPrefetchRule: UpgradeRule = {
 
 export const amqpAddressV1Rule: UpgradeRule = {
   name: 'amqp-1.0-addresses',
-  category: 'unknown',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/amqp#address-v1, release notes of 4.3.0',
   find({cluster, permittedFeatures}) {
@@ -90,7 +86,6 @@ export const amqpAddressV1Rule: UpgradeRule = {
 
 export const amqpDurabilityRule: UpgradeRule = {
   name: 'amqp-1.0-durability',
-  category: 'unknown',
   since: '4.2',
   source: 'release notes of 4.2.0, seen from 4.1.3 to 4.2.5',
   find({cluster, from}) {

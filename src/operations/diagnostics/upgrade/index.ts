@@ -16,61 +16,76 @@ import {crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
 import * as settings from './settings.js'
 import * as unknown from './unknown.js'
 
+const inCategory = (category: Finding['category'], rules: UpgradeRule[]) => rules.map((rule) => ({...rule, category}))
+
 /** The upgrade rules, most severe first. Add rules here for each new RabbitMQ version. */
-export const upgradeRules: readonly UpgradeRule[] = [
-  ...readinessRules,
-  nodes.noUpgradePathRule,
-  nodes.experimentalKhepriRule,
-  nodes.featureFlagsRule,
-  nodes.erlangFirstStepRule,
-  settings.rejectedSettingsRule,
-  nodes.ramNodesRule,
-  queues.transientQueuesRule,
-  queues.celeryQueuesRule,
-  mirroring.mirroringPoliciesRule,
-  queues.mirroredQueuesRule,
-  clients.globalPrefetchOnMirrorsRule,
-  queues.unsynchronisedMirrorsRule,
-  queueTypes.undefinedQueueTypeRule,
-  permissions.passiveDeclaresRule,
-  clients.frameMaxRule,
-  nodes.delayedMessagesRule,
-  queues.rejectedArgumentsRule,
-  bindings.topicWildcardsRule,
-  unfinishedUpgradeRule,
-  tooFewMembersRule,
-  mirroring.ignoredMirroringPoliciesRule,
-  policies.inapplicablePoliciesRule,
-  queueTypes.undefinedDefaultTypeRule,
-  queues.deliveryLimitRule,
-  queues.consumerTimeoutRule,
-  clients.globalPrefetchRule,
-  queues.outdatedArgumentsRule,
-  policies.locatorPoliciesRule,
-  nodes.twoNodeClusterRule,
-  settings.partitionHandlingRule,
-  nodes.optionalFeatureFlagsRule,
-  nodes.khepriRule,
-  nodes.erlangLaterStepsRule,
-  settings.messageSizeRule,
-  unknown.xDeathRule,
-  clients.amqpAddressV1Rule,
-  clients.amqpDurabilityRule,
-  permissions.possiblePassiveDeclaresRule,
-  settings.uncheckedSettingsRule,
-  nodes.thirdPartyPluginsRule,
-  unknown.skippedChecksRule,
+export const upgradeRules = [
+  ...inCategory('blocker', [
+    ...readinessRules,
+    nodes.noUpgradePathRule,
+    nodes.experimentalKhepriRule,
+    nodes.featureFlagsRule,
+    nodes.erlangFirstStepRule,
+    settings.rejectedSettingsRule,
+    nodes.ramNodesRule,
+    queues.transientQueuesRule,
+    queues.celeryQueuesRule,
+    mirroring.mirroringPoliciesRule,
+  ]),
+  ...inCategory('breaking', [
+    queues.mirroredQueuesRule,
+    clients.globalPrefetchOnMirrorsRule,
+    queues.unsynchronisedMirrorsRule,
+    queueTypes.undefinedQueueTypeRule,
+    permissions.passiveDeclaresRule,
+    clients.frameMaxRule,
+    nodes.delayedMessagesRule,
+    queues.rejectedArgumentsRule,
+    bindings.topicWildcardsRule,
+  ]),
+  ...inCategory('change', [
+    unfinishedUpgradeRule,
+    tooFewMembersRule,
+    mirroring.ignoredMirroringPoliciesRule,
+    policies.inapplicablePoliciesRule,
+    queueTypes.undefinedDefaultTypeRule,
+    queues.deliveryLimitRule,
+    queues.consumerTimeoutRule,
+    clients.globalPrefetchRule,
+    queues.outdatedArgumentsRule,
+    policies.locatorPoliciesRule,
+    nodes.twoNodeClusterRule,
+    settings.partitionHandlingRule,
+    nodes.optionalFeatureFlagsRule,
+    nodes.khepriRule,
+    nodes.erlangLaterStepsRule,
+  ]),
+  ...inCategory('unknown', [
+    settings.messageSizeRule,
+    unknown.xDeathRule,
+    clients.amqpAddressV1Rule,
+    clients.amqpDurabilityRule,
+    permissions.possiblePassiveDeclaresRule,
+    settings.uncheckedSettingsRule,
+    nodes.thirdPartyPluginsRule,
+    unknown.skippedChecksRule,
+  ]),
 ]
+
+/** Runs those of some rules whose change is on the upgrade path, in the order of `upgradeRules`. */
+function runApplicable(selected: readonly UpgradeRule[], upgrade: UpgradeContext): Finding[] {
+  const isApplicable = ({name, since}: UpgradeRule) =>
+    selected.some((rule) => rule.name === name) && (since === undefined || crossesVersion(upgrade, since))
+  return runRules(upgradeRules.filter(isApplicable), upgrade)
+}
 
 /**
  * Finds what blocks an upgrade, and what it breaks or changes. If the cluster already runs the target version,
  * only the state of its nodes is checked.
  */
 export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
-  if (upgrade.path?.length === 0)
-    return runRules([...readinessRules, unfinishedUpgradeRule, unknown.skippedChecksRule], upgrade)
-  const rules = upgradeRules.filter(({since}) => since === undefined || crossesVersion(upgrade, since))
-  return runRules(rules, upgrade)
+  const nodeRules = [...readinessRules, unfinishedUpgradeRule, unknown.skippedChecksRule]
+  return runApplicable(upgrade.path?.length === 0 ? nodeRules : upgradeRules, upgrade)
 }
 
 /** The rules about applications, which also hold if they move to a new cluster instead. */
@@ -93,7 +108,7 @@ const applicationRules: readonly UpgradeRule[] = [
 export async function findApplicationChanges(oldClient: HttpClient, to: string): Promise<Finding[]> {
   const [from = ''] = await versions.list(oldClient)
   if (isAtLeast(from, to)) return []
-  const rules = applicationRules.filter(({since}) => since === undefined || crossesVersion({from, to}, since))
+  const state = await fetchPreUpgradeState(oldClient)
   // What the old cluster permits says nothing about the new one.
-  return runRules(rules, {...(await fetchPreUpgradeState(oldClient)), permittedFeatures: undefined, to, path: [to]})
+  return runApplicable(applicationRules, {...state, permittedFeatures: undefined, to, path: [to]})
 }

@@ -17,7 +17,6 @@ const bootFailure = 'nodes running 4.0 or later will not start in this cluster'
 /** The old nodes reject the upgraded one, even for an operator policy or a policy that matches no queue. */
 export const mirroringPoliciesRule: UpgradeRule = {
   name: 'mirroring-policies',
-  category: 'blocker',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/deprecated-features, seen from 3.13.7 to 4.2.5',
   find: (upgrade) => (isSingleNode(upgrade) ? [] : toMirroringFindings(upgrade, bootFailure)),
@@ -26,7 +25,6 @@ export const mirroringPoliciesRule: UpgradeRule = {
 /** A single node does start, because no old node remains to reject it. */
 export const ignoredMirroringPoliciesRule: UpgradeRule = {
   name: 'ignored-mirroring-policies',
-  category: 'change',
   since: '4.0',
   source: 'release notes of 4.0.1, seen on 4.0.5',
   find: (upgrade) =>

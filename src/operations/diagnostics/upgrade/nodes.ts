@@ -1,14 +1,13 @@
 import {isKhepriEnabled} from '../../../client/api/features.js'
 import {selectPlural} from '../../../lib/text.js'
 import {isAtLeast, seriesOf} from '../../../model/capabilities.js'
-import {findingsByVhost} from '../finding.js'
+import {type DiagnosticRule, findingsByVhost} from '../finding.js'
 import {listTransientQueues} from './queues.js'
 import {clusterFinding, crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
 import {minErlangVersion, oldestSeries} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {
   name: 'no-upgrade-path',
-  category: 'blocker',
   source: 'https://www.rabbitmq.com/docs/upgrade#rabbitmq-version-upgradability',
   find({from, to, path}) {
     if (path) return []
@@ -21,7 +20,6 @@ export const noUpgradePathRule: UpgradeRule = {
 /** Khepri was experimental in 3.13, and no later version can read its data. 4.2.5 boots all the same. */
 export const experimentalKhepriRule: UpgradeRule = {
   name: 'experimental-khepri',
-  category: 'blocker',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/metadata-store/khepri-faq, release notes of 4.0.1',
   find: ({featureFlags = []}) =>
@@ -45,7 +43,6 @@ function listDisabledFlags({cluster, featureFlags = []}: UpgradeContext) {
 
 export const featureFlagsRule: UpgradeRule = {
   name: 'feature-flags',
-  category: 'blocker',
   source: 'https://www.rabbitmq.com/docs/feature-flags, seen on 4.0.5 and 4.3.6',
   find(upgrade) {
     const disabled = requiresFlags(upgrade) ? listDisabledFlags(upgrade) : []
@@ -58,7 +55,6 @@ export const featureFlagsRule: UpgradeRule = {
 
 export const optionalFeatureFlagsRule: UpgradeRule = {
   name: 'optional-feature-flags',
-  category: 'change',
   source: 'https://www.rabbitmq.com/docs/upgrade',
   find(upgrade) {
     const disabled = requiresFlags(upgrade) ? [] : listDisabledFlags(upgrade)
@@ -76,7 +72,6 @@ const isErlangTooOld = (erlangVersion: string | undefined, version: string) =>
 
 export const erlangFirstStepRule: UpgradeRule = {
   name: 'erlang-version',
-  category: 'blocker',
   source: 'https://www.rabbitmq.com/docs/which-erlang',
   find({erlangVersion, path}) {
     const [nextVersion] = path ?? []
@@ -90,7 +85,6 @@ export const erlangFirstStepRule: UpgradeRule = {
 
 export const erlangLaterStepsRule: UpgradeRule = {
   name: 'intermediate-erlang-versions',
-  category: 'change',
   source: 'https://www.rabbitmq.com/docs/which-erlang',
   find({erlangVersion, path = []}) {
     const [, ...laterVersions] = path
@@ -106,7 +100,6 @@ export const erlangLaterStepsRule: UpgradeRule = {
 
 export const twoNodeClusterRule: UpgradeRule = {
   name: 'two-node-cluster',
-  category: 'change',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store, seen on 4.3.6',
   find({cluster}) {
@@ -120,7 +113,6 @@ export const twoNodeClusterRule: UpgradeRule = {
 
 export const khepriRule: UpgradeRule = {
   name: 'khepri',
-  category: 'change',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store/how-to-enable-khepri, seen on 4.3.6',
   find(upgrade) {
@@ -135,10 +127,9 @@ export const khepriRule: UpgradeRule = {
 }
 
 /** Not one of `upgradeRules`: it applies only if all feature flags are to be enabled right after the upgrade. */
-export const prematureKhepriRule: UpgradeRule = {
+export const prematureKhepriRule: DiagnosticRule<UpgradeContext> = {
   name: 'khepri-with-transient-queues',
   category: 'blocker',
-  source: khepriRule.source,
   find(upgrade) {
     if (seriesOf(upgrade.to) !== '4.2' || upgrade.featureFlags?.some(isKhepriEnabled)) return []
     return findingsByVhost('queue', listTransientQueues(upgrade), (queues) => ({
@@ -149,7 +140,6 @@ export const prematureKhepriRule: UpgradeRule = {
 
 export const ramNodesRule: UpgradeRule = {
   name: 'ram-nodes',
-  category: 'blocker',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/deprecated-features, seen from 4.2.5 to 4.3.6',
   find({cluster}) {
@@ -163,7 +153,6 @@ export const ramNodesRule: UpgradeRule = {
 
 export const delayedMessagesRule: UpgradeRule = {
   name: 'delayed-messages',
-  category: 'breaking',
   since: '4.3',
   source: 'https://github.com/rabbitmq/rabbitmq-delayed-message-exchange',
   find({cluster}) {
@@ -191,7 +180,6 @@ const bundledPlugins = new Set(
 
 export const thirdPartyPluginsRule: UpgradeRule = {
   name: 'third-party-plugins',
-  category: 'unknown',
   source: 'https://www.rabbitmq.com/docs/plugins#plugin-list',
   find({cluster, to}) {
     const enabled = new Set(cluster.snapshot.nodes.flatMap(({enabled_plugins: plugins = []}) => plugins))

@@ -131,7 +131,6 @@ function toFindings(
 
 export const passiveDeclaresRule: UpgradeRule = {
   name: 'passive-declares',
-  category: 'breaking',
   source,
   find: (upgrade) =>
     toFindings(upgrade, {isCertain: true}, ([{vhost}], names) => ({
@@ -142,7 +141,6 @@ export const passiveDeclaresRule: UpgradeRule = {
 
 export const possiblePassiveDeclaresRule: UpgradeRule = {
   name: 'possible-passive-declares',
-  category: 'unknown',
   source,
   find: (upgrade) =>
     toFindings(upgrade, {isCertain: false}, (users, names) => {

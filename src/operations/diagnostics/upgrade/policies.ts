@@ -7,7 +7,6 @@ import {crossesVersion, type UpgradeRule} from './rule.js'
 
 export const locatorPoliciesRule: UpgradeRule = {
   name: 'locator-policies',
-  category: 'change',
   since: '4.3',
   source: 'seen on 4.3.6',
   find({cluster, permittedFeatures}) {
@@ -26,7 +25,6 @@ export const locatorPoliciesRule: UpgradeRule = {
  */
 export const inapplicablePoliciesRule: UpgradeRule = {
   name: 'inapplicable-policies',
-  category: 'change',
   source: 'seen on 3.10.8, 4.0.5 and 4.3.6',
   find({cluster, from, to}) {
     const converted = new Set(crossesVersion({from, to}, '4.0') ? listMirroredQueues(cluster) : [])

@@ -13,7 +13,6 @@ const source = 'rabbit_amqqueue.erl of 4.2.3, seen from 3.13.7 to 4.2.5'
  */
 export const undefinedQueueTypeRule: UpgradeRule = {
   name: 'undefined-queue-type',
-  category: 'breaking',
   source,
   find(upgrade) {
     if (!gainsCapability(upgrade, 'ignoredUndefinedQueueType')) return []
@@ -30,7 +29,6 @@ export const undefinedQueueTypeRule: UpgradeRule = {
 
 export const undefinedDefaultTypeRule: UpgradeRule = {
   name: 'undefined-default-queue-type',
-  category: 'change',
   source,
   find(upgrade) {
     // Other series report the same for a virtual host without a default type.

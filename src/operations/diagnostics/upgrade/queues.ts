@@ -50,7 +50,6 @@ const transientSource = 'https://www.rabbitmq.com/docs/deprecated-features, rele
 
 export const transientQueuesRule: UpgradeRule = {
   name: 'transient-queues',
-  category: 'blocker',
   since: '4.3',
   source: transientSource,
   find(upgrade) {
@@ -86,7 +85,6 @@ function buildCleanupCommand(cluster: ClusterView, queues: readonly [Queue, ...Q
 
 export const celeryQueuesRule: UpgradeRule = {
   name: 'celery-queues',
-  category: 'blocker',
   since: '4.3',
   source: `${transientSource}, https://github.com/celery/celery/pull/10290`,
   find: (upgrade) =>
@@ -126,7 +124,6 @@ export function adviseConversion({cluster, from}: UpgradeContext, vhost: string,
 
 export const mirroredQueuesRule: UpgradeRule = {
   name: 'mirrored-queues',
-  category: 'breaking',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/3.13/ha, release notes of 4.0.1',
   find: (upgrade) =>
@@ -139,7 +136,6 @@ export const mirroredQueuesRule: UpgradeRule = {
 /** `sync_queue` takes one queue, so each has a finding of its own. */
 export const unsynchronisedMirrorsRule: UpgradeRule = {
   name: 'unsynchronised-mirrors',
-  category: 'breaking',
   source: 'https://www.rabbitmq.com/docs/3.13/ha#unsynchronised-mirrors',
   find: ({cluster}) =>
     (cluster.snapshot.unsynchronisedQueues ?? []).toSorted(compareQueues).flatMap((queue) =>
@@ -181,7 +177,6 @@ const rejectedArgumentsSource = 'release notes of 4.3.0, seen on 4.3.6'
 
 export const rejectedArgumentsRule: UpgradeRule = {
   name: 'rejected-arguments',
-  category: 'breaking',
   since: '4.3',
   source: rejectedArgumentsSource,
   find: (upgrade) =>
@@ -190,7 +185,6 @@ export const rejectedArgumentsRule: UpgradeRule = {
 
 export const outdatedArgumentsRule: UpgradeRule = {
   name: 'outdated-arguments',
-  category: 'change',
   since: '4.3',
   source: rejectedArgumentsSource,
   find: (upgrade) =>
@@ -204,7 +198,6 @@ export const outdatedArgumentsRule: UpgradeRule = {
 
 export const deliveryLimitRule: UpgradeRule = {
   name: 'delivery-limit',
-  category: 'change',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling, release notes of 4.0.1',
   find({cluster}) {
@@ -219,7 +212,6 @@ export const deliveryLimitRule: UpgradeRule = {
 
 export const consumerTimeoutRule: UpgradeRule = {
   name: 'consumer-timeout',
-  category: 'change',
   since: '4.3',
   source: 'release notes of 4.3.0, seen on 4.3.6',
   find({cluster}) {

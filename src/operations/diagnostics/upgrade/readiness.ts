@@ -7,13 +7,12 @@ const source = 'https://www.rabbitmq.com/docs/rolling-upgrade'
 
 /** The findings of `doctor` under which no node should be stopped. They apply whatever the target version is. */
 export const readinessRules: readonly UpgradeRule[] = [nodeDownRule, maintenanceRule, partitionRule, alarmRule].map(
-  ({name, find}) => ({name, category: 'blocker', source, find: ({cluster}) => find(cluster)}),
+  ({name, find}) => ({name, source, find: ({cluster}) => find(cluster)}),
 )
 
 /** An upgrade that has begun. It does not block, since the way out is to upgrade the other nodes. */
 export const unfinishedUpgradeRule: UpgradeRule = {
   name: mixedVersionsRule.name,
-  category: 'change',
   source,
   find: ({cluster}) => mixedVersionsRule.find(cluster),
 }
@@ -21,7 +20,6 @@ export const unfinishedUpgradeRule: UpgradeRule = {
 /** A quorum queue needs three members to keep its majority while one node restarts. */
 export const tooFewMembersRule: UpgradeRule = {
   name: 'too-few-members',
-  category: 'change',
   source,
   find({cluster}) {
     if (cluster.snapshot.nodes.length < 2) return []

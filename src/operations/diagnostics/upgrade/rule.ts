@@ -30,9 +30,8 @@ export interface UpgradeContext {
   skippedChecks: readonly string[]
 }
 
-/** Detects one effect of an upgrade on a cluster. */
-export interface UpgradeRule extends DiagnosticRule<UpgradeContext> {
-  category: 'blocker' | 'breaking' | 'change' | 'unknown'
+/** Detects one effect of an upgrade on a cluster. `upgradeRules` gives it its category. */
+export interface UpgradeRule extends Omit<DiagnosticRule<UpgradeContext>, 'category'> {
   /** The version that introduces the change; `undefined` if the rule applies to every upgrade. */
   since?: string
   /** Where the change is documented, or the versions on which it was observed. */

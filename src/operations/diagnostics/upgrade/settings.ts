@@ -130,7 +130,6 @@ const hasOtherNodes = ({cluster}: UpgradeContext) => cluster.snapshot.nodes.leng
 /** Findings never show a value, which may be a password. */
 export const rejectedSettingsRule: UpgradeRule = {
   name: 'rejected-settings',
-  category: 'blocker',
   source: 'release notes of 3.13.0, 4.0.1, 4.1.0 and 4.2.0, seen on 3.13.7 and 4.2.5',
   find: (upgrade) =>
     listOnUpgradePath(upgrade)
@@ -151,7 +150,6 @@ export const rejectedSettingsRule: UpgradeRule = {
  */
 export const uncheckedSettingsRule: UpgradeRule = {
   name: 'unchecked-settings',
-  category: 'unknown',
   source: rejectedSettingsRule.source,
   find(upgrade) {
     const keys = listOnUpgradePath(upgrade)
@@ -175,7 +173,6 @@ const oldMaxMessageBytes = 128 * 1024 ** 2
 
 export const messageSizeRule: UpgradeRule = {
   name: 'message-size',
-  category: 'unknown',
   since: '4.0',
   source: 'release notes of 4.0.1, seen on 4.2.5',
   find(upgrade) {
@@ -189,7 +186,6 @@ export const messageSizeRule: UpgradeRule = {
 
 export const partitionHandlingRule: UpgradeRule = {
   name: 'partition-handling',
-  category: 'change',
   since: '4.3',
   source: 'release notes of 4.3.0, seen on 4.3.6',
   find(upgrade) {

@@ -3,7 +3,6 @@ import {clusterFinding, type UpgradeRule} from './rule.js'
 
 export const xDeathRule: UpgradeRule = {
   name: 'x-death',
-  category: 'unknown',
   since: '4.0',
   source: 'release notes of 4.0.1',
   find({cluster}) {
@@ -17,7 +16,6 @@ export const xDeathRule: UpgradeRule = {
 
 export const skippedChecksRule: UpgradeRule = {
   name: 'skipped-checks',
-  category: 'unknown',
   source: '',
   find: ({cluster, skippedChecks: messages}) => [
     ...messages.map((message) => ({objects: [], message})),
