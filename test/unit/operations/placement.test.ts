@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {HttpClient} from '../../../src/client/http/client.js'
-import {Placement} from '../../../src/operations/placement.js'
+import {fetchNodeChooser} from '../../../src/operations/placement.js'
 import {accessRefused, FakeBroker} from '../../helpers/fake_broker.js'
 import {origin} from '../../helpers/management.js'
 import {mockNetwork} from '../../helpers/network.js'
@@ -23,12 +23,12 @@ const quorum = {'x-queue-type': 'quorum'}
 async function place(count: number, queue: object = {}, previousNode?: string) {
   const states = Object.entries(nodes).map(([name, state]) => ({name, type: 'disc', running: true, ...state}))
   broker.on(/^GET \/nodes/, () => [200, states])
-  const placement = await Placement.fetch(client, '/', (name) => name === 'leaving')
+  const chooseNode = await fetchNodeChooser(client, '/', (name) => name === 'leaving')
   const declaration = {name: 'orders', type: 'quorum', arguments: {}, ...queue}
-  return Array.from({length: count}, () => placement.choose(declaration, previousNode))
+  return Array.from({length: count}, () => chooseNode(declaration, previousNode))
 }
 
-describe('Placement', () => {
+describe('fetchNodeChooser', () => {
   it('assigns nodes round-robin', async () => {
     expect(await place(4)).toEqual(['a', 'b', 'c', 'a'])
   })

@@ -1,20 +1,23 @@
 import pRetry from 'p-retry'
 import * as bulk from '../../../client/api/definitions/bulk.js'
 import {waitForOtherCreators} from '../../../client/api/permissions/creators.js'
+import * as queues from '../../../client/api/queues/index.js'
 import {isNotFound} from '../../../client/broker_errors.js'
 import {clock} from '../../../lib/clock.js'
-import {isDataError, isTransient, ToolError} from '../../../lib/errors.js'
+import {groupBy} from '../../../lib/collections.js'
+import {ignoreError, isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
+import {fetchNodeChooser} from '../../placement.js'
 import {binding, kinds, permission, policy, queue, user, vhost, vhostLimits} from '../kinds/index.js'
 import {type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {toQueueDefinition} from '../kinds/queues.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
-import {type Change, isPolicyKind, replacesQueue} from '../plan/plan.js'
+import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/plan.js'
 import {selectNewRoutes} from '../plan/risks.js'
 import {orderPolicyChanges} from './policy_order.js'
 import {applyReplacements} from './replacements.js'
 import {checkObjects, checkRisks, type Execution, revalidate} from './revalidate.js'
-import {createWithSpreadLeaders} from './spread_leaders.js'
 
 /** The number of objects in the first import, and the maximum in any import: brokers limit the request body size. */
 const initialImportSize = 200
@@ -161,6 +164,37 @@ async function applyStage(execution: Execution, changes: readonly Change[], chan
   }
   const remainingChanges = listPending((change) => !isReplaced(change))
   await consumeConcurrently(remainingChanges, applyOne, () => !isBrokerUnreachable && !signal.aborted)
+}
+
+/**
+ * On a cluster, creates new quorum queues one by one on chosen nodes, because an import puts all their leaders on the
+ * serving node. A change that this does not complete stays pending, and is applied in the ordinary way: a declaration
+ * needs permissions in the virtual host, and an import does not.
+ */
+async function createWithSpreadLeaders(
+  {client, outcomes, signal}: Execution,
+  changes: readonly Change[],
+): Promise<void> {
+  const creations = changes.filter(
+    ({kind, action, item}) => kind === queue && action === 'create' && item.type === 'quorum',
+  )
+  for (const [vhost, group] of groupBy(creations, vhostNameOf)) {
+    let hasFailed = false
+    const chooseNode = await fetchNodeChooser(client, vhost).catch(ignoreError(ToolError))
+    const create = async (change: Change) => {
+      const node = chooseNode?.(toQueueDefinition(change.item))
+      if (node === undefined) return
+      const {name, durable, auto_delete, arguments: args} = toQueueDefinition(toDefinition(queue, change.item))
+      try {
+        await queues.declare(client, vhost, name, {durable, auto_delete, arguments: args, node})
+        outcomes.complete(change)
+      } catch (error) {
+        if (!(error instanceof ToolError)) throw error
+        hasFailed = true
+      }
+    }
+    await consumeConcurrently(group, create, () => !hasFailed && !signal.aborted)
+  }
 }
 
 /** Changes that the broker rejects get no result, so that they are retried individually to obtain the reason. */

@@ -1,7 +1,7 @@
 import * as queues from '../../../client/api/queues/index.js'
 import {AmqpError, ignoreNotFound} from '../../../client/broker_errors.js'
 import {ToolError} from '../../../lib/errors.js'
-import {Placement} from '../../placement.js'
+import {fetchNodeChooser} from '../../placement.js'
 import {isTemporary} from '../../temporary.js'
 import {listBindingCopies} from '../bindings.js'
 import {disconnectClients} from '../block_clients.js'
@@ -26,7 +26,7 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
   await disconnectClients(group.client, group.context.run.journal)
   const findLoss = await loadDestinations(group, 'planned')
   const isLeaving = (name: string) => isTemporary(name) || members.some(({item}) => item.name === name)
-  const placement = await Placement.fetch(group.client, group.vhost, isLeaving)
+  const chooseNode = await fetchNodeChooser(group.client, group.vhost, isLeaving)
   await group.forEachJournaled(members, toPendingRequest, async (member) => {
     const {item, queue, hasTempQueue} = member
     const assertNoLoss = async () => {
@@ -37,7 +37,7 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
     if (!queue) await assertNoLoss()
     else if (hasTempQueue) await drainUntil(group, member, tryToDelete)
     else if (!(await tryToDelete())) throw new TemporaryQueueNeededError(`'${item.name}' is in use.`, 'unavailable')
-    await declareNewQueue(group, member, placement.choose(toPlannedQueue(item.name, item.to), queue?.node))
+    await declareNewQueue(group, member, chooseNode(toPlannedQueue(item.name, item.to), queue?.node))
   })
 }
 
