@@ -10,7 +10,7 @@ import * as vhosts from './vhosts.js'
 /** Limit values keyed by name, in sorted order. */
 export type Limits = JsonObject
 
-export interface VhostLimits {
+export type VhostLimits = {
   vhost: string
   limits: Limits
 }

@@ -10,7 +10,6 @@ import {keyOf} from '../../model/topology.js'
 import {VhostState} from '../../model/vhost_state.js'
 import {queue} from '../definitions/kinds/index.js'
 import type {DefinitionItem} from '../definitions/kinds/kind.js'
-import {toPolicyRules} from '../definitions/kinds/policies.js'
 import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import {fetchClientFacts} from '../definitions/plan/behaviour.js'
 import type {MigratedQueue} from '../definitions/plan/comparison.js'
@@ -91,7 +90,7 @@ async function preserveInVhost(clusters: ClusterClients, translated: TranslatedV
 
 async function loadExisting(client: HttpClient, {name: vhost, exists}: TranslatedVhost): Promise<VhostState> {
   if (exists) return loadWholeVhost(client, vhost)
-  const rules = toPolicyRules([], [], (await overview.get(client)).rabbitmq_version)
+  const rules = {policies: [], operatorPolicies: [], version: (await overview.get(client)).rabbitmq_version}
   const types = {direct: 'direct', fanout: 'fanout', topic: 'topic', headers: 'headers', match: 'headers'}
   const exchanges = Object.entries(types).map(([name, type]) => ({name: `amq.${name}`, type, arguments: {}}))
   return new VhostState({vhost, rules, queues: new Map(), hasAllQueues: true, topology: {exchanges, bindings: []}})

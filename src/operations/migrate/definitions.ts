@@ -5,13 +5,12 @@ import {formatList} from '../../lib/text.js'
 import {resolveDefaultType} from '../../model/behaviour/clients.js'
 import {describePreservingPolicies} from '../../model/behaviour/policies.js'
 import {listPossibleSettings} from '../../model/behaviour/settings.js'
-import {isRejectedKey} from '../../model/policy.js'
+import {isRejectedKey, type NamedPolicy} from '../../model/policy.js'
 import {listRejectedArguments} from '../../model/queue_arguments.js'
 import {toExport} from '../definitions/apply/undo.js'
 import {globalParameter} from '../definitions/kinds/global_parameters.js'
 import {exchange, kinds, operatorPolicy, parameter, policy, queue, user, vhost} from '../definitions/kinds/index.js'
 import type {DefinitionItem, Kind} from '../definitions/kinds/kind.js'
-import {toPolicyRules} from '../definitions/kinds/policies.js'
 import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
 import {findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
@@ -77,7 +76,7 @@ export async function translateDefinitions(
   })
   const translatedVhosts = groupByVhost(items, target)
   const {policies, queues} = await preserveBehaviour(clusters, translatedVhosts)
-  const policyItems = policies.map((item) => ({kind: policy, item: item}))
+  const policyItems = policies.map((item) => ({kind: policy, item}))
   return {
     definitions: toExport(target.version, [...items, ...policyItems]),
     notes: [
@@ -108,7 +107,8 @@ function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget)
 function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): string[] {
   return vhosts.flatMap(({items}) => {
     const itemsOf = (selectedKind: Kind) => items.flatMap(({kind, item}) => (kind === selectedKind ? [item] : []))
-    const rules = toPolicyRules(itemsOf(policy), itemsOf(operatorPolicy), version)
+    const policiesOf = (kind: Kind) => itemsOf(kind) as NamedPolicy[]
+    const rules = {policies: policiesOf(policy), operatorPolicies: policiesOf(operatorPolicy), version}
     return itemsOf(queue).flatMap((item) => {
       const name = describeItemWithVhost({kind: queue, item})
       if (item.type === 'stream') return [`${name} is a stream: its messages stay on the old cluster`]

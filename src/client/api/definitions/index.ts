@@ -1,4 +1,5 @@
 import {compareBytes, sortEntries} from '../../../lib/byte_order.js'
+import {mapValues} from '../../../lib/collections.js'
 import {HttpError, NothingChanged, ToolError} from '../../../lib/errors.js'
 import {isObject, type Json, type JsonObject, stringify, toCanonicalJson} from '../../../lib/json.js'
 import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.js'
@@ -131,11 +132,11 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
  * @throws PermissionCleanupError (3)
  */
 export async function importAll(client: HttpClient, file: JsonObject): Promise<void> {
-  const definitions = withoutUndefinedTypes(file)
+  const definitions = mapItems(file, {vhosts: withoutUndefinedDefaultType, queues: withoutUndefinedQueueType})
   const existing = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
   const newVhosts = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
   await assertImportable(client, definitions, newVhosts)
-  const body = {...repairOperatorPolicies(definitions)}
+  const body = {...mapItems(definitions, {parameters: repairOperatorPolicy})}
   if (Array.isArray(body.users) && !(await nodeSupports(client, 'userTagLists')))
     body.users = getItems(body, 'users').map((user) => ({...user, tags: [user.tags ?? []].flat().join()}))
   // The client checks each request, but this one is not the first change.
@@ -243,7 +244,7 @@ export const getItems = (definitions: Record<string, unknown>, category: string)
  */
 export async function isAlreadyImported(client: HttpClient, definitions: JsonObject): Promise<boolean> {
   const exported = withNullsAsText(await exportAll(client))
-  return Object.entries(repairOperatorPolicies(definitions)).every(([category, items]) => {
+  return Object.entries(mapItems(definitions, {parameters: repairOperatorPolicy})).every(([category, items]) => {
     // Other fields describe the export, such as `rabbit_version`.
     if (!Object.hasOwn(identityFields, category)) return !Array.isArray(items) || items.length === 0
     if (!Array.isArray(items)) return false
@@ -289,22 +290,18 @@ function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
  * Up to 4.0 rabbitmqctl exports the definition of an operator policy as a list of pairs, such as `[["max-length",3]]`,
  * which no version can import.
  */
-const repairOperatorPolicies = (definitions: JsonObject): JsonObject =>
-  mapItems(definitions, 'parameters', (parameter) => {
-    const {component, value} = parameter
-    if (component !== 'operator_policy' || !isObject(value) || !Array.isArray(value.definition)) return parameter
-    return {...parameter, value: {...value, definition: Object.fromEntries(value.definition)}}
-  })
-
-/** Returns definitions without the queue types and default queue types that are `undefined`. */
-const withoutUndefinedTypes = (definitions: JsonObject): JsonObject =>
-  mapItems(mapItems(definitions, 'vhosts', withoutUndefinedDefaultType), 'queues', withoutUndefinedQueueType)
-
-function mapItems(definitions: JsonObject, category: string, map: (item: JsonObject) => JsonObject): JsonObject {
-  const items = definitions[category]
-  if (!Array.isArray(items)) return definitions
-  return {...definitions, [category]: items.map((item) => (isObject(item) ? map(item) : item))}
+function repairOperatorPolicy(parameter: JsonObject): JsonObject {
+  const {component, value} = parameter
+  if (component !== 'operator_policy' || !isObject(value) || !Array.isArray(value.definition)) return parameter
+  return {...parameter, value: {...value, definition: Object.fromEntries(value.definition)}}
 }
+
+/** Returns definitions in which the objects of some categories are converted. */
+export const mapItems = (definitions: JsonObject, maps: Record<string, (item: JsonObject) => JsonObject>): JsonObject =>
+  mapValues(definitions, (items, category) => {
+    const map = Object.hasOwn(maps, category) && maps[category]
+    return map && Array.isArray(items) ? items.map((item) => (isObject(item) ? map(item) : item)) : items
+  })
 
 function toImportError(reason: string, hasNewVhosts: boolean): ToolError {
   const [, vhost] = /^no_such_vhost: (".*")$/s.exec(reason) ?? []

@@ -1,8 +1,9 @@
 import * as deletionMarks from '../../../client/api/exchanges/deletion_marks.js'
 import * as parameters from '../../../client/api/parameters.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {mapValues} from '../../../lib/collections.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
-import type {Kind} from './kind.js'
+import {itemSchema, type Kind} from './kind.js'
 
 const valueSchemaForComponent = (component: string, value: JsonObject) => ({
   if: {properties: {component: {not: {const: component}}}},
@@ -10,10 +11,7 @@ const valueSchemaForComponent = (component: string, value: JsonObject) => ({
 })
 
 export const parameterSchema = {
-  type: 'object',
-  required: ['component', 'name', 'value'],
-  additionalProperties: false,
-  properties: {
+  ...itemSchema(['component', 'name', 'value'], {
     vhost: {$ref: '#/definitions/vhost'},
     component: {
       type: 'string',
@@ -21,7 +19,7 @@ export const parameterSchema = {
     },
     name: {type: 'string', minLength: 1},
     value: {description: 'Depends on the component'},
-  },
+  }),
   allOf: [
     valueSchemaForComponent('operator_policy', {$ref: '#/definitions/operator_policy'}),
     valueSchemaForComponent('vhost-limits', {$ref: '#/definitions/limits'}),
@@ -69,10 +67,7 @@ function set(client: HttpClient, item: JsonObject): Promise<void> {
 /** A list with a single URI is equivalent to that URI. */
 function unwrapSingleUris(value: Json): Json {
   if (!isObject(value)) return value
-  return Object.fromEntries(
-    Object.entries(value).map(([name, fieldValue]) => [
-      name,
-      /uri$/.test(name) && Array.isArray(fieldValue) && fieldValue.length === 1 ? (fieldValue[0] as Json) : fieldValue,
-    ]),
+  return mapValues(value, (field, name) =>
+    /uri$/.test(name) && Array.isArray(field) && field.length === 1 ? field[0] : field,
   )
 }

@@ -1,4 +1,5 @@
 import * as permissions from '../../../client/api/permissions/index.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {patternSchema} from './known_settings.js'
@@ -26,4 +27,32 @@ export const permission: Kind = {
   create: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
   update: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
   remove: (client, {vhost, user}) => permissions.clear(client, String(vhost), String(user)),
+}
+
+const keyPattern = {...patternSchema, description: 'A regular expression for routing keys'}
+
+export const topicPermission: Kind = {
+  name: 'topic permission',
+  plural: 'topic_permissions',
+  category: 'topic_permissions',
+  identity: ['vhost', 'user', 'exchange'],
+  access: 'administrator',
+  title: ({user, exchange}) => `${user} on ${exchange}`,
+  schema: itemSchema(['user', 'exchange', 'write', 'read'], {
+    vhost: {$ref: '#/definitions/vhost'},
+    user: {type: 'string'},
+    exchange: {type: 'string'},
+    write: keyPattern,
+    read: keyPattern,
+  }),
+  normalize: ({vhost, user, exchange, write, read}) => ({vhost, user, exchange, write, read}) as JsonObject,
+  list: (client, vhosts) => listAcrossVhosts(vhosts, (vhost) => permissions.listTopicsInVhost(client, vhost)),
+  create: setTopic,
+  update: setTopic,
+  remove: (client, {vhost, user, exchange}) =>
+    permissions.clearTopics(client, String(vhost), String(user), String(exchange)),
+}
+
+function setTopic(client: HttpClient, {vhost, user, ...grant}: JsonObject): Promise<void> {
+  return permissions.setTopic(client, String(vhost), String(user), grant as permissions.TopicPermissions)
 }

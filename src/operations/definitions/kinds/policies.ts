@@ -2,8 +2,7 @@ import * as policies from '../../../client/api/policies/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {supports} from '../../../model/capabilities.js'
-import type {PolicyRules} from '../../../model/effective_policy.js'
-import type {NamedPolicy, Policy} from '../../../model/policy.js'
+import type {Policy} from '../../../model/policy.js'
 import {isNewerSetting} from '../../../model/queue_arguments.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {policyFields} from './known_settings.js'
@@ -67,14 +66,3 @@ export const operatorPolicy: Kind = {
   normalize: ({vhost, name, value}) => normalize({...toMap(value), vhost, name} as JsonObject),
   toDefinition: ({vhost, name, ...value}) => ({vhost, component: 'operator_policy', name, value}) as JsonObject,
 }
-
-/** Combines the policy items of one virtual host for matching against queues. */
-export const toPolicyRules = (
-  policies: JsonObject[],
-  operatorPolicies: JsonObject[],
-  version: string,
-): PolicyRules => ({
-  policies: policies as NamedPolicy[],
-  operatorPolicies: operatorPolicies as NamedPolicy[],
-  version,
-})

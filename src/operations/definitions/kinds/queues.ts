@@ -8,13 +8,9 @@ import {toMap} from './values.js'
 
 const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments']
 
-/**
- * Matches the names of durable queues that plugins declare, such as the subscription queue of an offline MQTT client.
- */
-const pluginQueuePattern = /^(?:mqtt-subscription-|mqtt-will-|stomp-subscription-|sharding: |federation: )/
-
-/** Whether a queue name belongs to the MQTT, STOMP, sharding or federation plugin. */
-export const isPluginQueue = (name: string): boolean => pluginQueuePattern.test(name)
+/** Whether a name is that of a durable queue that a plugin declares, such as the subscription of an offline MQTT client. */
+export const isPluginQueue = (name: string): boolean =>
+  /^(?:mqtt-subscription-|mqtt-will-|stomp-subscription-|sharding: |federation: )/.test(name)
 
 /** Queues are immutable, except through policies. An item without a type matches a queue of any type. */
 export const queue: FindableKind = {
@@ -51,16 +47,8 @@ export const queue: FindableKind = {
     if (durable === false) return `a ${declaredType} queue is always durable`
     return auto_delete === true ? `a ${declaredType} queue cannot be auto-delete` : undefined
   },
-  normalize(item) {
-    const {
-      vhost,
-      name,
-      type,
-      durable = true,
-      auto_delete = false,
-      exclusive,
-      arguments: args,
-    } = withoutUndefinedQueueType(item)
+  normalize({vhost, name, durable = true, auto_delete = false, exclusive, ...fields}) {
+    const {type, arguments: args} = withoutUndefinedQueueType(fields)
     const {'x-queue-type': declaredType, ...otherArgs} = toMap(args)
     return omitUndefined({
       vhost: vhost ?? '',

@@ -18,9 +18,7 @@ export const vhostLimits: Kind = {
   toDefinition: ({vhost = '', limits = {}}) => ({vhost, component: 'vhost-limits', name: 'limits', value: limits}),
   async list(client, vhosts) {
     const liveLimits = await limits.listForVhosts(client)
-    return liveLimits
-      .filter(({vhost, limits}) => vhosts.includes(vhost) && Object.keys(limits).length > 0)
-      .map(({vhost, limits}) => ({vhost, limits}))
+    return liveLimits.filter(({vhost, limits}) => vhosts.includes(vhost) && Object.keys(limits).length > 0)
   },
   create: (client, {vhost, limits: desired}) => limits.setForVhost(client, String(vhost), toMap(desired)),
   update: (client, {vhost, limits: desired}) => limits.setForVhost(client, String(vhost), toMap(desired)),

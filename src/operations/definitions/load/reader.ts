@@ -1,8 +1,10 @@
+import {mapItems} from '../../../client/api/definitions/index.js'
 import {findAmbiguousEntry} from '../../../client/table_values.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ProblemList} from '../../../lib/errors.js'
 import {type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
 import {createMatcher, MatchBudget} from '../../../lib/patterns.js'
+import {supports} from '../../../model/capabilities.js'
 import type {Context} from '../../../output/context.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
@@ -14,7 +16,6 @@ import {type DefinitionsDocument, readDocuments} from './documents.js'
 import {findIgnoredFields} from './ignored_fields.js'
 import {interpolate} from './interpolation.js'
 import {describeField, describeItem, formatLocation, quote} from './naming.js'
-import {normalizeExport} from './normalize_export.js'
 import {listChangedFields, mergePatch} from './overrides.js'
 import {expectsString, findSchemaViolations} from './schema.js'
 import {
@@ -377,6 +378,17 @@ class DesiredStateBuilder {
   async #addProblem(document: DefinitionsDocument, path: DocumentPath, message: string): Promise<void> {
     this.#problems.push(`${await formatLocation(document, path)}: ${message}.`)
   }
+}
+
+/** Returns a copy of a definitions export with version-specific quirks corrected. */
+function normalizeExport(document: JsonObject): JsonObject {
+  const hasMd5Hashes = supports(String(document.rabbit_version), 'md5Exports')
+  return mapItems(document, {
+    // Up to 3.5, RabbitMQ supported only MD5 hashes, and exports do not name the algorithm.
+    users: (user) => (hasMd5Hashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...user} : user),
+    // RabbitMQ 3.10 exports the string `undefined` if the exchange was imported without this field.
+    exchanges: (exchange) => (exchange.auto_delete === 'undefined' ? {...exchange, auto_delete: false} : exchange),
+  })
 }
 
 interface FileSettings {

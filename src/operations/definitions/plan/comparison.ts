@@ -86,13 +86,8 @@ export class Comparison {
       throw new ConfigError(`the files are for the cluster ${quote(desired.cluster)}, and this is ${quote(cluster)}.`)
     const replan = (client: HttpClient) => fetchPlan(client, desired, options, filter)
     const {isExcluded = () => false, loaded, findMigratedQueue} = options
-    const draft = await fetchPlan(
-      client,
-      desired,
-      options,
-      filter,
-      loaded && [...loaded.values()].map(({state}) => state),
-    )
+    const states = loaded && [...loaded.values()].map(({state}) => state)
+    const draft = await fetchPlan(client, desired, options, filter, states)
     const listedItems = [...desired.present.values(), ...desired.absent.values()].filter(({kind, item}) =>
       filter.matches(kind, item),
     )
