@@ -7,14 +7,14 @@ import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {stringify} from '../lib/json.js'
+import {assertTraceTargetsExist, resolveExchangeSource, toFirehoseSource} from '../operations/messages/trace/sources.js'
 import {
   autoDisableTapPrefix,
   disableTracingIfUnused,
   ensureTracing,
+  TapQueue,
   tapPrefix,
-} from '../operations/messages/trace/firehose.js'
-import {assertTraceTargetsExist, resolveExchangeSource, toFirehoseSource} from '../operations/messages/trace/sources.js'
-import {TapQueue} from '../operations/messages/trace/tap.js'
+} from '../operations/messages/trace/tap.js'
 import {
   formatTraceEvent,
   parseExchangeMessage,

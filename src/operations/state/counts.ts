@@ -39,14 +39,11 @@ export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef)
  * Fetches the up-to-date message count of a queue of any type. Returns `'unknown'` for a stream or an unavailable
  * queue.
  */
-export const fetchCountIfKnown = (client: HttpClient, queueRef: ResourceRef): Promise<Count> =>
-  fetchFreshDepth(client, queueRef).then(
-    ({messages}) => messages,
-    (error) => {
-      if (error instanceof QueueUnavailable || error instanceof UnsupportedFeature) return 'unknown'
-      throw error
-    },
-  )
+export const fetchCountIfKnown = async (client: HttpClient, queueRef: ResourceRef): Promise<Count> =>
+  (await ifReported(fetchFreshDepth(client, queueRef)))?.messages ?? 'unknown'
+
+const ifReported = (depth: Promise<QueueDepth>) =>
+  depth.catch(ignoreError(QueueUnavailable)).catch(ignoreError(UnsupportedFeature))
 
 /** Quorum queues refresh their counts every 5 seconds. */
 export const quorumRefreshMs = 5500
@@ -98,9 +95,7 @@ export async function fetchVolume(
   const bytes = needsBytes ? await fetchMessageBytes(client, queue, since) : 'unknown'
   const delayMs = since + quorumRefreshMs - clock.now()
   if (delayMs > 0) await client.waitFor(`the message count of queue '${queue.name}'`, () => clock.sleep(delayMs))
-  const depth = await fetchDepth(client, queue)
-    .catch(ignoreError(QueueUnavailable))
-    .catch(ignoreError(UnsupportedFeature))
+  const depth = await ifReported(fetchDepth(client, queue))
   return {messages: depth?.messages ?? 'unknown', bytes: depth?.messages === 0 ? 0 : bytes}
 }
 

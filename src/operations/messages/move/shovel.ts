@@ -218,7 +218,8 @@ async function removeIdleShovel(
   shovel: ResourceRef,
   depth: QueueDepth,
 ): Promise<Partial<ShovelOutcome>> {
-  const reason = await fetchReason(client, shovel)
+  const statuses = await shovels.list(client).catch(() => [])
+  const reason = statuses.find(({vhost, name}) => name === shovel.name && vhost === shovel.vhost)?.reason ?? ''
   await removeShovel(client, shovel)
   if (depth.messages_ready === 0) return {isStarved: true}
   // A rare crash of the shovel's connection (seen on 3.10.8). It may have published messages without acknowledging them.
@@ -248,10 +249,4 @@ const isBrokerOutage = (error: ToolError): boolean =>
 /** Deletes a dynamic shovel. Does nothing if it does not exist. */
 export async function removeShovel(client: HttpClient, {vhost, name}: ResourceRef): Promise<void> {
   await ignoreNotFound(shovels.remove(client, vhost, name))
-}
-
-/** Returns the reason in the shovel's status, or an empty string if there is none. */
-async function fetchReason(client: HttpClient, {vhost, name}: ResourceRef): Promise<string> {
-  const statuses = await shovels.list(client).catch(() => [])
-  return statuses.find((status) => status.name === name && status.vhost === vhost)?.reason ?? ''
 }

@@ -14,8 +14,7 @@ import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
 import {fetchMinCapacity, selectRejecting} from './capacity.js'
 import {type DeliveryLimitPlan, planDeliveryLimit} from './delivery_limit.js'
-import {fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
-import {TemporaryRoute} from './route.js'
+import {fetchSourceNodes, mayBecomeUnroutable, TemporaryRoute} from './route.js'
 
 const fields = ['name', 'type', 'auto_delete', 'arguments']
 

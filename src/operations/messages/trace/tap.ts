@@ -3,7 +3,9 @@ import {randomUUID} from 'node:crypto'
 import * as bindings from '../../../client/api/bindings/index.js'
 import * as messages from '../../../client/api/messages/index.js'
 import * as queues from '../../../client/api/queues/index.js'
+import * as vhosts from '../../../client/api/vhosts.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 
 /** The length limit of a tap queue. Beyond it, the oldest copies are dropped. */
@@ -47,3 +49,40 @@ export class TapQueue {
     await queues.remove(this.#client, this.vhost, this.name, []).catch(() => {})
   }
 }
+
+/** The name prefix of tap queues if tracing is to be disabled when the last of them is deleted. */
+export const autoDisableTapPrefix = 'rmqctl-trace-off-'
+/** The name prefix of all tap queues. */
+export const tapPrefix = 'rmqctl-trace-'
+
+/**
+ * Enables tracing in a virtual host if it is off and `mayEnable` is set.
+ *
+ * @returns the name prefix for the tap queue: `autoDisableTapPrefix` if `mayEnable` is set and this or a concurrent run
+ *   enabled tracing, otherwise `tapPrefix`
+ * @throws ToolError (69) if tracing is off and may not be enabled
+ */
+export async function ensureTracing(client: HttpClient, vhost: string, mayEnable: boolean): Promise<string> {
+  const isEnabled = (await vhosts.list(client, ['name', 'tracing'])).find(({name}) => name === vhost)?.tracing
+  // Any client can declare a queue with the name of a tap, so only `mayEnable` permits disabling tracing.
+  if (isEnabled)
+    return mayEnable && (await listAutoDisableTaps(client, vhost)).length > 0 ? autoDisableTapPrefix : tapPrefix
+  if (!mayEnable)
+    throw new ToolError(
+      `tracing is off in vhost '${vhost}': run trace_on first, or add --enable to turn it on while this command runs.`,
+      'unavailable',
+    )
+  await vhosts.update(client, vhost, {tracing: true})
+  return autoDisableTapPrefix
+}
+
+/** Disables tracing in a virtual host, unless another rmqctl process still has a tap queue that needs it. */
+export async function disableTracingIfUnused(client: HttpClient, vhost: string): Promise<void> {
+  const [tap] = await listAutoDisableTaps(client, vhost)
+  if (tap)
+    client.warn(`tracing stays on for the queue '${tap.name}': run trace_off unless another trace_tail is running.`)
+  else await vhosts.update(client, vhost, {tracing: false})
+}
+
+const listAutoDisableTaps = async (client: HttpClient, vhost: string) =>
+  (await queues.list(client, vhost, ['name'])).filter(({name}) => name.startsWith(autoDisableTapPrefix))

@@ -9,8 +9,8 @@ import type {PendingRequest} from '../item.js'
 import {assertAsPlanned, definitionFields, isReplaced, toPlannedQueue} from './definition.js'
 import {drainUntil, isEmptyAndUnused} from './drain.js'
 import {declareQueue, type QueueGroup, type QueueReplacement} from './group.js'
-import {loadDestinations} from './limits.js'
 import {findStaleReplicaRisk, listDownNodes} from './members.js'
+import {loadDestinations} from './restore.js'
 
 /** A queue that looked empty and unbound is not. It is unchanged, and must be replaced with a temporary queue. */
 export class TemporaryQueueNeededError extends ToolError {}
