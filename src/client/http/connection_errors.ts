@@ -105,7 +105,7 @@ const stoppedHint =
   'it responded earlier, so the broker or the rabbitmq_management plugin may have stopped: see its log.'
 
 /** Error codes for an oversized response: undici's for the received size, and zlib's for the decompressed size. */
-export const tooLargeCodes = /^(RES_EXCEEDED_MAX_SIZE|ERR_BUFFER_TOO_LARGE)$/
+const tooLargeCodes = /^(RES_EXCEEDED_MAX_SIZE|ERR_BUFFER_TOO_LARGE)$/
 
 function translateNetworkError(cause: SocketError, code: string, context: ConnectionErrorContext) {
   const {url, label, limits, hasRespondedBefore} = context

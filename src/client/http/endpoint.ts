@@ -6,7 +6,7 @@ import {clock} from '../../lib/clock.js'
 import {TimedOut} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
-import {findErrorCode, proxyAuthError, tooLargeCodes, translateConnectionError} from './connection_errors.js'
+import {findErrorCode, proxyAuthError, translateConnectionError} from './connection_errors.js'
 import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
 import {
   alteredPathError,
@@ -130,14 +130,14 @@ export class Endpoint {
         const diagnosis = await diagnoseProbeFailure(probe, async (followUp) => (await sendProbe(followUp)).response)
         if (diagnosis === 'stopping') return attempt
         if (diagnosis === 'blocked')
-          return {error: blockedPathError(this.#label, probe, attempt.response), isTooLarge: false, wasSent: false}
+          return {error: blockedPathError(this.#label, probe, attempt.response), wasSent: false}
         this.#unalteredPaths.add(probe.path)
         continue
       }
       const probeResult = classifyProbeResponse(probe, attempt.response)
       if (probeResult === 'refused') return attempt
       const error = probeResult === 'altered' ? alteredPathError(this.#label) : toResponseError(probe, attempt.response)
-      if (probeResult !== 'kept') return {error, isTooLarge: false, wasSent: false}
+      if (probeResult !== 'kept') return {error, wasSent: false}
       this.#unalteredPaths.add(probe.path)
     }
     return undefined
@@ -174,17 +174,16 @@ export class Endpoint {
       })
       outcome = response.status
       const {proxy} = this.target
-      if (response.status === 407 && proxy) return {error: proxyAuthError(proxy), isTooLarge: false, wasSent: false}
+      if (response.status === 407 && proxy) return {error: proxyAuthError(proxy), wasSent: false}
       return {response}
     } catch (thrown) {
       const isTimedOut = deadline.isExpired
-      const code = isTimedOut ? undefined : findErrorCode(thrown)
-      outcome = isTimedOut ? 'timeout' : (code ?? outcome)
+      outcome = isTimedOut ? 'timeout' : (findErrorCode(thrown) ?? outcome)
       const context = {...this.target, label: this.#label, limits: this.#limits, hasRespondedBefore, ...progress}
       const error = isTimedOut
         ? new TimedOut('deadline', `${this.#label} did not respond within ${formatSeconds(deadline.limitMs)}.`)
         : translateConnectionError(thrown, context)
-      return {error, isTooLarge: code !== undefined && tooLargeCodes.test(code), wasSent: progress.wasSent}
+      return {error, wasSent: progress.wasSent}
     } finally {
       deadline.stop()
       this.#hooks.onResponse?.(

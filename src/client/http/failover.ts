@@ -1,5 +1,5 @@
 import {clock} from '../../lib/clock.js'
-import {ConfigError, isTimeoutOrRateLimit, TimedOut, ToolError} from '../../lib/errors.js'
+import {ConfigError, isTimeoutOrRateLimit, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
 import type {Credentials} from './auth.js'
 import {ChangeTracker} from './changes.js'
 import type {TimeBudget} from './deadline.js'
@@ -244,21 +244,21 @@ export class Failover {
 /**
  * Whether a request may be sent to the next endpoint. A GET may if it got no response, or only a gateway error from a
  * reverse proxy. A change may if it was not sent. Both may if the node is shutting down. Certificate and configuration
- * errors do not fail over, because the user must correct them.
+ * errors do not fail over, because the user must correct them. Nor does an oversized response.
  */
 function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
   if (attempt.response)
     return isFromStoppingNode(attempt.response) || (method === 'GET' && isGatewayError(attempt.response))
-  const {error, isTooLarge, wasSent} = attempt
-  if (!(error instanceof ToolError) || error instanceof ConfigError || isTooLarge) return false
+  const {error, wasSent} = attempt
+  if (!(error instanceof ToolError) || error instanceof ConfigError || error instanceof TooLarge) return false
   return method === 'GET' || !wasSent
 }
 
 /** Whether the connection broke, or a reverse proxy lost the broker. After a timeout, the node may only be slow. */
 function isDropped(attempt: RequestAttempt): boolean {
   if (attempt.response) return isGatewayError(attempt.response) && attempt.response.status !== 504
-  const {error, isTooLarge} = attempt
-  return error instanceof ToolError && !(error instanceof ConfigError || error instanceof TimedOut || isTooLarge)
+  const {error} = attempt
+  return error instanceof ToolError && ![ConfigError, TimedOut, TooLarge].some((kind) => error instanceof kind)
 }
 
 const isTimedOut = (attempt: RequestAttempt | undefined) => attempt?.error instanceof TimedOut

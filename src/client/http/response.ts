@@ -1,3 +1,4 @@
+import {mapValues} from '../../lib/collections.js'
 import {type Explanation, HttpError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
 import {isTooDeep, smallJsonLength} from '../../lib/json.js'
 import {toClause} from '../../lib/text.js'
@@ -28,8 +29,6 @@ interface FailedAttempt {
   response?: undefined
   /** A ToolError, unless the cause is a bug in rmqctl. */
   error: unknown
-  /** Whether the response exceeded the size limit, in which case failing over would not help. */
-  isTooLarge: boolean
   /** Whether the endpoint may have received part of the request. */
   wasSent: boolean
 }
@@ -53,7 +52,7 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
   if (status < 400) return redirectError(request, response)
   const body = readErrorBody(response)
   if (status === 400 && !body && /https/i.test(response.text) && /http request/i.test(response.text)) {
-    return new ToolError({summary: `${label} requires TLS`, detail: 'try https:// instead.'}, 'unavailable')
+    return unavailableError(`${label} requires TLS`, 'try https:// instead.')
   }
   // RabbitMQ returns 404 for these paths only if the path prefix is wrong. All its other 404 responses have a JSON
   // body.
@@ -65,6 +64,8 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
     return new StatisticsDisabled(describeResource(path))
   return new HttpError(status, reason, describeError(request, response, reason), body, parseCause(reason))
 }
+
+const unavailableError = (summary: string, detail: string) => new ToolError({summary, detail}, 'unavailable')
 
 const alwaysPresentPaths =
   /^\/api\/(overview|whoami|nodes|vhosts|users|permissions|queues|exchanges|bindings|connections|channels|consumers|policies)(\?|$)/
@@ -114,21 +115,15 @@ export const describeFailedLogin = ({label, identity}: Pick<HttpResponse, 'label
 
 /** Creates the error (69) for a path that a reverse proxy blocks although it forwards others. */
 export const proxyBlockedError = ({method, path}: RequestLine, {label, status}: HttpResponse): ToolError =>
-  new ToolError(
-    {
-      summary: `${label} returned ${status} for ${method} ${path}, and the response did not come from RabbitMQ`,
-      detail: 'configure the reverse proxy to forward all paths under /api.',
-    },
-    'unavailable',
+  unavailableError(
+    `${label} returned ${status} for ${method} ${path}, and the response did not come from RabbitMQ`,
+    'configure the reverse proxy to forward all paths under /api.',
   )
 
 function notManagementApiError(label: string, symptom: string): ToolError {
-  return new ToolError(
-    {
-      summary: `${label} ${symptom}, so it is not a management API`,
-      detail: 'check the port (usually 15672, with TLS 15671) and the path prefix.',
-    },
-    'unavailable',
+  return unavailableError(
+    `${label} ${symptom}, so it is not a management API`,
+    'check the port (usually 15672, with TLS 15671) and the path prefix.',
   )
 }
 
@@ -136,12 +131,9 @@ function notManagementApiError(label: string, symptom: string): ToolError {
 function redirectError({method, path}: RequestLine, {url, label, status, header}: HttpResponse): ToolError {
   const location = header('location')
   const target = URL.canParse(location, url) ? new URL(location, url).origin : 'nowhere'
-  return new ToolError(
-    {
-      summary: `${label} redirected ${method} ${path} to ${target} (${status}), which is not followed`,
-      detail: 'use the URL of the management API itself.',
-    },
-    'unavailable',
+  return unavailableError(
+    `${label} redirected ${method} ${path} to ${target} (${status}), which is not followed`,
+    'use the URL of the management API itself.',
   )
 }
 
@@ -151,19 +143,15 @@ function redirectError({method, path}: RequestLine, {url, label, status, header}
 function readErrorBody(response: HttpResponse): Record<string, unknown> | undefined {
   const body = parseObject(response)
   if (!body || !('error' in body || 'reason' in body)) return undefined
-  const decoded = Object.entries(body).map(([key, value]) => [
-    key,
-    /^(error|reason)$/.test(key) ? decodeReason(value) : value,
-  ])
-  return Object.fromEntries(decoded)
+  return mapValues(body, (value, key) => (/^(error|reason)$/.test(key) ? decodeReason(value) : value))
 }
 
-function parseObject({text}: HttpResponse): object | undefined {
+function parseObject({text}: HttpResponse): Record<string, unknown> | undefined {
   // RabbitMQ's error bodies are short and flat.
   if (text.length > smallJsonLength || isTooDeep(text)) return undefined
   try {
     const value: unknown = JSON.parse(text)
-    return typeof value === 'object' && value !== null ? value : undefined
+    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined
   } catch {
     return undefined
   }

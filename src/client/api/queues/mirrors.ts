@@ -39,13 +39,13 @@ const idleTimeoutMs = 10_000
 export async function synchronise(client: HttpClient, vhost: string, name: string): Promise<void> {
   const queue = await getClassicQueue(client, vhost, name)
   if (!queue.slave_nodes) throw rejectionError('not_mirrored')
-  await startAction(client, vhost, name, 'sync')
+  await startSynchronising(client, vhost, name)
   await waitUntilSynchronised(client, vhost, name)
 }
 
 /** Starts to synchronise the mirrors of a queue, and does not wait: `POST /api/queues/{vhost}/{name}/actions`. */
 export const startSynchronising = (client: HttpClient, vhost: string, name: string) =>
-  startAction(client, vhost, name, 'sync')
+  client.post(path`/queues/${vhost}/${name}/actions`, {action: 'sync'})
 
 /**
  * Cancels the synchronisation of a queue: `POST /api/queues/{vhost}/{name}/actions`.
@@ -56,7 +56,7 @@ export const startSynchronising = (client: HttpClient, vhost: string, name: stri
 export async function cancel(client: HttpClient, vhost: string, name: string): Promise<boolean> {
   const queue = await getClassicQueue(client, vhost, name)
   if (!queue.slave_nodes) return false
-  await startAction(client, vhost, name, 'cancel_sync')
+  await client.post(path`/queues/${vhost}/${name}/actions`, {action: 'cancel_sync'})
   return isSynchronising(queue)
 }
 
@@ -73,9 +73,6 @@ export async function assertMirroringSupported(client: HttpClient): Promise<void
     'unavailable',
   )
 }
-
-const startAction = (client: HttpClient, vhost: string, name: string, action: 'sync' | 'cancel_sync') =>
-  client.post(path`/queues/${vhost}/${name}/actions`, {action})
 
 /** Polls until all mirrors are synchronised. A state other than `syncing` may be stale. */
 async function waitUntilSynchronised(client: HttpClient, vhost: string, name: string): Promise<void> {

@@ -1,4 +1,5 @@
 import {UsageError} from '../../../lib/errors.js'
+import {supports} from '../../../model/capabilities.js'
 import {secondsPerAgeUnit} from '../../../model/retention.js'
 
 /** The flags that define the partitions of a super stream. Binding keys are called routing keys up to 3.x. */
@@ -61,17 +62,10 @@ export function assertValidStreamOptions(options: StreamOptions): void {
     throw new UsageError('Invalid value for --initial-cluster-size, the value must be positive.')
 }
 
-/** The defaults that depend on the RabbitMQ version. */
-export interface StreamDefaults {
-  /** Whether `k`, `M` and `G` are powers of 1000, as from 3.13 on. */
-  isDecimal: boolean
-  /** Whether leaders are balanced by default, as from 3.12 on. */
-  isBalanced: boolean
-}
-
-/** Returns the queue arguments of each partition. */
-export function toStreamArguments(options: StreamOptions, defaults: StreamDefaults): Record<string, string | number> {
-  const {isDecimal, isBalanced} = defaults
+/** Returns the queue arguments of each partition, with the defaults of a RabbitMQ version. */
+export function toStreamArguments(options: StreamOptions, version: string): Record<string, string | number> {
+  const isDecimal = supports(version, 'decimalSizeUnits')
+  const isBalanced = supports(version, 'balancedStreamLeaders')
   const {'max-length-bytes': maxLength, 'max-age': maxAge, 'stream-max-segment-size-bytes': segmentSize} = options
   const {'leader-locator': locator = isBalanced ? 'balanced' : undefined, 'initial-cluster-size': clusterSize} = options
   return {

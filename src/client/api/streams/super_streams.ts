@@ -1,10 +1,11 @@
 import {HttpError, ToolError} from '../../../lib/errors.js'
+import {supports} from '../../../model/capabilities.js'
 import type {Binding, Exchange} from '../../../model/topology.js'
 import {ignoreNotFound, SuperStreamRefused} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
 import {checkDeletionOutcome} from '../queues/index.js'
 import {assertNoNewline} from '../session/index.js'
-import {assertSupported, nodeSupports} from '../versions.js'
+import {assertSupported} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 import {type StreamOptions, toStreamArguments} from './arguments.js'
 
@@ -45,10 +46,9 @@ export async function create(
 ): Promise<void> {
   for (const objectName of [name, ...partitions.map((partition) => partition.name)]) assertNoNewline(objectName)
   await assertSupported(client, ['streams'])
-  const isDecimal = await nodeSupports(client, 'decimalSizeUnits')
-  const isBalanced = await nodeSupports(client, 'balancedStreamLeaders')
-  const useLegacyQuotes = !(await nodeSupports(client, 'cliSigils'))
-  const args = toStreamArguments(options, {isDecimal, isBalanced})
+  const {rabbitmq_version: version} = await client.getServingNode()
+  const useLegacyQuotes = !supports(version, 'cliSigils')
+  const args = toStreamArguments(options, version)
   const exchangePath = path`/exchanges/${vhost}/${name}`
   const streamPaths = partitions.map((partition) => path`/queues/${vhost}/${partition.name}`)
   const alreadyExistsError = (description: string) =>
