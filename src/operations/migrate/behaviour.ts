@@ -41,17 +41,8 @@ export interface TranslatedVhost {
  */
 export async function preserveBehaviour(
   clusters: ClusterClients,
-  vhosts: readonly TranslatedVhost[],
+  translated: TranslatedVhost,
 ): Promise<PreservedBehaviour> {
-  const results: PreservedBehaviour[] = []
-  for (const translated of vhosts) results.push(await preserveInVhost(clusters, translated))
-  return {
-    policies: results.flatMap(({policies}) => policies),
-    queues: new Map(results.flatMap(({queues}) => [...queues])),
-  }
-}
-
-async function preserveInVhost(clusters: ClusterClients, translated: TranslatedVhost): Promise<PreservedBehaviour> {
   const {name: vhost, items} = translated
   const existing = await loadExisting(clusters.new, translated)
   const newQueues = items

@@ -75,7 +75,9 @@ export async function translateDefinitions(
     return translated ? [{kind, item: translated}] : []
   })
   const translatedVhosts = groupByVhost(items, target)
-  const {policies, queues} = await preserveBehaviour(clusters, translatedVhosts)
+  const preserved: PreservedBehaviour[] = []
+  for (const translated of translatedVhosts) preserved.push(await preserveBehaviour(clusters, translated))
+  const policies = preserved.flatMap((each) => each.policies)
   const policyItems = policies.map((item) => ({kind: policy, item}))
   return {
     definitions: toExport(target.version, [...items, ...policyItems]),
@@ -85,7 +87,7 @@ export async function translateDefinitions(
       ...listShovelNotes(translatedVhosts, target.version),
       ...(await listLimitations(clusters, allItems)),
     ],
-    queues,
+    queues: new Map(preserved.flatMap(({queues}) => [...queues])),
   }
 }
 

@@ -24,7 +24,7 @@ import {
   QueueVanishedError,
 } from './rollback.js'
 import {ReplacementRun} from './run.js'
-import {finishPendingMoves, listShovelsToStop, proveShovels, restoreShovels, type Shovel} from './shovels.js'
+import {finishPendingMoves, listShovelsToStop, restoreShovels, type Shovel} from './shovels.js'
 
 export interface ReplaceOptions extends ProgressOptions {
   /** Users whose clients are disconnected and blocked until the run has finished. */
@@ -145,7 +145,7 @@ async function stopClients(
   const {client, journal} = run
   try {
     const queue = changedItems.find(({kind}) => kind === 'queue')
-    if (queue && !options.movesNothing) await proveShovels(run, queue)
+    if (queue && !options.movesNothing) await run.proveShovels(queue)
     await raiseDeliveryLimits(run, changedItems)
     for (const shovel of shovels) await removeShovel(client, shovel)
     await finishPendingMoves(client, journal.items)

@@ -6,6 +6,7 @@ import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'
 import {omitUndefined} from '../../lib/json.js'
 import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
+import type {ResourceRef} from '../state/counts.js'
 import {generateTemporaryName} from '../temporary.js'
 import type {ReplacementItem} from './item.js'
 import {
@@ -24,6 +25,7 @@ import {
 import {Lease, waitForLeaseRelease} from './lease.js'
 import type {UnfinishedRun} from './recovery.js'
 import {LeaseLostError} from './rollback.js'
+import {runTestShovel} from './shovels.js'
 
 /** A journaled run that replaces queues and exchanges. Another run can finish it once its lease has expired. */
 export class ReplacementRun {
@@ -33,8 +35,7 @@ export class ReplacementRun {
   readonly isRecovered: boolean
   /** Set if something is left for a later run, although this one succeeds. */
   keepsJournal = false
-  /** Settles when the broker has run a test shovel. */
-  shovelProof: Promise<void> | undefined
+  #shovelProof: Promise<void> | undefined
   readonly #checksums: ChecksumWriter
   #lastWrite: Promise<unknown> = Promise.resolve()
   #isWriteQueued = false
@@ -114,6 +115,12 @@ export class ReplacementRun {
     } finally {
       await lease.release()
     }
+  }
+
+  /** Runs `runTestShovel`, once for the whole run. */
+  proveShovels(queue: ResourceRef): Promise<void> {
+    this.#shovelProof ??= runTestShovel(this.client, queue)
+    return this.#shovelProof
   }
 
   /** Writes the journal. Writes are serialized, and all calls made during one request share the next request. */

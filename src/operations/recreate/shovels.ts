@@ -95,15 +95,7 @@ const probeTimeoutMs = 30_000
  * @param queue gives the shovel its virtual host, and a name by which `finishPendingMoves` finds it after an interruption
  * @throws ToolError (69) if it does not
  */
-export function proveShovels(
-  run: {client: HttpClient; shovelProof: Promise<void> | undefined},
-  queue: ResourceRef,
-): Promise<void> {
-  run.shovelProof ??= runTestShovel(run.client, queue)
-  return run.shovelProof
-}
-
-async function runTestShovel(client: HttpClient, queue: ResourceRef): Promise<void> {
+export async function runTestShovel(client: HttpClient, queue: ResourceRef): Promise<void> {
   const {vhost} = queue
   const name = generateMoveName(queue)
   const uri = shovels.toLocalUri(vhost)

@@ -1,4 +1,3 @@
-import * as overview from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {BehaviourChange} from '../../../model/behaviour/change.js'
 import {resolveDefaultType} from '../../../model/behaviour/clients.js'
@@ -19,12 +18,13 @@ export interface ClientFacts {
 
 /** @throws StatisticsDisabled (69) */
 export async function fetchClientFacts(client: HttpClient, state: VhostState): Promise<ClientFacts> {
-  const [activities, defaultType, hasRelaxedChecks] = await Promise.all([
+  const [activities, liveVhosts, hasRelaxedChecks] = await Promise.all([
     fetchActivity(client, state),
-    fetchDefaultType(client, state.facts.vhost),
+    vhost.list(client, []),
     fetchHasRelaxedChecks(client),
   ])
-  return {activities, defaultType, hasRelaxedChecks}
+  const storedType = liveVhosts.find(({name}) => name === state.facts.vhost)?.default_queue_type
+  return {activities, defaultType: resolveDefaultType(storedType, state.facts.rules.version), hasRelaxedChecks}
 }
 
 /** Predicts the behaviour of a replaced queue. What the desired state asks for is no side effect, and needs no flag. */
@@ -48,10 +48,4 @@ function listRequestedFeatures(before: QueueState, after: QueueState): string[] 
   const sideEffects = compareSettings(withOldType, after).map(({feature}) => feature)
   const changedSettings = compareSettings(before, after).map(({feature}) => feature)
   return ['declaration', 'delivery-limit', ...changedSettings.filter((feature) => !sideEffects.includes(feature))]
-}
-
-/** Fetches the result of `resolveDefaultType` for a virtual host: `GET /api/vhosts`. */
-async function fetchDefaultType(client: HttpClient, name: string): Promise<string | undefined> {
-  const [{rabbitmq_version: version}, liveVhosts] = await Promise.all([overview.get(client), vhost.list(client, [])])
-  return resolveDefaultType(liveVhosts.find((item) => item.name === name)?.default_queue_type, version)
 }

@@ -9,7 +9,6 @@ import * as mirroring from './mirroring.js'
 import * as nodes from './nodes.js'
 import * as permissions from './permissions.js'
 import * as policies from './policies.js'
-import * as queueTypes from './queue_types.js'
 import * as queues from './queues.js'
 import {readinessRules, tooFewMembersRule, unfinishedUpgradeRule} from './readiness.js'
 import {crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
@@ -36,7 +35,7 @@ export const upgradeRules = [
     queues.mirroredQueuesRule,
     clients.globalPrefetchOnMirrorsRule,
     queues.unsynchronisedMirrorsRule,
-    queueTypes.undefinedQueueTypeRule,
+    queues.undefinedQueueTypeRule,
     permissions.passiveDeclaresRule,
     clients.frameMaxRule,
     nodes.delayedMessagesRule,
@@ -48,7 +47,7 @@ export const upgradeRules = [
     tooFewMembersRule,
     mirroring.ignoredMirroringPoliciesRule,
     policies.inapplicablePoliciesRule,
-    queueTypes.undefinedDefaultTypeRule,
+    queues.undefinedDefaultTypeRule,
     queues.deliveryLimitRule,
     queues.consumerTimeoutRule,
     clients.globalPrefetchRule,

@@ -1,13 +1,14 @@
 import {compareBytes} from '../../../lib/byte_order.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
-import {supports} from '../../../model/capabilities.js'
+import {seriesOf, supports} from '../../../model/capabilities.js'
 import type {Queue} from '../../../model/queue.js'
 import {listRejectedArguments} from '../../../model/queue_arguments.js'
 import {countOf} from '../../../model/queue_counts.js'
+import {hasUndefinedDefaultType, hasUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import type {ClusterView} from '../cluster_view.js'
-import {findingsByVhost, queueCommandArgs, type RuleFinding} from '../finding.js'
-import {clusterFinding, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {findingsByVhost, queueCommandArgs, type RuleFinding, vhostSubject} from '../finding.js'
+import {clusterFinding, gainsCapability, toPositionalArgs, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const compareQueues = (a: Queue, b: Queue) => compareBytes(a.vhost, b.vhost) || compareBytes(a.name, b.name)
 
@@ -108,7 +109,7 @@ export function listMirroredQueues(cluster: ClusterView): Queue[] {
  * Advises to convert the queues of a virtual host. It has to be all of them: only then does the default queue type
  * change, without which clients that send no type get 406.
  */
-export function adviseConversion({cluster, from}: UpgradeContext, vhost: string, problem: string) {
+function adviseConversion({cluster, from}: UpgradeContext, vhost: string, problem: string) {
   const command = ['convert_queues', '-p', vhost]
   if (!supports(from, 'defaultQueueTypeUpdate'))
     return {
@@ -220,6 +221,51 @@ export const consumerTimeoutRule: UpgradeRule = {
     const affected = cluster.snapshot.queues.filter((queue) => queue.type === 'classic' && hasOwnTimeout(queue))
     return toQueueFindings(cluster, affected, (queues) => ({
       message: `${selectPlural(queues, 'has', 'have')} a consumer timeout, which 4.3 ignores for classic queues: a stuck consumer keeps its unacknowledged messages`,
+    }))
+  },
+}
+
+const undefinedTypeSource = 'rabbit_amqqueue.erl of 4.2.3, seen from 3.13.7 to 4.2.5'
+
+/**
+ * The old broker adds the default type `undefined` to every declaration, so that it matches the queue. The new one adds
+ * `classic`. The queue and the default have to change together, which `convert_queues` does.
+ */
+export const undefinedQueueTypeRule: UpgradeRule = {
+  name: 'undefined-queue-type',
+  source: undefinedTypeSource,
+  find(upgrade) {
+    if (!gainsCapability(upgrade, 'ignoredUndefinedQueueType')) return []
+    // Other queues do not survive the restart of their node.
+    const affected = upgrade.cluster.snapshot.queues.filter(
+      (queue) => queue.durable && !queue.exclusive && hasUndefinedQueueType(queue.arguments),
+    )
+    return toQueueFindings(upgrade.cluster, affected, (queues) => {
+      const problem = `${selectPlural(queues, 'has', 'have')} x-queue-type "undefined", so clients that declare ${selectPlural(queues, 'it', 'them')} get 406 PRECONDITION_FAILED on ${upgrade.to}`
+      return adviseConversion(upgrade, queues[0].vhost, problem)
+    })
+  },
+}
+
+export const undefinedDefaultTypeRule: UpgradeRule = {
+  name: 'undefined-default-queue-type',
+  source: undefinedTypeSource,
+  find(upgrade) {
+    // Other series report the same for a virtual host without a default type.
+    if (seriesOf(upgrade.from) !== '3.13' || !gainsCapability(upgrade, 'ignoredUndefinedQueueType')) return []
+    const affectedQueues = upgrade.cluster.snapshot.queues.filter((queue) => hasUndefinedQueueType(queue.arguments))
+    const vhostsWithQueues = new Set(affectedQueues.map(({vhost}) => vhost))
+    const problem = `has the default queue type "undefined", so its new queues cannot be redeclared on ${upgrade.to}`
+    return (upgrade.vhosts ?? []).filter(hasUndefinedDefaultType).map(({name}) => ({
+      objects: [vhostSubject(name)],
+      ...(vhostsWithQueues.has(name)
+        ? {
+            message: `${problem}: change the queues together with the default, or redeclaring them will immediately fail with 406`,
+          }
+        : {
+            message: `${problem}: set it to classic`,
+            command: ['update_vhost_metadata', '--default-queue-type', 'classic', ...toPositionalArgs(name)],
+          }),
     }))
   },
 }

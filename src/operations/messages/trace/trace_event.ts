@@ -1,4 +1,5 @@
 import type {ReceivedMessage} from '../../../client/api/messages/index.js'
+import {getProperties} from '../../../client/api/messages/losses.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 
 /** A publish or a delivery, as `trace_tail` prints it. */
@@ -47,8 +48,7 @@ export function parseFirehoseMessage(message: ReceivedMessage): TraceEvent {
 /** Converts a message from a tap queue that is bound directly to the traced exchange to an event. */
 export function parseExchangeMessage(message: ReceivedMessage): TraceEvent {
   const {exchange, routing_key, payload, payload_encoding} = message
-  const properties = Array.isArray(message.properties) ? {} : message.properties
-  return {event: 'published', exchange, routing_key, properties, payload, payload_encoding}
+  return {event: 'published', exchange, routing_key, properties: getProperties(message), payload, payload_encoding}
 }
 
 /** Formats an event as one line, such as `published  events  invoice.created  -> invoices, audit  {"id": 7}`. */

@@ -7,7 +7,6 @@ import {fetchDepth} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
 import {listBindingCopies} from '../bindings.js'
-import {proveShovels} from '../shovels.js'
 import {hasOldQueue, toTemporaryQueue} from './definition.js'
 import {declareQueue, type QueueGroup, type QueueReplacement} from './group.js'
 import {fetchGroupSizeArguments} from './members.js'
@@ -23,7 +22,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   const counts = await countOldQueues(group)
   const members = [...counts.keys()]
   if (members.length === 0) return
-  await group.forEach(members, ({item}) => proveShovels(context.run, item))
+  await group.forEach(members, ({item}) => context.run.proveShovels(item))
   await setTemporaryPolicy(context.run)
   const oldState = await loadVhost(client, vhost, {declaredQueues: members.map(({queue}) => queue as Queue)})
   const define = ({item}: QueueReplacement) => toTemporaryQueue(item.name, oldState.retention(item.name))
