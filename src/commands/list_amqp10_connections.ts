@@ -1,5 +1,4 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
 import {protocolColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
@@ -11,11 +10,6 @@ const commonColumns = splitNames(
   'auth_mechanism host frame_max timeout user state recv_oct recv_cnt send_oct send_cnt ssl ssl_protocol',
   'ssl_key_exchange ssl_cipher ssl_hash peer_cert_issuer peer_cert_subject peer_cert_validity node',
 )
-
-const columnSets: PluginColumnSets = {
-  legacy: {without: 'cliNativeAmqp10', all: ['pid', ...commonColumns], defaults: ['pid']},
-  current: {all: ['conn_name', ...commonColumns], defaults: ['conn_name', 'user']},
-}
 
 export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10Connections, Connection> {
   static override summary = 'List AMQP 1.0 connections'
@@ -42,12 +36,13 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override listing() {
-    return {subject: 'AMQP 1.0 connections'}
+  protected override readonly columnSets: PluginColumnSets = {
+    legacy: {without: 'cliNativeAmqp10', all: ['pid', ...commonColumns], defaults: ['pid']},
+    current: {all: ['conn_name', ...commonColumns], defaults: ['conn_name', 'user']},
   }
 
-  protected override chooseColumns(requested?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
+  protected override listing() {
+    return {subject: 'AMQP 1.0 connections'}
   }
 
   protected override items(requiredFields: string[]) {

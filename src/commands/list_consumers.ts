@@ -3,7 +3,6 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {consumerColumns} from '../cli/views/consumers.js'
 import {withClientNames} from '../client/api/connections/index.js'
 import * as consumers from '../client/api/consumers.js'
-import type {Row} from '../lib/erlang/term.js'
 
 type Consumer = consumers.Consumer
 
@@ -47,8 +46,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   }
 
   /** rabbitmqctl streams one list of consumers per queue, which is visible with the erlang and string formatters. */
-  protected override async printItems(items: readonly Consumer[], rowOf: (item: Consumer) => Row) {
-    if (!this.printer.showsGroups) return super.printItems(items, rowOf)
-    await this.printer.printGrouped(items, rowOf, ({queue}) => queue.name)
+  protected override groupOf({queue}: Consumer) {
+    return queue.name
   }
 }

@@ -1,5 +1,4 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
 import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
 import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
@@ -10,11 +9,6 @@ const legacyColumns = splitNames(
   'ssl_key_exchange ssl_cipher ssl_hash conn_name connection_state connection consumer_tags unacked_pubs awaiting_ack',
   'awaiting_seqno message_id client_id clean_sess will_msg exchange ssl_login_name retainer_pid user vhost',
 )
-
-const columnSets: PluginColumnSets = {
-  legacy: {without: 'nativeMqtt', all: legacyColumns, defaults: ['client_id', 'conn_name']},
-  current: nativeMqttColumnSet,
-}
 
 export default class ListMqttConnections extends ListCommand<typeof ListMqttConnections, connections.Connection> {
   static override summary = 'List MQTT connections'
@@ -32,12 +26,13 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override listing() {
-    return {subject: 'MQTT connections'}
+  protected override readonly columnSets: PluginColumnSets = {
+    legacy: {without: 'nativeMqtt', all: legacyColumns, defaults: ['client_id', 'conn_name']},
+    current: nativeMqttColumnSet,
   }
 
-  protected override chooseColumns(requested?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
+  protected override listing() {
+    return {subject: 'MQTT connections'}
   }
 
   protected override items(requiredFields: string[]) {

@@ -1,5 +1,4 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
 import {protocolColumns, unavailableColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
@@ -13,8 +12,6 @@ const all = splitNames(
   'peer_addr host port peer_host peer_port protocol channels channel_max frame_max client_properties ssl ssl_protocol',
   'ssl_key_exchange ssl_cipher ssl_hash',
 )
-
-const columnSets: PluginColumnSets = {current: {all, defaults: ['session_id', 'conn_name']}}
 
 export default class ListStompConnections extends ListCommand<typeof ListStompConnections, Connection> {
   static override summary = 'List STOMP connections'
@@ -40,12 +37,10 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
+  protected override readonly columnSets: PluginColumnSets = {current: {all, defaults: ['session_id', 'conn_name']}}
+
   protected override listing() {
     return {subject: 'STOMP connections'}
-  }
-
-  protected override chooseColumns(requested?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
   }
 
   protected override items(requiredFields: string[]) {

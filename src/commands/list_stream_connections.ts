@@ -1,5 +1,4 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
 import {connectionColumns} from '../cli/views/connections.js'
 import type {Connection} from '../client/api/connections/index.js'
 import * as streams from '../client/api/streams/index.js'
@@ -14,15 +13,6 @@ const all = splitNames(
   'subscriptions ssl ssl_cipher ssl_hash ssl_key_exchange ssl_protocol connection_state auth_mechanism heartbeat',
   'frame_max client_properties connected_at',
 )
-
-const columnSets: PluginColumnSets = {
-  legacy: {
-    without: 'cliStreamNodeColumn',
-    all: all.filter((name) => !['pid', 'node'].includes(name)),
-    defaults: ['conn_name'],
-  },
-  current: {all, defaults: ['node', 'conn_name']},
-}
 
 export default class ListStreamConnections extends ListCommand<typeof ListStreamConnections, Item> {
   static override summary = 'List stream protocol connections'
@@ -47,8 +37,17 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
+  protected override readonly columnSets: PluginColumnSets = {
+    legacy: {
+      without: 'cliStreamNodeColumn',
+      all: all.filter((name) => !['pid', 'node'].includes(name)),
+      defaults: ['conn_name'],
+    },
+    current: {all, defaults: ['node', 'conn_name']},
+  }
+
   protected override async chooseColumns(requested?: string[]) {
-    const names = await choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
+    const names = await super.chooseColumns(requested)
     if (!this.flags.verbose || !(await nodeSupports(this.client, 'cliStreamCertificateSerial'))) return names
     return names.toSpliced(names.indexOf('peer_cert_subject') + 1, 0, 'peer_cert_serial_number')
   }

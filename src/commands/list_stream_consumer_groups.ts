@@ -1,6 +1,5 @@
-import {columnArgs} from '../cli/base/list.js'
+import {columnArgs, verboseFlag} from '../cli/base/list.js'
 import {columnNames, ViaCommand} from '../cli/base/via.js'
-import {verboseFlag} from '../cli/flags/plugin_columns.js'
 import {vhost} from '../cli/parser/flags.js'
 
 export default class ListStreamConsumerGroups extends ViaCommand<typeof ListStreamConsumerGroups> {

@@ -1,10 +1,8 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
 import {vhost} from '../cli/parser/flags.js'
 import {streamColumns} from '../cli/views/streams.js'
 import * as streams from '../client/api/streams/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
-import type {Row} from '../lib/erlang/term.js'
 import {type Columns, column, fields, fromAtoms} from '../output/columns.js'
 
 type Consumer = streams.StreamConsumer
@@ -12,11 +10,6 @@ type Consumer = streams.StreamConsumer
 const commonColumns = ['subscription_id', 'stream', 'messages_consumed', 'offset', 'offset_lag', 'credits']
 const legacyColumns = ['connection_pid', ...commonColumns, 'properties']
 const current = [...commonColumns, 'active', 'activity_status', 'properties']
-
-const columnSets: PluginColumnSets = {
-  legacy: {without: 'cliStreamNodeColumn', all: legacyColumns, defaults: legacyColumns},
-  current: {all: ['connection_pid', 'node', ...current], defaults: current},
-}
 
 export default class ListStreamConsumers extends ListCommand<typeof ListStreamConsumers, Consumer> {
   static override summary = 'List the stream consumers in a virtual host'
@@ -40,12 +33,13 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override listing() {
-    return {subject: 'stream consumers'}
+  protected override readonly columnSets: PluginColumnSets = {
+    legacy: {without: 'cliStreamNodeColumn', all: legacyColumns, defaults: legacyColumns},
+    current: {all: ['connection_pid', 'node', ...current], defaults: current},
   }
 
-  protected override chooseColumns(requested?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
+  protected override listing() {
+    return {subject: 'stream consumers'}
   }
 
   protected override items(requiredFields: string[]) {
@@ -53,8 +47,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   }
 
   /** rabbitmqctl streams one list per connection. */
-  protected override async printItems(items: readonly Consumer[], rowOf: (item: Consumer) => Row) {
-    if (!this.printer.showsGroups) return super.printItems(items, rowOf)
-    await this.printer.printGrouped(items, rowOf, (item) => item.connection_details.name)
+  protected override groupOf(item: Consumer) {
+    return item.connection_details.name
   }
 }

@@ -1,7 +1,6 @@
-import {columnArgs} from '../cli/base/list.js'
+import {columnArgs, verboseFlag} from '../cli/base/list.js'
 import {columnNames, ViaCommand} from '../cli/base/via.js'
 import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_flags.js'
-import {verboseFlag} from '../cli/flags/plugin_columns.js'
 import {vhost} from '../cli/parser/flags.js'
 
 export default class ListStreamGroupConsumers extends ViaCommand<typeof ListStreamGroupConsumers> {

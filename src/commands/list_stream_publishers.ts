@@ -1,10 +1,8 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
 import {vhost} from '../cli/parser/flags.js'
 import {streamColumns} from '../cli/views/streams.js'
 import * as streams from '../client/api/streams/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
-import type {Row} from '../lib/erlang/term.js'
 import {type Columns, column, fields} from '../output/columns.js'
 
 type Publisher = streams.StreamPublisher
@@ -18,11 +16,6 @@ const commonColumns = [
   'messages_errored',
 ]
 const legacyColumns = ['connection_pid', ...commonColumns]
-
-const columnSets: PluginColumnSets = {
-  legacy: {without: 'cliStreamNodeColumn', all: legacyColumns, defaults: legacyColumns},
-  current: {all: ['connection_pid', 'node', ...commonColumns], defaults: commonColumns},
-}
 
 export default class ListStreamPublishers extends ListCommand<typeof ListStreamPublishers, Publisher> {
   static override summary = 'List the stream publishers in a virtual host'
@@ -47,12 +40,13 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override listing() {
-    return {subject: 'stream publishers'}
+  protected override readonly columnSets: PluginColumnSets = {
+    legacy: {without: 'cliStreamNodeColumn', all: legacyColumns, defaults: legacyColumns},
+    current: {all: ['connection_pid', 'node', ...commonColumns], defaults: commonColumns},
   }
 
-  protected override chooseColumns(requested?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
+  protected override listing() {
+    return {subject: 'stream publishers'}
   }
 
   protected override items(requiredFields: string[]) {
@@ -60,8 +54,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   }
 
   /** rabbitmqctl streams one list per connection. */
-  protected override async printItems(items: readonly Publisher[], rowOf: (item: Publisher) => Row) {
-    if (!this.printer.showsGroups) return super.printItems(items, rowOf)
-    await this.printer.printGrouped(items, rowOf, (item) => item.connection_details.name)
+  protected override groupOf(item: Publisher) {
+    return item.connection_details.name
   }
 }

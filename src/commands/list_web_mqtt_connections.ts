@@ -1,10 +1,7 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
 import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
 import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
-
-const columnSets: PluginColumnSets = {current: nativeMqttColumnSet}
 
 export default class ListWebMqttConnections extends ListCommand<typeof ListWebMqttConnections, connections.Connection> {
   static override summary = 'List MQTT connections over WebSockets'
@@ -21,12 +18,10 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
+  protected override readonly columnSets: PluginColumnSets = {current: nativeMqttColumnSet}
+
   protected override listing() {
     return {subject: 'Web MQTT connections'}
-  }
-
-  protected override chooseColumns(requested?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
   }
 
   protected override items(requiredFields: string[]) {

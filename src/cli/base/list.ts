@@ -1,7 +1,10 @@
 import * as Args from '@oclif/core/args'
 import type {Command} from '@oclif/core/command'
+import * as Flags from '@oclif/core/flags'
+import {nodeSupports} from '../../client/api/versions.js'
 import type {Row} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
+import type {Capability} from '../../model/capabilities.js'
 import {type Columns, toRow} from '../../output/columns.js'
 import type {Context} from '../../output/context.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
@@ -9,6 +12,21 @@ import {type ListFlags, ListQuery} from '../lists/list_query.js'
 import type {Effect} from '../parser/command_class.js'
 import {listFlags} from '../parser/flags.js'
 import {ApiCommand, type ApiFlags} from './api.js'
+
+/** For the lists of plugins: connections, publishers and consumers of other protocols. */
+export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
+
+/** The columns that a RabbitMQ version prints with `-V`, and by default. */
+interface ColumnSet {
+  all: readonly string[]
+  defaults: readonly string[]
+}
+
+export interface PluginColumnSets {
+  /** Applies to the versions that lack the capability `without`. */
+  legacy?: ColumnSet & {without: Capability}
+  current: ColumnSet
+}
 
 /** For lists whose columns can be chosen: `name messages` or `name,messages`. */
 export const columnArgs = {column: Args.string({multiple: true, description: 'Columns to print, any of'})}
@@ -49,6 +67,8 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
 
   declare protected flags: ApiFlags<T> & ListFlags
   protected query!: ListQuery
+  /** The default columns of a list with `verboseFlag`, which depend on the broker's version. */
+  protected readonly columnSets?: PluginColumnSets
   #printedColumns: string[] = []
 
   protected override get statics() {
@@ -71,7 +91,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     return undefined
   }
 
-  protected override banner(): string | undefined {
+  protected override banner(): Promise<string> | string | undefined {
     const listing = this.listing()
     if (!listing) return undefined
     const {subject, vhost} = listing
@@ -89,8 +109,14 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     return `${clause} in ${this.query.isAllVhosts ? 'any virtual host' : `vhost ${vhost}`}.`
   }
 
-  /** The columns to print. @param requested the columns on the command line, if any */
+  /** The columns to print. @param requested the columns on the command line, which are ignored with `-V` */
   protected async chooseColumns(requested?: string[]): Promise<string[]> {
+    const isVerbose = this.invocation.options.has('verbose')
+    if (this.columnSets && (isVerbose || !requested)) {
+      const {legacy, current} = this.columnSets
+      const {all, defaults} = legacy && !(await nodeSupports(this.client, legacy.without)) ? legacy : current
+      return [...(isVerbose ? all : defaults)]
+    }
     const {columns, defaultColumns = Object.keys(columns), interactiveColumns = defaultColumns} = this.statics
     return requested ?? (this.printer.formatterName === 'aligned' ? interactiveColumns : defaultColumns)
   }
@@ -124,7 +150,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
       if (!isPrinted) return
       if (!statics.printsRowByRow) return printer.printValue([])
     } else if (unavailable) this.warn(`the management API ${unavailable}; the values are left empty.`)
-    await this.printItems(items, (item) => this.row(names, item))
+    await this.#printItems(names, items)
   }
 
   /** Fetches the items. @param fields the response fields that the columns and the sort order read */
@@ -149,8 +175,13 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     return toRow(this.query.columns, names, item)
   }
 
-  protected async printItems(items: readonly R[], toItemRow: (item: R) => Row): Promise<void> {
-    await this.printer.printRows(mapLazily(items, toItemRow))
+  /** Names the group of an item, if rabbitmqctl streams one list per group. */
+  protected groupOf?(item: R): string
+
+  #printItems(names: readonly string[], items: readonly R[]): Promise<void> {
+    const toItemRow = (item: R) => this.row(names, item)
+    if (!this.groupOf || !this.printer.showsGroups) return this.printer.printRows(mapLazily(items, toItemRow))
+    return this.printer.printGrouped(items, toItemRow, this.groupOf.bind(this))
   }
 
   /** Prints the items of several clusters as one list, in the caller's context. Each item has a `profile` field. */
@@ -159,7 +190,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     const names = [...new Set(['profile', ...this.#printedColumns])]
     const all = this.query.sortAndLimit(items)
     if (all.length === 0) await this.printer.printValue([])
-    else await this.printItems(all, (item) => this.row(names, item))
+    else await this.#printItems(names, all)
   }
 }
 

@@ -24,9 +24,6 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   static override key = ['vhost', 'name']
   static override effect = 'write' as const
 
-  /** Up to 4.2 the banner of rabbitmq-queues says "quorum queues". */
-  #supportsAllRaftTypes = true
-
   protected override validate() {
     super.validate()
     assertStrategy(this.args.strategy)
@@ -36,11 +33,11 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   protected override async prepare() {
     await super.prepare()
     await replicas.assertRunningMember(this.client, this.args.node)
-    this.#supportsAllRaftTypes = await replicas.supportsAllRaftTypes(this.client)
   }
 
-  protected override banner() {
-    const queues = this.#supportsAllRaftTypes ? 'queues' : 'quorum queues'
+  /** Up to 4.2 the banner of rabbitmq-queues says "quorum queues". */
+  protected override async banner() {
+    const queues = (await replicas.supportsAllRaftTypes(this.client)) ? 'queues' : 'quorum queues'
     return `Growing ${this.args.strategy} ${queues} on ${this.args.node}...`
   }
 
