@@ -60,7 +60,10 @@ async function completeAtCursor(
     return omitFlagLikeValues(await completeFlagValue(pendingFlag, prefix, scope))
   if (!isAfterDoubleDash && prefix.startsWith('-')) return completeFlag(prefix, scope)
   if (!Class) return completeCommand(invocation)
-  const name = findArgumentName(getArgDefinitions(Class, scanned.options), scanned.args.length - invocation.nameLength)
+  const name = findArgumentName(
+    getArgDefinitions(Class, scanned.options),
+    scanned.args.length - invocation.nameIndexes.length,
+  )
   if (name === undefined) return prefix === '' && !isAfterDoubleDash ? completeFlag(prefix, scope) : {candidates: []}
   const completions = await completeValue({...scope, name, placeholder: name, isArgument: true, prefix})
   return isAfterDoubleDash ? completions : omitFlagLikeValues(completions)

@@ -3,7 +3,7 @@ import {assertTrusted} from '../../lib/file_owners.js'
 import {readTextFileSync} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 import {getFlagDefinitions} from './flags.js'
-import {type CommandLine, type Invocation, parseCommandLine} from './invocation.js'
+import {type Invocation, parseCommandLine} from './invocation.js'
 import {loadCommand, lookUpCommand} from './manifest.js'
 import {parseTokens, tokenize} from './tokenize.js'
 
@@ -17,13 +17,8 @@ import {parseTokens, tokenize} from './tokenize.js'
  * @throws ConfigError (78) if a quote is not closed, if the alias contains --yes or --allow-data-loss, or if it names a
  *   program and others may write the file
  */
-export async function expandAlias(
-  io: Io,
-  {argIndexes}: CommandLine,
-  invocation: Invocation,
-  file: string,
-): Promise<Invocation | undefined> {
-  const {manifest, tool, rawArgv, name, nameLength} = invocation
+export async function expandAlias(io: Io, invocation: Invocation, file: string): Promise<Invocation | undefined> {
+  const {manifest, tool, rawArgv, name} = invocation
   const text = readAliases(io, file)[name]
   if (text === undefined) return undefined
   const expansion = splitAlias(text)
@@ -36,10 +31,10 @@ export async function expandAlias(
   if (expansion.some((arg) => /^--via(?:=|$)/.test(arg)))
     await assertTrusted(file, `The program in alias ${name} is not run`)
   const topic = invocation.topic === tool.topic ? [] : [invocation.topic]
-  const {rest: _, ...match} = lookUpCommand(manifest, tool, [...topic, ...expansion.slice(0, 1)])
+  const match = lookUpCommand(manifest, tool, [...topic, ...expansion.slice(0, 1)])
   if (!match.command) return undefined
 
-  const index = argIndexes[topic.length] ?? rawArgv.length
+  const index = invocation.nameIndexes[topic.length] ?? rawArgv.length
   const before = rawArgv.slice(0, index).filter((arg, index) => arg !== topic[0] || rawArgv.indexOf(arg) !== index)
   const after = [...expansion, ...rawArgv.slice(index + 1)]
   const end = after.includes('--') ? after.indexOf('--') : after.length
@@ -49,17 +44,8 @@ export async function expandAlias(
   const definitions = getFlagDefinitions(command.Class)
   const aliasArgCount = (await parseTokens(tokenize(expansion), definitions)).args.length - 1
   const nameIndexes = topic.length > 0 ? [0, 1] : [0]
-  return {
-    ...invocation,
-    ...match,
-    command,
-    nameIndexes,
-    argv,
-    tokens,
-    aliasArgCount,
-    args: args.slice(nameLength),
-    options,
-  }
+  const expanded = {argv, tokens, options, args: args.slice(nameIndexes.length)}
+  return {...invocation, ...expanded, name: command.name, command, nameIndexes, aliasArgCount}
 }
 
 /** The text of each alias by its name; none if the file cannot be read. */

@@ -41,7 +41,7 @@ export async function parseCommandFlags(
     throw (await import('./invalid_flags.js')).createInvalidFlagsError(invocation, parsed, definitions)
   // `--no-quiet` means the same as no `--quiet`.
   const options = new Map([...all].filter(([name, value]) => value !== false || mayBeNegated(definitions[name])))
-  const commandArgs = args.slice(invocation.nameLength)
+  const commandArgs = args.slice(invocation.nameIndexes.length)
   if (options.get('help') !== true) {
     if (formatter !== undefined && !isNagios && !formatterNames.includes(formatter as FormatterName))
       throw new UsageError(`unknown formatter '${formatter}', use one of ${formatterNames.join(', ')}`)

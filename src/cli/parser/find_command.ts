@@ -23,7 +23,6 @@ export async function findCommand(
     tokens,
     ...match,
     ...(command && {command: await loadCommand(command)}),
-    nameLength: args.length - rest.length,
     nameIndexes: argIndexes.slice(0, args.length - rest.length),
     aliasArgCount: 0,
     args: rest,
@@ -32,7 +31,7 @@ export async function findCommand(
   const aliasesFile = lastValue(options, 'aliases-file') ?? context.env.RABBITMQ_CLI_ALIASES_FILE
   if (command || match.name === '' || aliasesFile === undefined) return invocation
   const {expandAlias} = await import('./aliases.js')
-  return (await expandAlias(context.io, commandLine, invocation, aliasesFile)) ?? invocation
+  return (await expandAlias(context.io, invocation, aliasesFile)) ?? invocation
 }
 
 /** Finds the command that `await` wraps. Flags may precede the wrapper's name. */

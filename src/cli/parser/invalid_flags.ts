@@ -42,11 +42,8 @@ export function createInvalidFlagsError(
   {invalid, args}: ParsedTokens,
   definitions: FlagDefinitions,
 ): UsageError {
-  const {tool, command, rawArgv, argv, nameLength, aliasArgCount} = invocation
-  const redactedArgv = [
-    ...redactCommandLine(argv, command, nameLength),
-    ...redactCommandLine(rawArgv, command, nameLength - aliasArgCount),
-  ]
+  const {tool, command, nameIndexes} = invocation
+  const redactedArgv = [...redactCommandLine(invocation, 'argv'), ...redactCommandLine(invocation, 'rawArgv')]
   if (tool.isCompatibilityMode) {
     const lines = invalid.map(([flag, value]) =>
       isFlagVisible(flag, redactedArgv) ? `${flag} : ${value && redactSecrets(value, flag)}` : '****',
@@ -54,7 +51,7 @@ export function createInvalidFlagsError(
     return new UsageError(['Invalid options for this command:', ...lines].join('\n'))
   }
   const secretIndex = findSecretArg(command?.Class.args).index
-  const isSecretGiven = args.length > nameLength + secretIndex
+  const isSecretGiven = args.length > nameIndexes.length + secretIndex
   const problems = invalid.map(([flag, value]) => {
     const suggestion = suggestFlag(flag, definitions)
     const isCertainlyFlag = /^-(-[a-z]+)+$/.test(flag) && (isSecretGiven || suggestion || isKnown(flag, invocation))

@@ -31,9 +31,7 @@ export interface Invocation {
   readonly name: string
   /** `undefined` if no command has the name. */
   readonly command?: LoadedCommand
-  /** How many arguments name the command: 2 for `diagnostics ping`. */
-  readonly nameLength: number
-  /** The positions of those arguments in `argv`. */
+  /** The positions in `argv` of the arguments that name the command: two for `diagnostics ping`. */
   readonly nameIndexes: readonly number[]
   /** How many arguments come from an alias and were not typed. */
   readonly aliasArgCount: number

@@ -1,7 +1,7 @@
 import type {ArgInput} from '@oclif/core/interfaces'
 import {isFlag, isSecretName, redactArgv, redactSecrets} from '../../lib/redact.js'
 import {globalFlags} from './flags.js'
-import type {LoadedCommand} from './manifest.js'
+import type {Invocation} from './invocation.js'
 
 /** Redacts the name of an unknown command: it may be the password that follows a misspelt flag. */
 export const redactCommandName = (name: string, argv: readonly string[]): string =>
@@ -20,13 +20,11 @@ export function findSecretArg(args: ArgInput = {}): {index: number; part: unknow
  * Redacts a command line of rmqctl, which may be invalid. If the command takes a secret, unknown flags are redacted
  * too, since `-hunter2` may be the password.
  *
- * @param nameLength how many arguments name the command, including its topic
+ * @param form whether to redact it with an alias expanded, or as it was typed
  */
-export function redactCommandLine(
-  argv: readonly string[],
-  command: LoadedCommand | undefined,
-  nameLength: number,
-): string[] {
+export function redactCommandLine(invocation: Invocation, form: 'argv' | 'rawArgv'): string[] {
+  const {[form]: argv, command, nameIndexes, aliasArgCount} = invocation
+  const nameLength = nameIndexes.length - (form === 'rawArgv' ? aliasArgCount : 0)
   const flags = new Map<string, {name: string; type: string}>([['--', {name: '', type: 'boolean'}]])
   for (const [name, {char, type}] of Object.entries({
     ...globalFlags,

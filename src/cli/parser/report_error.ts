@@ -32,9 +32,8 @@ export async function reportError(
       io.error((await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))
       return error.exitCode
     }
-    const {command, nameLength, aliasArgCount} = invocation
-    const redactedArgs = redactCommandLine(rawArgv, command, nameLength - aliasArgCount).join(' ')
-    const usage = formatUsage(tool, command, bold(io.stderr))
+    const redactedArgs = redactCommandLine(invocation, 'rawArgv').join(' ')
+    const usage = formatUsage(tool, invocation.command, bold(io.stderr))
     io.error(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
     return error.exitCode
   }

@@ -54,8 +54,7 @@ export class BatchJob {
   }
 
   get redactedArgv(): readonly string[] {
-    const {argv, command, nameLength} = this.#scope.invocation
-    return redactCommandLine(argv, command, nameLength)
+    return redactCommandLine(this.#scope.invocation, 'argv')
   }
 
   async run(): Promise<void> {
