@@ -2,8 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {withLogin} from '../cli/runners/batch/conflicts.js'
-import type {BatchJob} from '../cli/runners/batch/jobs.js'
-import {prepareJobs, readBatch} from '../cli/runners/batch/read.js'
+import {type BatchJob, prepareJobs, readBatch} from '../cli/runners/batch/jobs.js'
 import {BatchPrinter, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
 import {runAll} from '../cli/runners/batch/schedule.js'
 import {exitCodes, LoginRefused} from '../lib/errors.js'
@@ -40,9 +39,8 @@ export default class Batch extends ApiCommand<typeof Batch> {
 
   protected override async prepare() {
     await super.prepare()
-    const {invocation, context, connection, flags} = this
     const text = await readBatch(this.io, this.args.file)
-    this.#jobs = await prepareJobs(text, {invocation, context, connection, ...flags})
+    this.#jobs = await prepareJobs(text, {...this.scope, parent: this.connection})
   }
 
   protected override banner() {

@@ -1,6 +1,9 @@
 import {ToolError} from '../../../lib/errors.js'
+import {toClause} from '../../../lib/text.js'
 import {Capture} from '../../../output/capture.js'
-import type {Context} from '../../../output/context.js'
+import {readTextFileSync} from '../../../output/input.js'
+import {readStdinText} from '../../../output/input_streams.js'
+import type {Io} from '../../../output/io.js'
 import {ActionCommand} from '../../base/action.js'
 import {ApiCommand} from '../../base/api.js'
 import {RemovalCommand} from '../../base/removal.js'
@@ -10,27 +13,15 @@ import {createCommand, type Scope} from '../../oclif/scope.js'
 import {parseCommandFlags} from '../../parser/command_flags.js'
 import {findCommand} from '../../parser/find_command.js'
 import {connectionFlags, selectsObjects} from '../../parser/flags.js'
-import {
-  type CommandInvocation,
-  hasCommand,
-  type Invocation,
-  lastValue,
-  parseCommandLine,
-} from '../../parser/invocation.js'
+import {type CommandInvocation, hasCommand, lastValue, parseCommandLine} from '../../parser/invocation.js'
 import {isNagiosMode} from '../../parser/nagios_mode.js'
 import {redactCommandLine, redactCommandName} from '../../parser/redact_argv.js'
 import {runNested} from '../../parser/report_error.js'
 import {getResourceAccess, type ResourceAccess, unrestrictedAccess} from './conflicts.js'
-import type {BatchLine} from './lines.js'
+import {type BatchLine, type InvalidLine, splitLines} from './lines.js'
 
 /** What the commands of a batch inherit from the `batch` command. */
-export interface BatchContext {
-  context: Context
-  invocation: Invocation
-  connection: Connection
-  quiet: boolean
-  silent: boolean
-}
+type BatchContext = Scope & {parent: Connection}
 
 /** One command of a batch. */
 export class BatchJob {
@@ -38,7 +29,6 @@ export class BatchJob {
   /** `undefined` until the command has ended. */
   exitCode: number | undefined
   readonly #scope: Scope
-  readonly #start: (scope: Scope) => Promise<void>
 
   constructor(
     readonly line: number,
@@ -46,10 +36,8 @@ export class BatchJob {
     /** Whether it makes a change, so that its output is only a confirmation. */
     readonly isChange: boolean,
     scope: Scope,
-    start: (scope: Scope) => Promise<void>,
   ) {
     this.#scope = scope
-    this.#start = start
     this.capture = new Capture(scope.context)
   }
 
@@ -59,7 +47,11 @@ export class BatchJob {
 
   async run(): Promise<void> {
     const scope = {...this.#scope, context: this.capture.context}
-    this.exitCode = await runNested(scope, () => this.#start(scope))
+    this.exitCode = await runNested(scope, async () =>
+      scope.invocation.options.has('help')
+        ? printHelp(scope.context.io, scope.invocation)
+        : createCommand(scope).start(),
+    )
   }
 }
 
@@ -71,8 +63,8 @@ const batchWideFlags = [...Object.keys(connectionFlags), 'script-name', 'aliases
  *
  * @throws ToolError
  */
-export async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promise<BatchJob> {
-  const {context} = batch
+async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promise<BatchJob> {
+  const {context, parent} = batch
   const unparsed = await findCommand(context, await parseCommandLine(argv), batch.invocation)
   const {name, options} = unparsed
   if (!hasCommand(unparsed)) throw new ToolError(`unknown command '${redactCommandName(name, argv)}'`, 'usage')
@@ -87,29 +79,60 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
     throw new ToolError('--to names another cluster, but all lines of a batch use the same one', 'usage')
   if (Object.values(Class.args).some((arg, index) => 'isJson' in arg && invocation.args[index] === '@-'))
     throw new ToolError('batch commands cannot read standard input: use @FILE instead of @-', 'usage')
-  const vhost = lastValue(invocation.options, 'vhost') ?? batch.connection.settings.vhost
+  const vhost = lastValue(invocation.options, 'vhost') ?? parent.settings.vhost
   // With --match or --where, the objects that it will change are not known yet.
   const isNamed = !selectsObjects(Class, invocation.options)
   const access = isNamed ? getResourceAccess(id, vhost, invocation.args) : unrestrictedAccess
-  if (invocation.options.get('help') === true)
-    return new BatchJob(number, access, false, {invocation, context}, async ({context}) =>
-      printHelp(context.io, invocation),
-    )
+  const scope = {invocation, context, parent}
+  if (invocation.options.has('help')) return new BatchJob(number, access, false, scope)
   const usesBroker = Class.prototype instanceof ApiCommand || Class.wrapsCommand
-  if (Class.viaReason !== undefined || (batch.connection.settings.isViaAlways && usesBroker))
+  if (Class.viaReason !== undefined || (parent.settings.isViaAlways && usesBroker))
     throw new ToolError("a batch cannot run commands that need the node's CLI tool", 'usage')
-  const create = (scope: Scope) => createCommand({...scope, parent: batch.connection})
   // The check sees the same kind of streams as the run.
-  await create({invocation, context: new Capture(context).context}).checkCommandLine()
+  await createCommand({...scope, context: new Capture(context).context}).checkCommandLine()
   // The command is created again when it starts, so that thousands of waiting jobs use little memory.
   const isChange =
     Class.effect === 'write' && [ActionCommand, RemovalCommand].some((Base) => Class.prototype instanceof Base)
-  return new BatchJob(number, access, isChange, {invocation, context}, (scope) => create(scope).start())
+  return new BatchJob(number, access, isChange, scope)
 }
 
 /** Passes -q and -s of the batch on to a command. */
 function withQuiet(invocation: CommandInvocation, batch: BatchContext): CommandInvocation {
   const options = new Map(invocation.options)
-  for (const name of ['quiet', 'silent'] as const) if (batch[name]) options.set(name, true)
+  for (const name of ['quiet', 'silent']) if (batch.invocation.options.has(name)) options.set(name, true)
   return {...invocation, options}
+}
+
+/** Reads the text of a batch from a file, or from stdin for `-`. @throws ToolError (65) */
+export async function readBatch(io: Io, file: string): Promise<string> {
+  if (file === '-') return readStdinText(io)
+  try {
+    return readTextFileSync(file)
+  } catch (error) {
+    throw new ToolError(`The file ${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`, 'dataError')
+  }
+}
+
+/** Checks all commands of a batch. @throws ToolError (64) that names each invalid line */
+export async function prepareJobs(text: string, batch: BatchContext): Promise<BatchJob[]> {
+  const {lines, invalid} = splitLines(text)
+  const jobs: BatchJob[] = []
+  for (const line of lines) {
+    try {
+      jobs.push(await prepareJob(line, batch))
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      invalid.push({number: line.number, message: error.message})
+    }
+  }
+  if (invalid.length === 0) return jobs
+  throw new ToolError(`nothing was run: ${formatInvalidLines(invalid)}`, 'usage')
+}
+
+function formatInvalidLines(invalid: readonly InvalidLine[]): string {
+  const sorted = invalid.toSorted((a, b) => a.number - b.number)
+  const toOneLine = (text: string) => text.trim().replace(/\s*\n\s*/g, ' ')
+  const messages = sorted.slice(0, 20).map(({number, message}) => `line ${number}: ${toClause(toOneLine(message))}`)
+  if (sorted.length > messages.length) messages.push(`and ${sorted.length - messages.length} more lines`)
+  return `${messages.join('; ')}.`
 }
