@@ -53,9 +53,7 @@ export async function checkProfiles(context: Context, profiles: Profiles): Promi
         message: `${file} must contain only tables, one for each profile.`,
       })
   }
-  findings.push(...checkInheritedUrl(profiles))
-  findings.push(...checkCurrentProfile(profiles))
-  return findings
+  return [...findings, ...checkInheritedUrl(profiles), ...checkCurrentProfile(profiles)]
 }
 
 /** Checks that the profile selected with `config use` still exists. */

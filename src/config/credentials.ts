@@ -4,6 +4,7 @@ import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
 import {promptForSecret} from '../output/prompt.js'
 import {findSetting, type SettingKey, type SettingsLayer} from './layers.js'
+import type {ExplicitValue} from './profiles.js'
 import type {ParsedUrl} from './urls.js'
 
 /** A URL and the layer that supplied it. */
@@ -129,7 +130,7 @@ export class CredentialResolver {
       return {isToken, source, isCommand: true, getValue: runCommand}
     }
     const file = findSetting([layer], 'password_file')
-    const text = file ? readFirstLine(file.value, file.source) : `${layer.values[key]}`
+    const text = file ? readFirstLine(file) : `${layer.values[key]}`
     if (isToken) validateToken(text)
     return {isToken, source, getValue: async () => text}
   }
@@ -165,14 +166,17 @@ const missingPasswordError = (username: string, origin: string) =>
     detail: 'use --password-file, RMQCTL_PASSWORD or a profile.',
   })
 
-function readFirstLine(file: string, source: string): string {
-  let text: string
+/** Reads the file that a setting names. @throws ConfigError (78) */
+export function readSettingFile({value, source}: ExplicitValue): string {
   try {
-    text = readTextFileSync(file)
+    return readTextFileSync(value)
   } catch (error) {
-    throw new ConfigError(`The file ${file} of ${source} cannot be read (${(error as NodeJS.ErrnoException).code}).`)
+    throw new ConfigError(`The file ${value} of ${source} cannot be read (${(error as NodeJS.ErrnoException).code}).`)
   }
-  const line = text.split(/\r?\n/, 1)[0]
-  if (!line) throw new ConfigError(`The file ${file} of ${source} has no password on its first line.`)
+}
+
+function readFirstLine(file: ExplicitValue): string {
+  const [line] = readSettingFile(file).split(/\r?\n/, 1)
+  if (!line) throw new ConfigError(`The file ${file.value} of ${file.source} has no password on its first line.`)
   return line
 }

@@ -1,9 +1,15 @@
 import {redactSecrets} from '../lib/redact.js'
 import type {Context} from '../output/context.js'
 import {CredentialResolver, type UrlSource} from './credentials.js'
-import type {ConnectionFlags} from './layers.js'
-import {findSetting, parseBoolean, type SettingKey, type SettingsLayer, type SourcedValue} from './layers.js'
-import {locateConfig} from './profiles.js'
+import {
+  type ConnectionFlags,
+  findSetting,
+  parseBoolean,
+  type SettingKey,
+  type SettingsLayer,
+  type SourcedValue,
+} from './layers.js'
+import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
 import {findProxy} from './proxies.js'
 import * as sources from './sources.js'
 import {findUrls} from './target.js'
@@ -25,11 +31,11 @@ export interface EffectiveSetting {
  */
 export async function listEffectiveSettings(flags: ConnectionFlags, context: Context): Promise<EffectiveSetting[]> {
   const {env} = context
-  const explicitConfig = sources.findExplicitConfig(flags, env)
+  const explicitConfig = findExplicitConfig(flags, env)
   const layers = await sources.readLayers(flags, context)
-  const profile = await sources.findProfile(flags, context)
+  const profile = sources.readProfileFlag(flags) ?? (await readProfiles(flags, context)).defaultProfile
   const urlSources = findUrls(layers)
-  const {insecure: _, ...tls} = sources.findTlsFiles(layers)
+  const tls = sources.findTlsFiles(layers)
   const file = locateConfig(explicitConfig, env)
   const rows: Array<EffectiveSetting | undefined> = [
     {setting: 'config', value: file, origin: explicitConfig?.source ?? builtIn},
@@ -80,20 +86,14 @@ async function describeUrl(urlSource: UrlSource, layers: readonly SettingsLayer[
   const value = `${url.origin}${url.pathname.replace(/\/$/, '')}`
   const origin = urlSource.layer?.values.url ? urlSource.layer.source('url') : urlSource.layer?.source('node')
   const {username, secret} = await new CredentialResolver(context).select(layers, urlSource)
+  const secretSource = secret?.source ?? (username.value === 'guest' ? builtIn : 'interactive prompt')
   const proxy = findProxy(url, findSetting(layers, 'proxy'), context.env)
   return [
     describeSetting('url', {value, source: origin}),
-    secret?.isToken ? describeSetting('token', omitSecretValue(secret)) : describeSetting('username', username),
-    secret?.isToken ? undefined : describeSetting('password', describePassword(username.value, secret)),
+    secret?.isToken ? undefined : describeSetting('username', username),
+    describeSetting(secret?.isToken ? 'token' : 'password', {value: '', source: secretSource}),
     proxy && {setting: 'proxy', value: proxy.url.origin, origin: proxy.source},
   ]
-}
-
-const omitSecretValue = ({source}: {source: string}): ResolvedValue => ({value: '', source})
-
-function describePassword(username: string, secret: {source: string} | undefined): ResolvedValue {
-  if (secret) return omitSecretValue(secret)
-  return username === 'guest' ? {value: ''} : {value: '', source: 'interactive prompt'}
 }
 
 function describeTraceHttp(flags: ConnectionFlags, env: NodeJS.ProcessEnv): EffectiveSetting {

@@ -3,33 +3,44 @@ import {ConfigError, type ToolError, UsageError} from '../lib/errors.js'
 import {isSecretName} from '../lib/redact.js'
 import type {TomlTable} from './toml.js'
 
-/** The keys of a profile, and the kind of value that each takes. */
-const settingKinds = {
-  url: 'texts',
-  endpoint_order: 'text',
-  username: 'text',
-  password: 'text',
-  password_file: 'text',
-  password_command: 'words',
-  token: 'text',
-  token_command: 'words',
-  cacert: 'text',
-  cert: 'text',
-  key: 'text',
-  key_passphrase: 'text',
-  insecure: 'switch',
-  proxy: 'text',
-  timeout: 'seconds',
-  retries: 'count',
-  wait_for_statistics: 'switch',
-  vhost: 'text',
-  node: 'text',
-  keep_creator_permissions: 'switch',
-  allow_lockout: 'switch',
-  via: 'text',
-  via_always: 'switch',
-  via_secrets_in_argv: 'switch',
-} as const
+/**
+ * The clusters that a setting applies to. A `general` setting applies to all. Any other belongs to the URLs of its own
+ * layer. The scopes differ for a layer without a URL:
+ *
+ * - `trust` applies to every URL, as the CA of an organisation does.
+ * - `credentials` in flags and environment variables apply to every URL, and in a profile only to the default URL.
+ * - `node` describes a cluster by itself, as on a broker's host, so a URL with higher precedence overrides it. A
+ *   profile with `via` or `node` does not inherit a URL either.
+ */
+export type SettingScope = 'general' | 'trust' | 'credentials' | 'node'
+
+/** The keys of a profile, with the kind of value that each takes and its scope. */
+export const settingSpecs = {
+  url: {kind: 'texts', scope: 'node'},
+  endpoint_order: {kind: 'text', scope: 'general'},
+  username: {kind: 'text', scope: 'credentials'},
+  password: {kind: 'text', scope: 'credentials'},
+  password_file: {kind: 'text', scope: 'credentials'},
+  password_command: {kind: 'words', scope: 'credentials'},
+  token: {kind: 'text', scope: 'credentials'},
+  token_command: {kind: 'words', scope: 'credentials'},
+  cacert: {kind: 'text', scope: 'trust'},
+  cert: {kind: 'text', scope: 'credentials'},
+  key: {kind: 'text', scope: 'credentials'},
+  key_passphrase: {kind: 'text', scope: 'credentials'},
+  insecure: {kind: 'switch', scope: 'credentials'},
+  proxy: {kind: 'text', scope: 'credentials'},
+  timeout: {kind: 'seconds', scope: 'general'},
+  retries: {kind: 'count', scope: 'general'},
+  wait_for_statistics: {kind: 'switch', scope: 'general'},
+  vhost: {kind: 'text', scope: 'general'},
+  node: {kind: 'text', scope: 'node'},
+  keep_creator_permissions: {kind: 'switch', scope: 'general'},
+  allow_lockout: {kind: 'switch', scope: 'credentials'},
+  via: {kind: 'text', scope: 'node'},
+  via_always: {kind: 'switch', scope: 'node'},
+  via_secrets_in_argv: {kind: 'switch', scope: 'node'},
+} as const satisfies Record<string, {kind: keyof KindTypes; scope: SettingScope}>
 
 interface KindTypes {
   texts: readonly string[]
@@ -40,8 +51,8 @@ interface KindTypes {
   count: number
 }
 
-export type SettingKey = keyof typeof settingKinds
-export type SettingValues = {[K in SettingKey]?: KindTypes[(typeof settingKinds)[K]]}
+export type SettingKey = keyof typeof settingSpecs
+export type SettingValues = {[K in SettingKey]?: KindTypes[(typeof settingSpecs)[K]['kind']]}
 
 /** One source of settings: the flags, the environment variables or a profile. */
 export interface SettingsLayer {
@@ -66,8 +77,8 @@ export interface SourcedValue<T> {
   layer: SettingsLayer
 }
 
-export const settingKeys = Object.keys(settingKinds) as SettingKey[]
-export const isSettingKey = (text: string): text is SettingKey => Object.hasOwn(settingKinds, text)
+export const settingKeys = Object.keys(settingSpecs) as SettingKey[]
+export const isSettingKey = (text: string): text is SettingKey => Object.hasOwn(settingSpecs, text)
 /** The keys whose values are secrets. */
 export const secretKeys: readonly string[] = settingKeys.filter(isSecretName)
 /** The keys whose values are commands to run. */
@@ -110,7 +121,7 @@ export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
   const values: Record<string, unknown> = {}
   for (const key of settingKeys) {
     const text = env[toVariableName(key)]
-    if (text === undefined || (text === '' && key !== 'password') || settingKinds[key] === 'words') continue
+    if (text === undefined || (text === '' && key !== 'password') || settingSpecs[key].kind === 'words') continue
     values[key] = parseSettingText(key, toVariableName(key), text)
   }
   return {kind: 'environment', values: values as SettingValues, source: toVariableName, createError: configError}
@@ -122,7 +133,7 @@ export function createProfileLayer(table: TomlTable, name: string, file: string)
   const source = (key: string) => `${key} of ${location}`
   const values: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(table)) {
-    if (!Object.hasOwn(settingKinds, key)) throw new ConfigError(`Unknown setting ${source(JSON.stringify(key))}.`)
+    if (!Object.hasOwn(settingSpecs, key)) throw new ConfigError(`Unknown setting ${source(JSON.stringify(key))}.`)
     const validated = validateTomlValue(key as SettingKey, source(key), value)
     values[key] = pathKeys.has(key as SettingKey) ? resolve(dirname(file), validated as string) : validated
   }
@@ -136,13 +147,13 @@ export function createProfileLayer(table: TomlTable, name: string, file: string)
  */
 export function parseSettingArgs(key: SettingKey, args: readonly string[]): unknown {
   const [text = '', ...extraArgs] = args
-  if (extraArgs.length === 0) return settingKinds[key] === 'texts' ? text : parseSettingText(key, key, text)
-  if (settingKinds[key] === 'texts' || settingKinds[key] === 'words') return args
+  if (extraArgs.length === 0) return settingSpecs[key].kind === 'texts' ? text : parseSettingText(key, key, text)
+  if (settingSpecs[key].kind === 'texts' || settingSpecs[key].kind === 'words') return args
   throw new ConfigError(`${key} can be specified only once.`)
 }
 
 function parseSettingText(key: SettingKey, source: string, text: string): unknown {
-  const kind = settingKinds[key]
+  const {kind} = settingSpecs[key]
   switch (kind) {
     case 'texts':
       return splitUrls(text)
@@ -168,7 +179,7 @@ const numberDescriptions = {seconds: 'an integer number of seconds', count: 'an 
 const isString = (value: unknown) => typeof value === 'string'
 
 function validateTomlValue(key: SettingKey, source: string, value: unknown): unknown {
-  const kind = settingKinds[key]
+  const {kind} = settingSpecs[key]
   switch (kind) {
     case 'words':
     case 'texts': {

@@ -3,9 +3,8 @@ import {dirname, join, resolve} from 'node:path'
 import {ConfigError, ignoreError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import type {ConnectionFlags} from './layers.js'
-import {locateConfig, readProfiles} from './profiles.js'
+import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
 import type {Settings} from './resolve.js'
-import {findExplicitConfig} from './sources.js'
 import {isTable} from './toml.js'
 
 /** The credentials that rmqctl itself uses, and the files that hold them. */
@@ -28,9 +27,8 @@ export async function listOwnCredentials(
   settings?: Settings,
 ): Promise<OwnCredentials> {
   const {env} = context
-  const explicitConfig = findExplicitConfig(flags, env)
-  const config = locateConfig(explicitConfig, env)
-  const profiles = await readProfiles(explicitConfig, context).catch(ignoreError(ConfigError))
+  const config = locateConfig(findExplicitConfig(flags, env), env)
+  const profiles = await readProfiles(flags, context).catch(ignoreError(ConfigError))
   const tables = [...(profiles?.tables.values() ?? [])].filter(isTable)
   const profileFiles = tables.flatMap((table) => [table.password_file, table.key]).filter(isText)
   const logins = []

@@ -3,7 +3,7 @@ import {isAbsolute, join, resolve} from 'node:path'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
-import {createProfileLayer, type SettingsLayer} from './layers.js'
+import {type ConnectionFlags, createProfileLayer, type SettingsLayer} from './layers.js'
 import {isTable, parseToml, type TomlTable} from './toml.js'
 
 /** A value, and the flag or environment variable that supplied it. */
@@ -56,22 +56,24 @@ export class Profiles {
 /**
  * Reads the config file.
  *
- * @param explicitConfig the path from --config or RMQCTL_CONFIG. Without it, the default file is read if it exists.
+ * @param mayBeMissing by default true, unless --config or RMQCTL_CONFIG names the file
  * @throws ConfigError (78) if the file is unreadable or is not valid TOML. The message does not quote the file's
  *   content.
  */
 export async function readProfiles(
-  explicitConfig: ExplicitValue | undefined,
+  flags: ConnectionFlags,
   context: Context,
-  mayBeMissing = explicitConfig === undefined,
+  mayBeMissing?: boolean,
 ): Promise<Profiles> {
+  const explicitConfig = findExplicitConfig(flags, context.env)
   const file = locateConfig(explicitConfig, context.env)
   let text: string
   try {
     text = readTextFileSync(file)
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException
-    if (mayBeMissing && (code === 'ENOENT' || code === 'ENOTDIR')) return new Profiles(file, {}, context)
+    const isMissing = code === 'ENOENT' || code === 'ENOTDIR'
+    if (isMissing && (mayBeMissing ?? !explicitConfig)) return new Profiles(file, {}, context)
     throw new ConfigError(
       `The file ${file}${explicitConfig ? ` of ${explicitConfig.source}` : ''} cannot be read (${code}).`,
     )
@@ -89,4 +91,10 @@ export function locateConfig(explicitConfig: ExplicitValue | undefined, env: Nod
 export function locateXdgDirectory(env: NodeJS.ProcessEnv, variable: string, fallback: string): string {
   const directory = env[variable]
   return directory && isAbsolute(directory) ? directory : join(env.HOME || homedir(), fallback)
+}
+
+/** Returns the path from --config or RMQCTL_CONFIG, or `undefined` if neither is set. */
+export function findExplicitConfig({config}: ConnectionFlags, env: NodeJS.ProcessEnv): ExplicitValue | undefined {
+  if (config !== undefined) return {value: config, source: '--config'}
+  return env.RMQCTL_CONFIG ? {value: env.RMQCTL_CONFIG, source: 'RMQCTL_CONFIG'} : undefined
 }

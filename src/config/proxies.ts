@@ -1,7 +1,7 @@
 import {type HttpProxy, isLoopback} from '../client/http/options.js'
 import {stripUserinfo} from '../lib/redact.js'
 import {configError, type SourcedValue} from './layers.js'
-import {readUserinfo} from './urls.js'
+import {takeUserinfo} from './urls.js'
 
 /**
  * Returns the proxy for a URL, or `undefined` for a direct connection. The `proxy` setting takes precedence over
@@ -32,11 +32,7 @@ function parseProxy(text: string, source: string, createError: (problem: string)
   if (!URL.canParse(urlText)) throw createError('is malformed (a user or password may need percent-encoding)')
   const url = new URL(urlText)
   if (url.pathname !== '/' || url.search || url.hash) throw createError('must not have a path')
-  const {username = '', password = ''} = readUserinfo(url, () =>
-    createError('has a user or password that cannot be decoded'),
-  )
-  url.username = ''
-  url.password = ''
+  const {username = '', password = ''} = takeUserinfo(url, createError)
   const authorization =
     username || password ? `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}` : undefined
   return {url, ...(authorization && {authorization}), source}

@@ -1,8 +1,13 @@
 import type {TlsFiles} from '../client/http/options.js'
 import {UsageError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import type {ConnectionFlags} from './layers.js'
-import {createEnvironmentLayer, createFlagLayer, findSetting, type SettingsLayer} from './layers.js'
+import {
+  type ConnectionFlags,
+  createEnvironmentLayer,
+  createFlagLayer,
+  findSetting,
+  type SettingsLayer,
+} from './layers.js'
 import {type ExplicitValue, readProfiles} from './profiles.js'
 import {restrictToTarget} from './target.js'
 
@@ -15,8 +20,8 @@ import {restrictToTarget} from './target.js'
  */
 export async function readLayers(flags: ConnectionFlags, context: Context): Promise<SettingsLayer[]> {
   if (new Set([flags.profile].flat()).size > 1) throw new UsageError('--profile can name only one cluster here')
-  const profiles = await readProfiles(findExplicitConfig(flags, context.env), context)
-  const flagProfile = readFlag(flags, 'profile')
+  const profiles = await readProfiles(flags, context)
+  const flagProfile = readProfileFlag(flags)
   const {defaultProfile} = profiles
   const layers = [
     createFlagLayer(flags),
@@ -27,21 +32,11 @@ export async function readLayers(flags: ConnectionFlags, context: Context): Prom
   return restrictToTarget(layers.filter((layer) => layer !== undefined))
 }
 
-/** Returns the profile named by --profile, or else the default profile, or `undefined` if there is neither. */
-export const findProfile = async (flags: ConnectionFlags, context: Context): Promise<ExplicitValue | undefined> =>
-  readFlag(flags, 'profile') ?? (await readProfiles(findExplicitConfig(flags, context.env), context)).defaultProfile
-
-/** Returns the path from --config or RMQCTL_CONFIG, or `undefined` if neither is set. */
-export const findExplicitConfig = (flags: ConnectionFlags, env: NodeJS.ProcessEnv): ExplicitValue | undefined =>
-  readFlag(flags, 'config') ?? readVariable(env, 'RMQCTL_CONFIG')
-
-function readFlag(flags: ConnectionFlags, flag: 'config' | 'profile'): ExplicitValue | undefined {
-  const value = [flags[flag] ?? []].flat().at(-1)
-  return value === undefined ? undefined : {value, source: `--${flag}`}
+/** Returns the profile named by --profile, if any. */
+export function readProfileFlag({profile}: ConnectionFlags): ExplicitValue | undefined {
+  const value = [profile ?? []].flat().at(-1)
+  return value === undefined ? undefined : {value, source: '--profile'}
 }
-
-const readVariable = (env: NodeJS.ProcessEnv, name: string): ExplicitValue | undefined =>
-  env[name] ? {value: env[name], source: name} : undefined
 
 /** Collects the TLS settings. A private key is skipped if its layer sets a certificate other than the selected one. */
 export function findTlsFiles(layers: readonly SettingsLayer[]): TlsFiles {

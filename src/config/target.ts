@@ -1,46 +1,8 @@
 import {ConfigError} from '../lib/errors.js'
 import type {UrlSource} from './credentials.js'
-import {findSetting, type SettingKey, type SettingsLayer, settingKeys} from './layers.js'
+import {findSetting, type SettingScope, type SettingsLayer, settingKeys, settingSpecs} from './layers.js'
 import {qualifyNodeName} from './node_name.js'
 import {parseUrl} from './urls.js'
-
-/**
- * The clusters that a setting applies to. A `general` setting applies to all. Any other belongs to the URLs of its own
- * layer. The scopes differ for a layer without a URL:
- *
- * - `trust` applies to every URL, as the CA of an organisation does.
- * - `credentials` in flags and environment variables apply to every URL, and in a profile only to the default URL.
- * - `node` describes a cluster by itself, as on a broker's host, so a URL with higher precedence overrides it. A
- *   profile with `via` or `node` does not inherit a URL either.
- */
-type Scope = 'general' | 'trust' | 'credentials' | 'node'
-
-const scopes: Readonly<Record<SettingKey, Scope>> = {
-  endpoint_order: 'general',
-  keep_creator_permissions: 'general',
-  timeout: 'general',
-  retries: 'general',
-  wait_for_statistics: 'general',
-  vhost: 'general',
-  cacert: 'trust',
-  username: 'credentials',
-  password: 'credentials',
-  password_file: 'credentials',
-  password_command: 'credentials',
-  token: 'credentials',
-  token_command: 'credentials',
-  cert: 'credentials',
-  key: 'credentials',
-  key_passphrase: 'credentials',
-  insecure: 'credentials',
-  proxy: 'credentials',
-  allow_lockout: 'credentials',
-  url: 'node',
-  node: 'node',
-  via: 'node',
-  via_always: 'node',
-  via_secrets_in_argv: 'node',
-}
 
 const namesCluster = ({kind, values: {url, via, node}}: SettingsLayer): boolean =>
   url !== undefined || (kind === 'profile' && (via ?? node) !== undefined)
@@ -50,7 +12,7 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
   const targetLayer = layers.find(namesCluster)
   const urlLayer = targetLayer?.values.url === undefined ? undefined : targetLayer
   const isDefaultUrl = !urlLayer && !findNodeFlag(layers)
-  const applies = (layer: SettingsLayer, scope: Scope): boolean => {
+  const applies = (layer: SettingsLayer, scope: SettingScope): boolean => {
     if (scope === 'general') return true
     if (layer.values.url !== undefined) return layer === urlLayer
     if (scope === 'trust') return true
@@ -59,7 +21,9 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
   }
   return layers.map((layer) => {
     const values = {...layer.values}
-    const ignoredKeys = settingKeys.filter((key) => values[key] !== undefined && !applies(layer, scopes[key]))
+    const ignoredKeys = settingKeys.filter(
+      (key) => values[key] !== undefined && !applies(layer, settingSpecs[key].scope),
+    )
     for (const key of ignoredKeys) delete values[key]
     return {...layer, values, ignoredKeys}
   })

@@ -2,8 +2,8 @@ import {createPrivateKey, X509Certificate} from 'node:crypto'
 import type {TlsFile, TlsFiles, TlsOptions} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import {readTextFile} from '../output/input.js'
 import {promptForSecret} from '../output/prompt.js'
+import {readSettingFile} from './credentials.js'
 import {readSystemCa, splitCertificates} from './system_ca.js'
 
 /**
@@ -16,14 +16,14 @@ export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOpt
   const {cacert, cert, key = cert, passphrase, insecure} = files
   const tls: TlsOptions = {rejectUnauthorized: !insecure}
   if (cacert) {
-    tls.ca = await readTlsFile(cacert)
+    tls.ca = readSettingFile(cacert)
     parseCertificates(cacert, tls.ca)
   } else {
     tls.getSystemCa = () => readSystemCa(context.env)
   }
   if (cert && key) {
-    tls.cert = await readTlsFile(cert)
-    tls.key = key === cert ? tls.cert : await readTlsFile(key)
+    tls.cert = readSettingFile(cert)
+    tls.key = key === cert ? tls.cert : readSettingFile(key)
     const needsPrompt = isEncrypted(tls.key) && !passphrase && context.io.canPrompt
     const validate = (secret?: string) => validateKeyPair({cert, key, passphrase}, `${tls.cert}`, `${tls.key}`, secret)
     let pendingPassphrase: Promise<string> | undefined
@@ -34,12 +34,6 @@ export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOpt
     throw new ConfigError(`${key.source} requires a certificate: specify it with --cert.`)
   }
   return tls
-}
-
-async function readTlsFile({value, source}: TlsFile): Promise<string> {
-  return readTextFile(value).catch((error: NodeJS.ErrnoException) => {
-    throw new ConfigError(`The file ${value} of ${source} cannot be read (${error.code}).`)
-  })
 }
 
 /** OpenSSL accepts a file without any certificates, so that case is rejected here. */

@@ -33,9 +33,7 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
     )
   if (url.hostname.includes(',')) throw createError('must be a single URL')
 
-  const userinfo = readUserinfo(url, () => createError('has a user or password that cannot be decoded'))
-  url.username = ''
-  url.password = ''
+  const userinfo = takeUserinfo(url, createError)
   url.pathname = url.pathname
     .replace(/\/+$/, '')
     .replace(/\/api$/, '')
@@ -43,14 +41,17 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
   return {url, ...userinfo}
 }
 
-/** Percent-decodes the username and password of a URL. Throws the result of `createError` if they are malformed. */
-export function readUserinfo(url: URL, createError: () => Error): Pick<ParsedUrl, 'username' | 'password'> {
+/** Removes the username and password from a URL, and returns them percent-decoded. */
+export function takeUserinfo(url: URL, createError: (problem: string) => Error): Omit<ParsedUrl, 'url'> {
+  const {username, password} = url
+  url.username = ''
+  url.password = ''
   try {
     return {
-      ...(url.username && {username: decodeURIComponent(url.username)}),
-      ...(url.password && {password: decodeURIComponent(url.password)}),
+      ...(username && {username: decodeURIComponent(username)}),
+      ...(password && {password: decodeURIComponent(password)}),
     }
   } catch {
-    throw createError()
+    throw createError('has a user or password that cannot be decoded')
   }
 }

@@ -1,7 +1,6 @@
 import type {Command} from '@oclif/core/command'
 import {rewriteFile} from '../../config/file/writing.js'
 import {Profiles, readProfiles} from '../../config/profiles.js'
-import {findExplicitConfig} from '../../config/sources.js'
 import {parseToml} from '../../config/toml.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {termMap} from '../../lib/erlang/term.js'
@@ -29,7 +28,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
 
   /** Reads the config file. @throws ConfigError */
   protected profiles({mayBeMissing = false} = {}): Promise<Profiles> {
-    return readProfiles(findExplicitConfig(this.flags, this.context.env), this.context, mayBeMissing)
+    return readProfiles(this.flags, this.context, mayBeMissing)
   }
 
   /** Without rows, prints an empty list in machine-readable formats, and no output as a table. */

@@ -2,7 +2,6 @@ import {readdir} from 'node:fs/promises'
 import type {NameKind} from '../../client/api/names.js'
 import {settingKeys} from '../../config/layers.js'
 import {readProfiles} from '../../config/profiles.js'
-import {findExplicitConfig} from '../../config/sources.js'
 import {operatorPolicyKeys, policySettings} from '../../operations/definitions/kinds/known_settings.js'
 import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
 import type {Context} from '../../output/context.js'
@@ -123,7 +122,7 @@ export async function completeValue(query: ValueQuery): Promise<Completions> {
   if (name === 'column' || placeholder === 'column') return toCompletions(columns)
   if (placeholder === 'condition' || placeholder === 'column=number')
     return {...toCompletions(columns.map((column) => `${column}=`)), isPartial: true}
-  if (name === 'profile') return toCompletions(await listProfiles(query))
+  if (name === 'profile') return toCompletions([...(await readProfiles(query.flags, query.context)).tables.keys()])
   if (name === 'setting') return {...toCompletions(settingKeys.map((key) => `${key}=`)), isPartial: true}
   if (/^(file|file_path|directory|pidfile)$/.test(placeholder)) return {candidates: [], allowsFiles: true}
   const kind =
@@ -140,11 +139,6 @@ function completePolicyPair(keys: readonly string[], prefix: string): Completion
   if (key === undefined) return {...toCompletions(keys.map((each) => `${each}=`)), isPartial: true}
   const schema = policySettings[key as keyof typeof policySettings]
   return toCompletions('enum' in schema ? schema.enum.map((value) => `${key}=${value}`) : [])
-}
-
-async function listProfiles({flags, context}: CompletionScope): Promise<string[]> {
-  const profiles = await readProfiles(findExplicitConfig(flags, context.env), context)
-  return [...profiles.tables.keys()]
 }
 
 /** Completes `@FILE`, which shells do not recognize as a path. */

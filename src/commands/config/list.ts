@@ -1,4 +1,5 @@
 import {ConfigCommand, sortByProfile} from '../../cli/base/config.js'
+import {readProfiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
 import {stripUserinfo} from '../../lib/redact.js'
 
@@ -17,9 +18,7 @@ export default class List extends ConfigCommand<typeof List> {
   }
 
   protected override async work() {
-    const profiles = await this.profiles({
-      mayBeMissing: this.flags.config === undefined && !this.context.env.RMQCTL_CONFIG,
-    })
+    const profiles = await readProfiles(this.flags, this.context)
     const {file, tables} = profiles
     const current = this.flags.profile?.at(-1) ?? profiles.defaultProfile?.value
     const rows = [...tables].map(([profile, table]) => {

@@ -1,6 +1,5 @@
 import {ConfigCommand} from '../../cli/base/config.js'
-import {locateConfig} from '../../config/profiles.js'
-import {findExplicitConfig} from '../../config/sources.js'
+import {findExplicitConfig, locateConfig} from '../../config/profiles.js'
 
 export default class Path extends ConfigCommand<typeof Path> {
   static override summary = 'Print the path of the configuration file, whether it exists or not'

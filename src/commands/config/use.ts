@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ConfigCommand} from '../../cli/base/config.js'
 import {setTopLevelKey} from '../../config/file/edits.js'
-import {currentProfileKey, type Profiles} from '../../config/profiles.js'
+import {currentProfileKey} from '../../config/profiles.js'
 import {NoProfile} from '../../lib/errors.js'
 
 export default class Use extends ConfigCommand<typeof Use> {
@@ -13,19 +13,17 @@ export default class Use extends ConfigCommand<typeof Use> {
   static override effect = 'write' as const
 
   protected override async prepare() {
-    await this.prepareEdit((profiles) => this.#assertProfileExists(profiles))
+    const {profile} = this.args
+    await this.prepareEdit(({file, tables}) => {
+      // `default` need not exist: it clears the selection.
+      if (profile !== 'default' && !tables.has(profile)) throw new NoProfile(profile, file)
+    })
     for (const name of ['RMQCTL_PROFILE', 'RMQCTL_URL'])
       if (this.context.env[name]) this.io.warn(`Warning: ${name} is set and takes precedence over the current profile.`)
   }
 
   protected override banner() {
     return `Using profile ${JSON.stringify(this.args.profile)} from now on ...`
-  }
-
-  /** `default` need not exist: it clears the selection. */
-  #assertProfileExists(profiles: Profiles) {
-    const {profile} = this.args
-    if (profile !== 'default' && !profiles.tables.has(profile)) throw new NoProfile(profile, profiles.file)
   }
 
   protected override work() {

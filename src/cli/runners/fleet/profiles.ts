@@ -1,5 +1,4 @@
 import {readProfiles} from '../../../config/profiles.js'
-import {findExplicitConfig} from '../../../config/sources.js'
 import {ConfigError} from '../../../lib/errors.js'
 import {wildcardsToRegExp} from '../../../lib/wildcards.js'
 import type {Context} from '../../../output/context.js'
@@ -15,7 +14,7 @@ export async function matchProfiles(
   context: Context,
   config?: string,
 ): Promise<string[]> {
-  const profiles = await readProfiles(findExplicitConfig({config}, context.env), context)
+  const profiles = await readProfiles({config}, context)
   const known = [...profiles.tables.keys()]
   const exclusions = requested.filter((each) => each.startsWith('!'))
   const inclusions = requested.filter((each) => !each.startsWith('!'))
