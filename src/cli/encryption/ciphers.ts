@@ -3,66 +3,39 @@ import {promisify} from 'node:util'
 import {termToString} from '../../lib/erlang/parse.js'
 import {Atom, type Term, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
+import {splitNames} from '../../output/columns.js'
 import {isBase64} from '../../output/prompt.js'
 
-/** Maps Erlang's cipher names to OpenSSL's, in the order in which RabbitMQ lists them. */
-const ciphers: Readonly<Record<string, string>> = {
-  chacha20: 'chacha20',
-  aes_256_ofb: 'aes-256-ofb',
-  aes_192_ofb: 'aes-192-ofb',
-  aes_128_ofb: 'aes-128-ofb',
-  sm4_ctr: 'sm4-ctr',
-  sm4_ofb: 'sm4-ofb',
-  sm4_cfb: 'sm4-cfb',
-  sm4_cbc: 'sm4-cbc',
+/** Erlang's names, in the order in which RabbitMQ lists them. */
+const ciphers = splitNames(
+  'chacha20 aes_256_ofb aes_192_ofb aes_128_ofb sm4_ctr sm4_ofb sm4_cfb sm4_cbc blowfish_ofb64 blowfish_cfb64',
+  'blowfish_cbc des_cfb des_cbc rc4 rc2_cbc aes_192_cbc aes_256_cbc aes_128_cfb128 aes_192_cfb128 aes_256_cfb128',
+  'aes_128_cfb8 aes_192_cfb8 aes_256_cfb8 aes_256_ctr aes_192_ctr aes_128_ctr des_ede3_cfb aes_128_cbc des_ede3_cbc',
+  'aes_cbc aes_cfb128 aes_cfb8 aes_ctr',
+)
+const hashes = splitNames(
+  'blake2s blake2b sm3 shake256 shake128 sha3_512 sha3_384 sha3_256 sha3_224 sha512_256 sha512_224 sha512 sha384',
+  'sha256 sha224 sha ripemd160 md5 md4',
+)
+
+/** OpenSSL's names, where they differ by more than a hyphen for each underscore. */
+const irregularNames: Readonly<Record<string, string>> = {
   blowfish_ofb64: 'bf-ofb',
   blowfish_cfb64: 'bf-cfb',
   blowfish_cbc: 'bf-cbc',
-  des_cfb: 'des-cfb',
-  des_cbc: 'des-cbc',
-  rc4: 'rc4',
-  rc2_cbc: 'rc2-cbc',
-  aes_192_cbc: 'aes-192-cbc',
-  aes_256_cbc: 'aes-256-cbc',
   aes_128_cfb128: 'aes-128-cfb',
   aes_192_cfb128: 'aes-192-cfb',
   aes_256_cfb128: 'aes-256-cfb',
-  aes_128_cfb8: 'aes-128-cfb8',
-  aes_192_cfb8: 'aes-192-cfb8',
-  aes_256_cfb8: 'aes-256-cfb8',
-  aes_256_ctr: 'aes-256-ctr',
-  aes_192_ctr: 'aes-192-ctr',
-  aes_128_ctr: 'aes-128-ctr',
-  des_ede3_cfb: 'des-ede3-cfb',
-  aes_128_cbc: 'aes-128-cbc',
-  des_ede3_cbc: 'des-ede3-cbc',
   aes_cbc: 'aes-128-cbc',
   aes_cfb128: 'aes-128-cfb',
   aes_cfb8: 'aes-128-cfb8',
   aes_ctr: 'aes-128-ctr',
-}
-
-const hashes: Readonly<Record<string, string>> = {
   blake2s: 'blake2s256',
   blake2b: 'blake2b512',
-  sm3: 'sm3',
-  shake256: 'shake256',
-  shake128: 'shake128',
-  sha3_512: 'sha3-512',
-  sha3_384: 'sha3-384',
-  sha3_256: 'sha3-256',
-  sha3_224: 'sha3-224',
-  sha512_256: 'sha512-256',
-  sha512_224: 'sha512-224',
-  sha512: 'sha512',
-  sha384: 'sha384',
-  sha256: 'sha256',
-  sha224: 'sha224',
   sha: 'sha1',
-  ripemd160: 'ripemd160',
-  md5: 'md5',
-  md4: 'md4',
 }
+
+const toOpensslName = (name: string) => irregularNames[name] ?? name.replaceAll('_', '-')
 
 /** The parameters for encrypting a value, with Erlang's names for the cipher and the hash. */
 export interface EncryptionMethod {
@@ -76,15 +49,12 @@ export const defaultEncryptionMethod: EncryptionMethod = {cipher: 'aes_128_cbc',
 
 const saltLength = 16
 
-export const isCipher = (name: string) => Object.hasOwn(ciphers, name)
-export const isHash = (name: string) => Object.hasOwn(hashes, name)
+export const isCipher = (name: string) => ciphers.includes(name)
+export const isHash = (name: string) => hashes.includes(name)
 
 /** The ciphers that this build of Node.js supports. */
-export const listUsableCiphers = () => selectUsable(ciphers, getCiphers())
-export const listUsableHashes = () => selectUsable(hashes, getHashes())
-
-const selectUsable = (opensslNames: Readonly<Record<string, string>>, supportedNames: string[]) =>
-  Object.keys(opensslNames).filter((name) => supportedNames.includes(opensslNames[name] ?? ''))
+export const listUsableCiphers = () => ciphers.filter((name) => getCiphers().includes(toOpensslName(name)))
+export const listUsableHashes = () => hashes.filter((name) => getHashes().includes(toOpensslName(name)))
 
 /** @throws ToolError (69) if this build of Node.js lacks the cipher or the hash */
 export function assertUsable({cipher, hash}: EncryptionMethod): void {
@@ -128,7 +98,7 @@ export async function decrypt(base64: string, passphrase: string, method: Encryp
 }
 
 function getCipherParameters({cipher}: EncryptionMethod) {
-  const name = ciphers[cipher] ?? ''
+  const name = toOpensslName(cipher)
   const info = getCipherInfo(name)
   if (!info) throw new RangeError('unknown cipher')
   const {keyLength, ivLength = 0, blockSize = 1} = info
@@ -138,7 +108,7 @@ function getCipherParameters({cipher}: EncryptionMethod) {
 /** Erlang cannot derive a key with a variable-length hash. */
 function deriveKey(passphrase: string, salt: Buffer, length: number, {hash, iterations}: EncryptionMethod) {
   if (hash.startsWith('shake')) throw new RangeError('a hash of variable length')
-  return promisify(pbkdf2)(passphrase, salt, iterations, length, hashes[hash] ?? '')
+  return promisify(pbkdf2)(passphrase, salt, iterations, length, toOpensslName(hash))
 }
 
 /** Like Erlang, ignores whitespace and rejects all other invalid characters. */
