@@ -1,7 +1,6 @@
 import {isFlag} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
-import type {CommandClass} from '../parser/command_class.js'
 import {findCommand} from '../parser/find_command.js'
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from '../parser/flags.js'
 import {type Invocation, type Program, parseCommandLine} from '../parser/invocation.js'
@@ -60,20 +59,12 @@ async function completeAtCursor(
     return omitFlagLikeValues(await completeFlagValue(pendingFlag, prefix, scope))
   if (!isAfterDoubleDash && prefix.startsWith('-')) return completeFlag(prefix, scope)
   if (!Class) return completeCommand(invocation)
-  const name = findArgumentName(
-    getArgDefinitions(Class, scanned.options),
-    scanned.args.length - invocation.nameIndexes.length,
-  )
+  const args = Object.entries(getArgDefinitions(Class, scanned.options))
+  const variadicArg = args.find(([, {multiple}]) => multiple)
+  const [name] = args[scanned.args.length - invocation.nameIndexes.length] ?? variadicArg ?? []
   if (name === undefined) return prefix === '' && !isAfterDoubleDash ? completeFlag(prefix, scope) : {candidates: []}
   const completions = await completeValue({...scope, name, placeholder: name, isArgument: true, prefix})
   return isAfterDoubleDash ? completions : omitFlagLikeValues(completions)
-}
-
-/** Returns the name of the argument at an index. The last argument may be variadic. */
-function findArgumentName(args: CommandClass['args'], index: number): string | undefined {
-  const names = Object.keys(args)
-  const lastName = names.at(-1)
-  return names[index] ?? (lastName !== undefined && args[lastName]?.multiple ? lastName : undefined)
 }
 
 function completeFlagValue(name: string, prefix: string, scope: Scope): Promise<Completions> {

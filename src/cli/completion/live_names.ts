@@ -2,7 +2,7 @@ import {listNames, type NameKind} from '../../client/api/names.js'
 import {connect} from '../../config/connect.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'
-import {NameCache} from './name_cache.js'
+import {withNameCache} from './name_cache.js'
 
 /** The total time that a user waits after pressing Tab. `RMQCTL_TAB_MS` overrides it. */
 const defaultTimeoutMs = 500
@@ -23,21 +23,12 @@ interface NameQuery {
 export async function fetchNames(kind: NameKind, {prefix, flags, context}: NameQuery): Promise<readonly string[]> {
   const {io, env} = context
   const settings = await resolveSettings(flags, context, true)
-  const cache = await NameCache.open(env, await buildCacheKey(settings, kind))
-  if (cache.isFresh(prefix)) return cache.getNames(prefix)
-  const timeout = Math.max((Number(env.RMQCTL_TAB_MS) || defaultTimeoutMs) - performance.now(), minTimeoutMs) / 1000
-  const client = connect(io, {...settings, retries: 0, timeout})
-  try {
-    const names = await listNames(client, kind, settings.vhost, prefix)
-    await cache.store(prefix, names)
-    return names
-  } catch {
-    await cache.recordFailure()
-    return cache.getNames(prefix)
-  } finally {
-    // Not awaited: an unresponsive broker would keep the socket open for too long.
-    void client.close()
-  }
+  return withNameCache(env, await buildCacheKey(settings, kind), prefix, async () => {
+    const timeout = Math.max((Number(env.RMQCTL_TAB_MS) || defaultTimeoutMs) - performance.now(), minTimeoutMs) / 1000
+    const client = connect(io, {...settings, retries: 0, timeout})
+    // Closing is not awaited: an unresponsive broker would keep the socket open for too long.
+    return listNames(client, kind, settings.vhost, prefix).finally(() => void client.close())
+  })
 }
 
 /** The key includes the user, because different users see different names. */
