@@ -4,15 +4,10 @@ import {isObject, type Json, parseUserJson} from '../../lib/json.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {AdminUsageError} from './errors.js'
 import type {CommandSyntax} from './resources.js'
+import type {CommandSettings} from './session.js'
 
 /** The arguments of a command with their defaults, as sent to the broker. */
 export type AdminRequestBody = Record<string, Json>
-
-/** The specified virtual host, and the default. */
-interface VhostSettings {
-  vhost: string | undefined
-  declareVhost: string
-}
 
 /**
  * Parses arguments such as `name=orders durable=true`.
@@ -22,7 +17,7 @@ interface VhostSettings {
 export async function parseArgs(
   args: readonly string[],
   syntax: CommandSyntax,
-  {vhost, declareVhost}: VhostSettings,
+  {vhost, declareVhost}: Pick<CommandSettings, 'vhost' | 'declareVhost'>,
 ): Promise<AdminRequestBody> {
   const {mandatory, optional = {}, json = []} = syntax
   const knownNames = new Set([...mandatory.flat(), ...Object.keys(optional)])

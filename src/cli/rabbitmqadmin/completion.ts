@@ -2,12 +2,6 @@ import {adminFlags} from './flags.js'
 import {formatNames} from './formats.js'
 import {changesByVerb, listingsByVerb} from './resources.js'
 
-/** Flags whose values are completed by listing objects on the broker. */
-const resourceByFlag = {
-  '-V|--vhost': 'vhosts',
-  '-u|--username': 'users',
-}
-
 /** Generates the bash completion script for rabbitmqadmin. */
 export function generateCompletionScript(commands: readonly string[]): string {
   const nouns = {...listingsByVerb, ...changesByVerb}
@@ -22,9 +16,8 @@ _rabbitmqadmin() {
   local word=\${COMP_WORDS[COMP_CWORD]} words
   case \${COMP_WORDS[COMP_CWORD - 1]} in
 ${staticCompletions.map(([previousToken, candidates]) => `    ${previousToken}) words='${candidates.join(' ')}' ;;`).join('\n')}
-${Object.entries(resourceByFlag)
-  .map(([previousToken, noun]) => `    ${previousToken}) words=$(rabbitmqadmin -q -f bash list ${noun} 2>/dev/null) ;;`)
-  .join('\n')}
+    -V|--vhost) words=$(rabbitmqadmin -q -f bash list vhosts 2>/dev/null) ;;
+    -u|--username) words=$(rabbitmqadmin -q -f bash list users 2>/dev/null) ;;
     export|import|-c|--config|--ssl-*-file) COMPREPLY=($(compgen -f -- "$word")); return ;;
     -H|--host) COMPREPLY=($(compgen -A hostname -- "$word")); return ;;
     *) words='${[...commands, 'help', ...longFlags].join(' ')}' ;;

@@ -1,8 +1,8 @@
 import {statSync} from 'node:fs'
 import {join} from 'node:path'
-import {type IniDocument, IniError, parseIni, readSection} from '../../config/rabbitmqadmin/ini.js'
+import {IniError, parseIni, readSection} from '../../config/rabbitmqadmin/ini.js'
 import {readTextFileSync} from '../../output/input.js'
-import {AdminCommandError, AdminUsageError} from './errors.js'
+import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
 import {type AdminSettingKey, type AdminSettingValues, adminFlags} from './flags.js'
 
 export interface AdminConfiguration {
@@ -38,12 +38,11 @@ const isKnownKey = (key: string): key is AdminSettingKey =>
   key === 'declare_vhost' || (key !== 'help' && Object.hasOwn(adminFlags, key))
 
 function loadSection(file: string, node: string): AdminSettingValues {
-  const ini = readIni(file)
-  if (!ini.has(node) && node !== 'DEFAULT') {
+  const section = readIniSection(file, node)
+  if (!section) {
     if (node === 'default') return {}
     throw new AdminUsageError(`Could not read section '${node}' in config file '${file}':\n   No section: '${node}'`)
   }
-  const section = interpolate(ini, node, file)
   const unknownKey = [...section.keys()].find((key) => !isKnownKey(key))
   if (unknownKey !== undefined)
     throw new AdminCommandError(`Unknown setting '${unknownKey}' in section '${node}' of ${file}.`)
@@ -54,20 +53,14 @@ function loadSection(file: string, node: string): AdminSettingValues {
   return Object.fromEntries(section)
 }
 
-function readIni(file: string): IniDocument {
+/** Returns `undefined` if the file has no such section. */
+function readIniSection(file: string, node: string): ReadonlyMap<string, string> | undefined {
   try {
-    return parseIni(readTextFileSync(file))
+    const ini = parseIni(readTextFileSync(file))
+    return ini.has(node) || node === 'DEFAULT' ? readSection(ini, node) : undefined
   } catch (error) {
-    if (error instanceof IniError) throw new AdminCommandError(`Line ${error.line} of ${file} cannot be read.`)
-    throw new AdminCommandError(`The file ${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`)
-  }
-}
-
-function interpolate(ini: IniDocument, node: string, file: string): ReadonlyMap<string, string> {
-  try {
-    return readSection(ini, node)
-  } catch (error) {
-    if (!(error instanceof IniError)) throw error
+    if (!(error instanceof IniError)) return throwFileError(file, 'read')(error as Error)
+    if (error.line > 0) throw new AdminCommandError(`Line ${error.line} of ${file} cannot be read.`)
     throw new AdminCommandError(`Section '${node}' of ${file} has a single %: write %% for one.`)
   }
 }

@@ -23,7 +23,11 @@ export async function exportDefinitions(session: AdminSession, args: readonly st
 export async function importDefinitions(session: AdminSession, args: readonly string[]): Promise<void> {
   const file = parseFileArgument(args)
   const apiPath = getDefinitionsPath(session)
-  const definitions = await readDefinitions(file)
+  const text = await readTextFile(file).catch(throwFileError(file, 'read'))
+  const definitions = await parseUserJson(text).catch(() => {
+    // The parser's message may quote a password.
+    throw new AdminCommandError(`The file ${file} is not valid JSON.`)
+  })
   const {vhost} = session.settings
   const exchanges = isObject(definitions) ? getItems(definitions, 'exchanges') : []
   await session.send(apiPath, async (client) => {
@@ -46,13 +50,3 @@ function parseFileArgument([file, ...extraArgs]: readonly string[]): string {
 }
 
 const getDefinitionsPath = ({settings: {vhost}}: AdminSession) => (vhost ? path`/definitions/${vhost}` : '/definitions')
-
-async function readDefinitions(file: string): Promise<unknown> {
-  const text = await readTextFile(file).catch(throwFileError(file, 'read'))
-  try {
-    return await parseUserJson(text)
-  } catch {
-    // The parser's message may quote a password.
-    throw new AdminCommandError(`The file ${file} is not valid JSON.`)
-  }
-}

@@ -1,4 +1,12 @@
-import {rabbitmqadminExitCodes as exitCodes} from '../../lib/errors.js'
+import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
+import {
+  rabbitmqadminExitCodes as exitCodes,
+  HttpError,
+  LoginRefused,
+  TimedOut,
+  ToolError,
+  UnknownOutcome,
+} from '../../lib/errors.js'
 
 /** A command that failed. */
 export class AdminCommandError extends Error {
@@ -32,3 +40,39 @@ export const throwFileError =
   ({code}: NodeJS.ErrnoException): never => {
     throw new AdminCommandError(`The file ${file} cannot be ${action} (${code}).`)
   }
+
+/**
+ * Converts an error to the message that the Python script prints.
+ *
+ * @param requestPath the path of the request, with its query
+ */
+export function translateError(error: unknown, requestPath: string, requestTimeout: number): unknown {
+  if (!(error instanceof ToolError)) return error
+  if (error instanceof UnknownOutcome) {
+    const cause = translateError(error.cause, requestPath, requestTimeout) as Error
+    return new AdminCommandError(`${cause.message}\n${error.description} ${formatRetryAdvice()}`)
+  }
+  if (error instanceof LoginRefused || HttpError.is(error, 401))
+    return new AdminCommandError(`Access refused: ${requestPath}`)
+  if (HttpError.is(error, 404)) return new AdminCommandError(`Not found: ${requestPath}`)
+  if (HttpError.is(error, 405)) return new AdminCommandError(`Method not allowed: ${error.reason}`)
+  if (HttpError.is(error, 400) && error.reason !== '') return new AdminCommandError(error.reason)
+  if (error instanceof TimedOut && error.limit === 'idle')
+    return new AdminCommandError(`Timed out getting HTTP response (request timeout: ${requestTimeout} seconds)`)
+  // Only socket errors have a cause.
+  const isConnectionError = !(error instanceof HttpError) && error.cause !== undefined
+  return new AdminCommandError(`${isConnectionError ? 'Could not connect: ' : ''}${translateFlagNames(error.message)}`)
+}
+
+/** The rmqctl flags that error messages mention, and their rabbitmqadmin equivalents. */
+const flagTranslations: ReadonlyArray<readonly [RegExp, string]> = [
+  [/--cacert\b/g, '--ssl-ca-cert-file'],
+  [/--cert\b/g, '--ssl-cert-file'],
+  [/--key\b/g, '--ssl-key-file'],
+  [/--insecure\b/g, '--ssl-insecure'],
+  [/--password-file\b/g, '--password'],
+  [/--url\b/g, '--host'],
+]
+
+export const translateFlagNames = (message: string): string =>
+  flagTranslations.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), message)

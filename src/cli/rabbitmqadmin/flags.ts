@@ -113,11 +113,9 @@ export function parseCommandLine(argv: readonly string[]): AdminCommandLine {
 
 function findLongFlag(prefix: string): FlagEntry {
   const matches = flagEntries.filter(([, {long}]) => long.startsWith(prefix))
-  const [firstMatch] = matches
-  const exactMatch = matches.find(([, {long}]) => long === prefix)
-  if (exactMatch) return exactMatch
-  if (!firstMatch) throw new AdminFlagError(`no such option: ${prefix}`)
-  if (matches.length === 1) return firstMatch
+  if (matches.length === 0) throw new AdminFlagError(`no such option: ${prefix}`)
+  const match = matches.length === 1 ? matches[0] : matches.find(([, {long}]) => long === prefix)
+  if (match) return match
   const names = matches.map(([, {long}]) => long).sort()
   throw new AdminFlagError(`ambiguous option: ${prefix} (${names.join(', ')}?)`)
 }

@@ -1,4 +1,4 @@
-import {exitCodes, rabbitmqadminExitCodes, ToolError} from '../../lib/errors.js'
+import {exitCodes, ToolError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
@@ -6,11 +6,10 @@ import {isDryRunSet} from '../parser/variables.js'
 import {commands} from './commands.js'
 import {generateCompletionScript} from './completion.js'
 import {isEnabled, loadConfiguration} from './configuration.js'
-import {AdminCommandError, AdminUsageError} from './errors.js'
+import {AdminCommandError, AdminUsageError, translateFlagNames} from './errors.js'
 import {parseCommandLine} from './flags.js'
 import {formatFlagHelp, formatHelp} from './help.js'
 import {AdminSession} from './session.js'
-import {translateFlagNames} from './translate_error.js'
 
 /** The RabbitMQ version whose rabbitmqadmin is emulated. */
 const version = '4.0.5'
@@ -58,12 +57,9 @@ function removeScriptName(argv: readonly string[]): string[] {
 }
 
 function reportFailure(io: Io, error: unknown): number {
-  if (error instanceof AdminCommandError) {
-    io.error(redactSecrets(error.report))
-    return error.exitCode
-  }
   const message = error instanceof Error ? error.message : String(error)
   const description = error instanceof ToolError ? translateFlagNames(message) : `This is a bug in rmqctl: ${message}`
-  io.error(redactSecrets(new AdminCommandError(description).report))
-  return rabbitmqadminExitCodes.failure
+  const {report, exitCode} = error instanceof AdminCommandError ? error : new AdminCommandError(description)
+  io.error(redactSecrets(report))
+  return exitCode
 }

@@ -7,16 +7,7 @@ export function pythonStr(value: Json): string {
   if (typeof value === 'string') return value
   if (value === null) return 'None'
   if (typeof value === 'boolean') return value ? 'True' : 'False'
-  return isNumber(value) ? formatNumber(value) : dumps(value)
-}
-
-const isNumber = (value: Json): value is number | bigint | Float =>
-  typeof value === 'number' || typeof value === 'bigint' || value instanceof Float
-
-function formatNumber(value: number | bigint | Float): string {
-  if (typeof value === 'bigint') return String(value)
-  if (typeof value === 'number') return Number.isInteger(value) ? String(value) : formatFloat(value)
-  return formatFloat(value.value)
+  return dumps(value)
 }
 
 /** Python uses an exponent of at least two digits below 1e-4 and from 1e16 on. */
@@ -40,7 +31,8 @@ const escapeNonAscii = (text: string) =>
 /** @param newline a newline followed by the current indentation. If empty, the output is on one line. */
 function serialize(value: Json, quote: (text: string) => string, newline = ''): string {
   if (typeof value === 'string') return quote(value)
-  if (isNumber(value)) return formatNumber(value)
+  if (value instanceof Float) return formatFloat(value.value)
+  if (typeof value === 'number' && !Number.isInteger(value)) return formatFloat(value)
   const innerNewline = newline && `${newline}  `
   const serializeItem = (item: Json) => serialize(item, quote, innerNewline)
   const enclose = (open: string, items: string[], close: string) =>

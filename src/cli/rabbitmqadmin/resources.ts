@@ -78,14 +78,6 @@ const deletableResources: Readonly<Record<string, CommandSyntax>> = {
   vhost_limit: {mandatory: ['vhost', 'name'], path: vhostLimitPath},
 }
 
-const closableResources: Readonly<Record<string, CommandSyntax>> = {
-  connection: {mandatory: ['name'], path: '/connections/{name}'},
-}
-
-const purgeableResources: Readonly<Record<string, CommandSyntax>> = {
-  queue: {mandatory: ['name'], path: `${queuePath}/contents`},
-}
-
 export const publishSyntax: CommandSyntax = {
   mandatory: ['routing_key'],
   optional: {payload: undefined, properties: {}, exchange: 'amq.default', payload_encoding: 'string'},
@@ -137,6 +129,6 @@ export const listingsByVerb = {list: listableResources, show: showableResources}
 export const changesByVerb = {
   declare: declarableResources,
   delete: deletableResources,
-  close: closableResources,
-  purge: purgeableResources,
+  close: {connection: {mandatory: ['name'], path: '/connections/{name}'}},
+  purge: {queue: {mandatory: ['name'], path: `${queuePath}/contents`}},
 }

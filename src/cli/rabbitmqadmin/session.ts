@@ -3,11 +3,10 @@ import {summarizeChanges} from '../../client/http/unknown_outcomes.js'
 import type {Context} from '../../output/context.js'
 import {type AdminConfiguration, isEnabled} from './configuration.js'
 import {openConnection} from './connection.js'
-import {AdminCommandError} from './errors.js'
-import {translateError} from './translate_error.js'
+import {AdminCommandError, translateError} from './errors.js'
 
 /** The settings that affect commands, as opposed to the connection. */
-interface CommandSettings {
+export interface CommandSettings {
   format: string
   /** The virtual host, if one was specified. */
   vhost: string | undefined
@@ -19,6 +18,8 @@ interface CommandSettings {
   /** Whether a depth was specified, in which case all columns are printed. */
   hasDepth: boolean
   isVerbose: boolean
+  /** In seconds. */
+  requestTimeout: number
 }
 
 function parseDepth(text = '1'): number {
@@ -28,16 +29,11 @@ function parseDepth(text = '1'): number {
 
 /** A connection to a broker, with the settings and the error reporting of rabbitmqadmin. */
 export class AdminSession {
-  readonly #requestTimeout: number
-
   private constructor(
     readonly context: Context,
     readonly client: HttpClient,
     readonly settings: CommandSettings,
-    requestTimeout: number,
-  ) {
-    this.#requestTimeout = requestTimeout
-  }
+  ) {}
 
   static async connect(configuration: AdminConfiguration, context: Context): Promise<AdminSession> {
     const {client, vhost, requestTimeout} = await openConnection(configuration, context)
@@ -51,8 +47,9 @@ export class AdminSession {
       depth: parseDepth(values.depth),
       hasDepth: values.depth !== undefined,
       isVerbose: isEnabled(values.verbose ?? 'True'),
+      requestTimeout,
     }
-    return new AdminSession(context, client, settings, requestTimeout)
+    return new AdminSession(context, client, settings)
   }
 
   /** The host in use, for messages. */
@@ -71,24 +68,19 @@ export class AdminSession {
    * @param apiPath the path and query below `/api`, by which rabbitmqadmin names the object in errors
    */
   async send<T>(apiPath: string, sendRequests: (client: HttpClient) => Promise<T>): Promise<T> {
-    const removeHook = this.#reportChangesOnShutdown()
+    const {changes} = this.client
+    let removeHook = () => {}
+    // Warns that an interrupted change may have taken effect.
+    changes.beforeFirstChange = () => {
+      removeHook = this.context.shutdown.addHook(() => this.context.io.error(summarizeChanges(changes)))
+    }
     try {
       return await sendRequests(this.client)
     } catch (error) {
       const {pathname} = new URL(this.client.url)
-      throw translateError(error, `${pathname.replace(/\/$/, '')}/api${apiPath}`, this.#requestTimeout)
+      throw translateError(error, `${pathname.replace(/\/$/, '')}/api${apiPath}`, this.settings.requestTimeout)
     } finally {
       removeHook()
     }
-  }
-
-  /** Warns that an interrupted change may have taken effect. Returns a function that removes the shutdown hook. */
-  #reportChangesOnShutdown(): () => void {
-    const {changes} = this.client
-    let removeHook = () => {}
-    changes.beforeFirstChange = () => {
-      removeHook = this.context.shutdown.addHook(() => this.context.io.error(summarizeChanges(changes)))
-    }
-    return () => removeHook()
   }
 }
