@@ -189,16 +189,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   override async catch(error: Error): Promise<void> {
     if (!this.connection?.isOpen) throw error
     const {explainError} = await import('../errors/explain_error.js')
-    throw await explainError(error, {
-      stderr: this.io.stderr,
-      texts: this.statics.errorTexts,
-      verifyWith: this.statics.verifyWith,
-      client: this.client,
-      nodeSource: this.connection.settings.node?.source,
-      isObjectFormat: this.printer.isObjectFormat,
-      findNode: () => this.node.getName(),
-      timeoutError: () => this.timeoutError(),
-    })
+    const {errorTexts, verifyWith} = this.statics
+    throw await explainError(error, {command: this, errorTexts, verifyWith, timeoutError: () => this.timeoutError()})
   }
 
   override async finally(): Promise<void> {

@@ -3,28 +3,25 @@ import {NodeNotRunning, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
 import {BrokerError, NothingChanged, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
-import type {Output} from '../../output/io.js'
+import type {CommandNode} from '../connection/command_node.js'
+import type {ConnectedCommand} from '../connection/connected_command.js'
 import type {ErrorTexts} from './error_texts.js'
 
 /** What a command contributes to its error messages. */
-export interface ErrorContext {
-  stderr: Output
-  texts: ErrorTexts
+interface ErrorContext {
+  command: ConnectedCommand & {node: CommandNode}
+  errorTexts: ErrorTexts
   verifyWith: string | undefined
-  client: HttpClient
-  /** The flag, variable or key that names the node. */
-  nodeSource: string | undefined
-  isObjectFormat: boolean
-  findNode: () => Promise<string>
   timeoutError: () => ToolError
 }
 
 /** Converts an error to rabbitmqctl's message for this command, and adds advice. */
 export async function explainError(error: Error, context: ErrorContext): Promise<Error> {
-  const {client, timeoutError, nodeSource = '--node'} = context
+  const {client, connection, io, printer} = context.command
+  const nodeSource = connection.settings.node?.source ?? '--node'
   const unknownOutcome = UnknownOutcome.findInCauses(error)
   if (unknownOutcome) return withRetryAdvice(error as ToolError, unknownOutcome, context)
-  if (isTimeout(error)) return timeoutError()
+  if (isTimeout(error)) return context.timeoutError()
   if (error instanceof NothingChanged && client.changes.effectiveCount > 0)
     return new ToolError(`the command stopped after it had made changes: ${error.reason}`, 'partial', {cause: error})
   if (!(error instanceof ToolError) && client.recentRequests.length > 0) return toUnexpectedResponse(error, client)
@@ -36,7 +33,7 @@ export async function explainError(error: Error, context: ErrorContext): Promise
     )
   if (!(error instanceof BrokerError)) return error
   const converted = await toRabbitmqctlError(error, context)
-  const suggestsVhost = error instanceof VhostNotFound && context.stderr.isInteractive && !context.isObjectFormat
+  const suggestsVhost = error instanceof VhostNotFound && io.stderr.isInteractive && !printer.isObjectFormat
   return suggestsVhost ? vhosts.withNameSuggestion(client, error.subject, converted) : converted
 }
 
@@ -55,10 +52,10 @@ function toUnexpectedResponse(error: Error, {url, recentRequests}: HttpClient) {
   return new UnexpectedResponse(message, {cause: error})
 }
 
-async function toRabbitmqctlError(error: BrokerError, {texts, isObjectFormat, findNode}: ErrorContext) {
-  const errorText = texts[error.name]?.(error.subject)
+async function toRabbitmqctlError(error: BrokerError, {errorTexts, command}: ErrorContext) {
+  const errorText = errorTexts[error.name]?.(error.subject)
   if (!errorText) return error
   const {text, exit, json} = errorText
-  if (!json || !isObjectFormat) return ToolError.block(text, exit)
-  return ToolError.bare(JSON.stringify({message: json, node: await findNode(), result: 'error'}), exit)
+  if (!json || !command.printer.isObjectFormat) return ToolError.block(text, exit)
+  return ToolError.bare(JSON.stringify({message: json, node: await command.node.getName(), result: 'error'}), exit)
 }
