@@ -2,10 +2,10 @@ import {ApiCommand} from '../cli/base/api.js'
 import {createCommand} from '../cli/oclif/scope.js'
 import {parseNested} from '../cli/parser/parse_nested.js'
 import {
-  filterAvailableParts,
   formatOmissionWarning,
   listNodeParts,
   listVhostParts,
+  nodeToolParts,
   type ReportPart,
 } from '../cli/runners/report_parts.js'
 import * as overview from '../client/api/overview.js'
@@ -46,8 +46,8 @@ export default class Report extends ApiCommand<typeof Report> {
     await this.client.awaitStatistics()
     this.connection.settings = {...this.connection.settings, waitsForStatistics: false}
     const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(compareBytes)
-    const nodeParts = filterAvailableParts(this.io, listNodeParts(version))
-    for (const part of nodeParts) await this.#runPart(part)
+    for (const part of nodeToolParts) this.io.warn(formatOmissionWarning(part, "it requires the node's CLI tools."))
+    for (const part of listNodeParts(version)) await this.#runPart(part)
     for (const vhost of names) for (const part of listVhostParts(version)) await this.#runPart(part, vhost)
     if (this.#failedCount > 0)
       throw new ToolError(`The report is incomplete. Failed sections: ${this.#failedCount}.`, 'partial')

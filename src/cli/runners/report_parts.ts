@@ -1,28 +1,19 @@
 import {supports} from '../../model/capabilities.js'
 import {splitNames} from '../../output/columns.js'
-import type {Io} from '../../output/io.js'
 
 /** A part of rabbitmqctl's report: a command, and the columns to list. */
 export interface ReportPart {
   /** The id of the command. */
   id: string
   columns?: string[]
-  /** Whether only the node's CLI tools can run it. */
-  requiresNodeTool?: boolean
 }
-
-const toCommandName = (id: string) => id.split(':').at(-1) ?? id
 
 /** Formats the warning that a part is missing, entirely or for one virtual host. @param reason a sentence */
 export const formatOmissionWarning = ({id}: ReportPart, reason: string, vhost?: string) =>
-  `Warning: the report omits ${toCommandName(id)}${vhost === undefined ? '' : ` of vhost ${vhost}`}: ${reason}`
+  `Warning: the report omits ${id}${vhost === undefined ? '' : ` of vhost ${vhost}`}: ${reason}`
 
-/** Returns the parts that can run, and warns about each of the others. */
-export function filterAvailableParts(io: Io, parts: ReportPart[]): ReportPart[] {
-  for (const part of parts)
-    if (part.requiresNodeTool) io.warn(formatOmissionWarning(part, "it requires the node's CLI tools."))
-  return parts.filter((part) => !part.requiresNodeTool)
-}
+/** The parts that only the node's CLI tools can run. */
+export const nodeToolParts: ReportPart[] = [{id: 'command_line_arguments'}, {id: 'os_env'}]
 
 export const listNodeParts = (version: string): ReportPart[] => [
   {id: 'status'},
@@ -30,8 +21,6 @@ export const listNodeParts = (version: string): ReportPart[] => [
   {id: 'environment'},
   {id: 'list_connections', columns: listConnectionColumns(version)},
   {id: 'list_channels', columns: listChannelColumns(version)},
-  {id: 'diagnostics:command_line_arguments', requiresNodeTool: true},
-  {id: 'diagnostics:os_env', requiresNodeTool: true},
 ]
 
 export const listVhostParts = (version: string): ReportPart[] => [
