@@ -24,11 +24,8 @@ export function formatJson(term: Term, options: FormatOptions): string {
 export function toObjectEntries(term: Term): [string, Term][] | undefined {
   const pairs = getPairs(term)
   if (!pairs || (pairs.length === 0 && !(term instanceof TermMap))) return undefined
-  const namedPairs = pairs.flatMap(([key, value]): [string, Term][] => {
-    const name = typeof key === 'string' ? key : atomName(key)
-    return name === undefined ? [] : [[name, value]]
-  })
-  return namedPairs.length === pairs.length ? namedPairs : undefined
+  const entries = pairs.map(([key, value]) => [typeof key === 'string' ? key : atomName(key), value])
+  return entries.every((entry): entry is [string, Term] => entry[0] !== undefined) ? entries : undefined
 }
 
 const formatArray = (terms: readonly Term[], options: FormatOptions) =>

@@ -2,12 +2,13 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import type {HttpClient} from '../../client/http/client.js'
 import {propertyList} from '../../lib/erlang/term.js'
-import {type JsonObject, stringify} from '../../lib/json.js'
+import type {JsonObject} from '../../lib/json.js'
 import type {NamedPolicy, Policy} from '../../model/policy.js'
 import {type Columns, fields} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {integer} from '../parser/flags.js'
 import type {JsonSource} from '../parser/json_source.js'
+import {type Stringified, stringifyField} from '../views/stringified.js'
 import {jsonArg, parseObjectArgument} from './json_argument.js'
 
 export const policyArgs = {
@@ -42,19 +43,9 @@ export async function parsePolicy(
 }
 
 /** The definition is printed as a JSON string. */
-export type ListedPolicy = Omit<NamedPolicy, 'definition'> & {definition: string}
+export type ListedPolicy = Stringified<NamedPolicy, 'definition'>
 
-export const policyColumns = fields<ListedPolicy>()(
-  'vhost',
-  'name',
-  'pattern',
-  'apply-to',
-  'definition',
-  'priority',
-) satisfies Columns<ListedPolicy>
-
-export const stringifyDefinitions = (policies: NamedPolicy[]): Promise<ListedPolicy[]> =>
-  Promise.all(policies.map(async (policy) => ({...policy, definition: await stringify(policy.definition)})))
+export const policyColumns = fields<ListedPolicy>()('vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority')
 
 /** For lists that print the definition as an Erlang term instead of a JSON string. */
 export const mirroringPolicyColumns = {
@@ -62,3 +53,5 @@ export const mirroringPolicyColumns = {
   ...fields<NamedPolicy>((definition) => propertyList(definition as JsonObject))('definition'),
   ...fields<NamedPolicy>()('priority'),
 } satisfies Columns<NamedPolicy>
+
+export const stringifyDefinitions = (policies: NamedPolicy[]) => stringifyField(policies, 'definition')

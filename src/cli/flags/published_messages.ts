@@ -1,6 +1,5 @@
 import {isUtf8} from 'node:buffer'
 import {stat} from 'node:fs/promises'
-import type {Readable} from 'node:stream'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
 import {
@@ -71,11 +70,13 @@ export async function* readInputMessages(
   }
   const file = flags.file ?? (payload === '-' ? '-' : undefined)
   if (!flags['each-line']) {
-    const bytes = file === undefined ? Buffer.from(payload ?? '') : await readPayloadFile(io, file)
+    const bytes =
+      file === undefined ? Buffer.from(payload ?? '') : await readBytes(io, file).catch(throwReadError(file))
     yield {...template, ...encodePayload(bytes)}
     return
   }
-  const input = file === undefined ? [Buffer.from(payload ?? '')] : await openFile(io, file)
+  const input =
+    file === undefined ? [Buffer.from(payload ?? '')] : await openInput(io, file).catch(throwReadError(file))
   for await (const line of splitLines(input)) yield {...template, ...encodePayload(line)}
 }
 
@@ -104,7 +105,7 @@ const encodePayload = (bytes: Buffer): Pick<Message, 'payload' | 'payload_encodi
 async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGenerator<InputMessage> {
   let lineNumber = 0
   try {
-    for await (const text of readTextLines(await openFile(io, file), '--from')) {
+    for await (const text of readTextLines(await openInput(io, file).catch(throwReadError(file)), '--from')) {
       lineNumber++
       if (text.trim() !== '') yield {...(await parseRecord(text, lineNumber, flags)), line: lineNumber}
     }
@@ -154,11 +155,6 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
 const createLineError = (line: number, reason: string) =>
   new ToolError(`line ${line} of --from ${reason}.`, 'dataError')
 
-const readPayloadFile = (io: Io, file: string): Promise<Buffer> =>
-  readBytes(io, file).catch((error) => Promise.reject(createReadError(file, error)))
-
-const openFile = (io: Io, file: string): Promise<Readable> =>
-  openInput(io, file).catch((error) => Promise.reject(createReadError(file, error)))
-
-const createReadError = (file: string, {code}: NodeJS.ErrnoException) =>
-  new ToolError(`the file ${file} cannot be read (${code}).`, 'dataError')
+const throwReadError = (file: string) => (error: NodeJS.ErrnoException) => {
+  throw new ToolError(`the file ${file} cannot be read (${error.code}).`, 'dataError')
+}

@@ -4,12 +4,12 @@ import {alignColumns} from '../../output/layout.js'
 import {globalFlagGroups} from '../parser/flags.js'
 import type {FlagDefinitions} from '../parser/tokenize.js'
 import {type Bold, formatUsage} from '../parser/usage.js'
-import type {HelpPages} from './shared.js'
 import {
   describeArgument,
   formatExamples,
   formatFlagUsage,
   guideUrl,
+  type HelpPages,
   listSortedCommands,
   listVisibleFlags,
   settingsNote,
@@ -71,13 +71,11 @@ const formatSection = (heading: string, lines: string[], bold: Bold) =>
   lines.length === 0 ? [] : [[`${bold(heading)}\n`, ...lines].join('\n')]
 
 function formatFlagTable(flagDefinitions: FlagDefinitions): string {
-  const rows = Object.entries(flagDefinitions)
-    .filter(([, {hidden}]) => !hidden)
-    .map(([name, flag]) => {
-      const value = flag.type === 'option' ? ` ${flag.helpValue ?? '<value>'}` : ''
-      const char = name === 'help' ? '?' : flag.char
-      return [`${(char ? `-${char}` : '').padEnd(3)}--${name}${value}`, flag.summary ?? '']
-    })
+  const rows = Object.entries(flagDefinitions).map(([name, flag]) => {
+    const value = flag.type === 'option' ? ` ${flag.helpValue ?? '<value>'}` : ''
+    const char = name === 'help' ? '?' : flag.char
+    return [`${(char ? `-${char}` : '').padEnd(3)}--${name}${value}`, flag.summary ?? '']
+  })
   return alignColumns(rows).join('\n')
 }
 

@@ -20,13 +20,14 @@ import type {FlagDefinitions} from '../parser/tokenize.js'
 import {describeTopic, getToolName} from '../parser/tools.js'
 import {formatUsageLine} from '../parser/usage.js'
 import {parseGlobalFlags} from '../parser/values.js'
-import type {HelpPages, HelpTopic} from './shared.js'
 import {
   describeArgument,
   describeFlag,
   formatExamples,
   formatFlagUsage,
   guideUrl,
+  type HelpPages,
+  type HelpTopic,
   listSortedCommands,
   listVisibleFlags,
   settingsNote,
@@ -132,12 +133,10 @@ export const rmqctlPages: HelpPages = {
 export function formatGlobalFlagsPage(stream: Output): string {
   const width = getWrapWidth(stream)
   const toItems = (flagDefinitions: FlagDefinitions) =>
-    Object.entries(flagDefinitions)
-      .filter(([, {hidden}]) => !hidden)
-      .map(([name, flag]) => {
-        const {char = name === 'help' ? '?' : undefined, helpValue} = flag as {char?: string; helpValue?: string}
-        return [formatFlagUsage({name, char, helpValue}), flag.summary ?? ''] as const
-      })
+    Object.entries(flagDefinitions).map(([name, flag]) => {
+      const {char = name === 'help' ? '?' : undefined, helpValue} = flag as {char?: string; helpValue?: string}
+      return [formatFlagUsage({name, char, helpValue}), flag.summary ?? ''] as const
+    })
   return [
     `${bold(stream)('Global options')}\n${formatDescriptionList(toItems({...generalFlags, ...yesFlag}), width)}`,
     `${bold(stream)('Connection and authentication')}\n${formatDescriptionList(toItems(connectionFlags), width)}`,

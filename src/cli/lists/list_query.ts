@@ -1,8 +1,7 @@
 import type {FlagInput, InferredFlags} from '@oclif/core/interfaces'
 import {compareBytes, selectByteComparator} from '../../lib/byte_order.js'
-import type {Term} from '../../lib/erlang/term.js'
+import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
-import {Float} from '../../lib/float.js'
 import {formatCell} from '../../output/cell.js'
 import {type Columns, column, getNestedField, parseColumnNames, readCell} from '../../output/columns.js'
 import type {listFlags} from '../parser/flags.js'
@@ -120,12 +119,6 @@ export class ListQuery {
 /** Empty values come last in both directions. */
 function compare(one: Term, other: Term, direction: 1 | -1): number {
   if (one === null || other === null) return Number(one === null) - Number(other === null)
-  const [a, b] = [toNumber(one), toNumber(other)]
-  if (a !== undefined && b !== undefined) return direction * (a < b ? -1 : Number(a > b))
+  if (isNumber(one) && isNumber(other)) return direction * (one < other ? -1 : Number(one > other))
   return direction * compareBytes(formatCell(one), formatCell(other))
-}
-
-function toNumber(term: Term): number | bigint | undefined {
-  if (term instanceof Float) return term.value
-  return typeof term === 'number' || typeof term === 'bigint' ? term : undefined
 }

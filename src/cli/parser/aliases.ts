@@ -19,7 +19,7 @@ import {parseTokens, tokenize} from './tokenize.js'
  */
 export async function expandAlias(io: Io, invocation: Invocation, file: string): Promise<Invocation | undefined> {
   const {manifest, tool, rawArgv, name} = invocation
-  const text = readAliases(io, file)[name]
+  const text = readAliases(io, file).get(name)
   if (text === undefined) return undefined
   const expansion = splitAlias(text)
   if (!expansion) throw new ConfigError(`The alias ${name} in ${file} has an unterminated quote.`)
@@ -49,7 +49,7 @@ export async function expandAlias(io: Io, invocation: Invocation, file: string):
 }
 
 /** The text of each alias by its name; none if the file cannot be read. */
-function readAliases(io: Io, file: string): Record<string, string> {
+function readAliases(io: Io, file: string): Map<string, string> {
   let text = ''
   try {
     text = readTextFileSync(file)
@@ -60,7 +60,7 @@ function readAliases(io: Io, file: string): Record<string, string> {
     const index = line.indexOf('=')
     return index === -1 ? [] : [[line.slice(0, index).trim(), line.slice(index + 1)]]
   })
-  return Object.assign(Object.create(null), Object.fromEntries(entries))
+  return new Map(entries)
 }
 
 /**

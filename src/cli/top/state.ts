@@ -59,9 +59,6 @@ export const isDescending = ({sort, isReversed}: TopViewState): boolean => sort.
 export const isSelected = ({vhost, name}: MonitoredQueue, {selectedQueue}: TopViewState): boolean =>
   vhost === selectedQueue?.vhost && name === selectedQueue.name
 
-const stepThrough = <T>(values: readonly T[], current: T, step = 1): T =>
-  values[Math.min(values.length - 1, Math.max(0, values.indexOf(current) + step))] as T
-
 /** Returns the state after a key press, or `undefined` for `q`, which quits. */
 export function applyKey(viewState: TopViewState, key: string, snapshot: TopSnapshot): TopViewState | undefined {
   if (viewState.isEditingFilter) return {...viewState, ...applyFilterKey(viewState, key)}
@@ -120,8 +117,8 @@ function applyShortcut({view, sort, seconds, isReversed, isPaused}: TopViewState
   if (key === 's') return {sort: sortKeys[sortKeys.indexOf(sort) + 1] ?? 'messages_ready', isReversed: false}
   if (key === 'r') return {isReversed: !isReversed}
   if (key === 'p') return {isPaused: !isPaused}
-  if (key === '+') return {seconds: stepThrough(intervals, seconds)}
-  if (key === '-') return {seconds: stepThrough(intervals, seconds, -1)}
+  if (key === '+') return {seconds: intervals.find((each) => each > seconds) ?? seconds}
+  if (key === '-') return {seconds: intervals.findLast((each) => each < seconds) ?? seconds}
   return {}
 }
 

@@ -121,16 +121,9 @@ const toDeltas = (samples: readonly number[]): number[] =>
 
 function drawOutage({outage, lastOutage}: RefreshStatus): ScreenLine[] {
   if (outage) return [[{text: ` no response since ${formatTime(outage.since)}: ${outage.reason}`, style: 'red'}]]
-  return lastOutage
-    ? [
-        [
-          {
-            text: ` did not respond from ${formatTime(lastOutage.from)} to ${formatTime(lastOutage.to)}`,
-            style: 'yellow',
-          },
-        ],
-      ]
-    : []
+  if (!lastOutage) return []
+  const {from, to} = lastOutage
+  return [[{text: ` did not respond from ${formatTime(from)} to ${formatTime(to)}`, style: 'yellow'}]]
 }
 
 /** Places text at both ends of a line. The right part is omitted if it does not fit. */

@@ -44,15 +44,13 @@ const formatDetails = ({version, description}: Plugin) => [
 ]
 
 function toPluginMap({name, isExplicit, version, description}: Plugin, detail: PluginDetailLevel): Term {
-  const commonFields = {
+  if (detail === 'minimal') return toSortedAtomMap({name: atom(name)})
+  return toSortedAtomMap({
     name: atom(name),
     version: version ?? null,
     running_version: version ?? null,
     enabled: atom(isExplicit ? 'enabled' : 'implicit'),
     running: version !== undefined,
-  }
-  if (detail === 'minimal') return toSortedAtomMap({name: atom(name)})
-  return toSortedAtomMap(
-    detail === 'verbose' ? {...commonFields, dependencies: null, description: description ?? null} : commonFields,
-  )
+    ...(detail === 'verbose' && {dependencies: null, description: description ?? null}),
+  })
 }

@@ -64,8 +64,7 @@ function inspectBinary(content: string, limit: number): string {
   return inspectBytes(Buffer.from(content), limit)
 }
 
-const inspectBytes = (bytes: Buffer, limit: number) =>
-  `<<${[...bytes.subarray(0, limit), ...(bytes.length > limit ? ['...'] : [])].join(', ')}>>`
+const inspectBytes = (bytes: Buffer, limit: number) => inspectContainer('<<', [...bytes], '>>', limit, String)
 
 const inspectString = (quote: string, characters: readonly string[], truncationSuffix: string) =>
   quote +

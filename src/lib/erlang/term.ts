@@ -106,12 +106,8 @@ export function atomName(term: Term): string | undefined {
 export function getPairs(term: Term): ReadonlyArray<readonly [key: Term, value: Term]> | undefined {
   if (term instanceof TermMap) return term.entries
   if (!isList(term)) return undefined
-  const entries: [Term, Term][] = []
-  for (const item of term) {
-    if (!(item instanceof Tuple) || item.elements.length !== 2) return undefined
-    entries.push(item.elements as [Term, Term])
-  }
-  return entries
+  const isPair = (item: Term): item is Tuple => item instanceof Tuple && item.elements.length === 2
+  return term.every(isPair) ? term.map(({elements}) => elements as [Term, Term]) : undefined
 }
 
 /** A row that is a map in Erlang. Such rows can have different columns. */
