@@ -2,7 +2,9 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {describeUnreported, printReport} from '../cli/views/node_report.js'
-import {toStatusReport} from '../cli/views/status.js'
+import {toStatusSections} from '../cli/views/status/sections.js'
+import {toStatusObject, toStatusTerm} from '../cli/views/status/term.js'
+import {listUnreported, toStatusValues} from '../cli/views/status/values.js'
 import {isUnit} from '../cli/views/units.js'
 import * as status from '../client/api/nodes/status.js'
 import {nodeSupports} from '../client/api/versions.js'
@@ -47,7 +49,13 @@ export default class Status extends ApiCommand<typeof Status> {
   }
 
   protected override async work() {
-    const report = toStatusReport(await status.get(this.client, `${this.flags.node}`), this.flags.unit)
+    const values = toStatusValues(await status.get(this.client, `${this.flags.node}`))
+    const report = {
+      sections: toStatusSections(values, this.flags.unit),
+      object: toStatusObject(values),
+      term: toStatusTerm(values),
+      unreported: listUnreported(values),
+    }
     if (report.unreported.length > 0) await this.via.prefer(describeUnreported(report))
     await printReport(this, report)
   }

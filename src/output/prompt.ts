@@ -2,7 +2,7 @@ import {createInterface} from 'node:readline'
 import {Writable} from 'node:stream'
 
 import type {Context} from './context.js'
-import {readTextLines} from './input_streams.js'
+import {readTextLines} from './input.js'
 import {raiseSignal} from './signals.js'
 
 /**

@@ -5,8 +5,7 @@ import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
 import {findSyntaxError, isTooDeep, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Context} from '../../output/context.js'
 import {replaceFile} from '../../output/files.js'
-import {NotText, readTextFile} from '../../output/input.js'
-import {readStdinText} from '../../output/input_streams.js'
+import {NotText, readStdinText, readTextFile} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 
 export const formatFlag = {

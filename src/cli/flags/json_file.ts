@@ -1,8 +1,7 @@
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {parseUserJson} from '../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
-import {readTextFile} from '../../output/input.js'
-import {readStdinText} from '../../output/input_streams.js'
+import {readStdinText, readTextFile} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 import {describeSyntaxError} from './json_syntax.js'
 

@@ -1,10 +1,14 @@
 import type {Command} from '@oclif/core/command'
+import type {Config} from '@oclif/core/config'
+import {ToolError, UsageError} from '../../lib/errors.js'
 import {type Context, createContext} from '../../output/context.js'
 import type {Connection} from '../connection/connection.js'
 import type {Runnable} from '../parser/command_class.js'
-import type {CommandInvocation} from '../parser/invocation.js'
-import {getCommandArgv} from '../parser/invocation.js'
-import {parseNested} from '../parser/parse_nested.js'
+import {parseCommandFlags} from '../parser/command_flags.js'
+import {findCommand} from '../parser/find_command.js'
+import {type CommandInvocation, getCommandArgv, hasCommand, parseCommandLine} from '../parser/invocation.js'
+import {readManifest} from '../parser/manifest.js'
+import {identifyTool} from '../parser/tools.js'
 import {removeOclifVariables, withOclifVariables} from './config.js'
 
 /** What a command receives from `main`, or from the command that runs it. */
@@ -45,4 +49,26 @@ export async function enterScope({id = '', argv, config}: Command): Promise<Scop
   if (scope) return scope
   const context = createContext()
   return {context, invocation: await parseNested(context, config, id, argv)}
+}
+
+/**
+ * Parses the command line of a command that is run by code, as if it had been typed after `rmqctl`.
+ *
+ * @param id such as `diagnostics:check_alarms`
+ * @throws ToolError (64)
+ */
+export async function parseNested(
+  context: Context,
+  config: Config,
+  id: string,
+  argv: readonly string[],
+): Promise<CommandInvocation> {
+  const tool = identifyTool('rmqctl')
+  const commandLine = await parseCommandLine([...id.split(':'), ...argv])
+  const unparsed = await findCommand(context, commandLine, {tool, manifest: readManifest(config, tool)})
+  if (!hasCommand(unparsed)) throw new ToolError(`unknown command '${id}'`, 'usage')
+  const invocation = await parseCommandFlags(unparsed, context.env)
+  // `main` handles --help before it runs a command.
+  if (invocation.options.has('help')) throw new UsageError('--help has no effect here')
+  return invocation
 }

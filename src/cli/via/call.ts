@@ -1,15 +1,15 @@
 import type {ConnectionFlags} from '../../config/layers.js'
-import {resolveViaSettings} from '../../config/via.js'
+import {resolveViaSettings, type ViaSettings} from '../../config/via.js'
 import {fillTemplate} from '../../config/via_template.js'
 import {ConfigError, ToolError} from '../../lib/errors.js'
-import {redactArgv} from '../../lib/redact.js'
+import {isFlag, redactArgv, redactSecrets} from '../../lib/redact.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
+import {connectionFlags, yesFlag} from '../parser/flags.js'
 import type {CommandInvocation, Invocation} from '../parser/invocation.js'
 import {isJsonFile} from '../parser/json_source.js'
 import {findSecretArg} from '../parser/redact_argv.js'
 import {getToolName} from '../parser/tools.js'
-import {buildToolCommandLine, type ToolCommandLine} from './args.js'
 
 /** An invocation of the node's CLI tool (`--via`). */
 export interface ViaCall extends ToolCommandLine {
@@ -68,4 +68,94 @@ function inlineJsonFiles({invocation, argValues}: ViaCallOptions): Invocation {
     return isJsonFile(value) ? value.text : text
   })
   return {...invocation, args, options: new Map([...invocation.options, ['quiet', true]])}
+}
+
+/** A command line for one of RabbitMQ's CLI tools. */
+interface ToolCommandLine {
+  /** The tool and its arguments. */
+  argv: string[]
+  /** The same, with secrets redacted. */
+  redactedArgv: string[]
+  /** A secret argument, as a line for the tool's stdin. */
+  stdin?: string | undefined
+}
+
+/** Flags that are not forwarded: those that only rmqctl has, and those that the settings may have changed. */
+const omittedFlags = new Set([
+  ...Object.keys({...connectionFlags, ...yesFlag}),
+  ...['script-name', 'aliases-file', 'node', 'vhost', 'timeout'],
+])
+
+/**
+ * The launcher script of rabbitmqctl (seen from 3.12.13 on) counts the arguments to guess whether a command reads stdin.
+ * With any option it passes `-noinput` to Erlang, and the read never returns. A later `-noshell` overrides that.
+ */
+const stdinPrefix = ['env', 'ERL_ZFLAGS=-noshell']
+
+interface Token {
+  text: string
+  /** The text with secrets redacted. */
+  redacted: string
+  /** The flag whose value this token is. */
+  flagName?: string
+}
+
+/**
+ * Builds the command line for the node's CLI tool: the same command, arguments and flags, without the flags that only
+ * rmqctl has. A secret argument is passed on the tool's stdin.
+ *
+ * @param secretIndex the index of the secret argument, or -1
+ * @param readsStdin whether the tool reads rmqctl's stdin
+ * @throws ToolError (64) for any other secret, unless the settings allow secrets in argv, where every user of the
+ *   machine can see them
+ */
+function buildToolCommandLine(
+  {topic, name, args: inputArgs, options: inputFlags, tool: {isCompatibilityMode}}: Invocation,
+  {secretIndex, readsStdin}: {secretIndex: number; readsStdin: boolean},
+  {forwardedFlags, allowsSecretsInArgv}: Pick<ViaSettings, 'forwardedFlags' | 'allowsSecretsInArgv'>,
+): ToolCommandLine {
+  const tool = getToolName(topic)
+  // rmqctl's dry run prints the command line of the real run.
+  const isOmitted = (flagName: string) => omittedFlags.has(flagName) || (flagName === 'dry-run' && !isCompatibilityMode)
+  const flagTokens = [
+    ...Object.entries(forwardedFlags).flatMap(([flagName, value]) =>
+      value === undefined ? [] : toValueTokens(flagName, `${value}`),
+    ),
+    ...[...inputFlags].flatMap(([flagName, value]) => (isOmitted(flagName) ? [] : toFlagTokens(flagName, value))),
+  ]
+  const args = inputArgs.map(
+    (text, index): Token => ({text, redacted: index === secretIndex && text !== '' ? '****' : redactSecrets(text)}),
+  )
+  const password = args[secretIndex]?.text ?? ''
+  // The tool reads one line, and trims it.
+  const isReadable = /^\S(.*\S)?$/.test(password)
+  const stdin = isReadable && !allowsSecretsInArgv ? `${password}\n` : undefined
+  if (stdin !== undefined) args.splice(secretIndex, 1)
+  const secret = [...flagTokens, ...args].find(({text, redacted}) => text !== redacted)
+  if (secret && !allowsSecretsInArgv) {
+    const location = secret.flagName === undefined ? 'an argument' : `--${secret.flagName}`
+    throw new ToolError(
+      `${location} contains a secret that ${tool} cannot read from stdin. Other users could see it in the process list: add --via-secrets-in-argv to allow that.`,
+      'usage',
+    )
+  }
+  if (args.some(({text}) => isFlag(text))) flagTokens.push(toPlainToken('--'))
+  const needsPrefix = tool === 'rabbitmqctl' && flagTokens.length > 0 && (readsStdin || stdin !== undefined)
+  const command = needsPrefix ? [...stdinPrefix, tool, name] : [tool, name]
+  const tokens = [...command.map(toPlainToken), ...flagTokens, ...args]
+  return {argv: tokens.map(({text}) => text), redactedArgv: tokens.map(({redacted}) => redacted), stdin}
+}
+
+function toFlagTokens(flagName: string, flagValue: boolean | readonly string[]): Token[] {
+  if (typeof flagValue === 'boolean') return [toPlainToken(flagValue ? `--${flagName}` : `--no-${flagName}`)]
+  return flagValue.flatMap((value) => toValueTokens(flagName, value))
+}
+
+const toPlainToken = (text: string): Token => ({text, redacted: text})
+
+/** A value that looks like a flag must be written as `--flag=value`. */
+function toValueTokens(flagName: string, value: string): Token[] {
+  const redacted = redactSecrets(value, flagName)
+  if (isFlag(value)) return [{text: `--${flagName}=${value}`, redacted: `--${flagName}=${redacted}`, flagName}]
+  return [toPlainToken(`--${flagName}`), {text: value, redacted, flagName}]
 }

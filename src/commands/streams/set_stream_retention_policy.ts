@@ -1,12 +1,13 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {formatRetentionAdvice} from '../../cli/views/retention.js'
 import {parseMaxAgeMs} from '../../client/api/streams/arguments.js'
 import * as streams from '../../client/api/streams/index.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import {objectNotFoundError, QueueNotFound} from '../../client/broker_errors.js'
 import {ToolError} from '../../lib/errors.js'
+import {shellQuote} from '../../lib/shell_quote.js'
+import {toExactPattern} from '../../model/byte_pattern.js'
 
 export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetStreamRetentionPolicy> {
   static override summary = 'Set how long a stream keeps its segments, for example 7D'
@@ -34,13 +35,21 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
   }
 
   protected override async perform() {
-    const {name, policy: age} = this.args
-    const desiredMs = parseMaxAgeMs(age)
+    const desiredMs = parseMaxAgeMs(this.args.policy)
     if (desiredMs === undefined) throw ToolError.block('invalid_max_age', 'unavailable')
     const {ageMs, policy} = await this.#fetchRetention()
     if (ageMs === desiredMs) return
     await this.via.prefer('can set the retention of a stream only through a policy')
-    throw new ToolError(formatRetentionAdvice({vhost: this.flags.vhost, name, age}, policy), 'unavailable')
+    const reason = 'the management API can set the retention of a stream only with a policy'
+    throw new ToolError(`${reason}: ${this.#formatAdvice(policy)}`, 'unavailable')
+  }
+
+  /** Explains how to set the retention without overriding the stream's effective policy. */
+  #formatAdvice(policy: string | undefined): string {
+    const {name, policy: age} = this.args
+    if (policy) return `set "max-age" to ${JSON.stringify(age)} in the policy '${policy}', which applies to it.`
+    const args = [this.flags.vhost, `${name}-retention`, toExactPattern(name), JSON.stringify({'max-age': age})]
+    return `set_policy --apply-to queues -p ${args.map(shellQuote).join(' ')}`
   }
 
   async #fetchRetention() {

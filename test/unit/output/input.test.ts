@@ -3,8 +3,7 @@ import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {decodeText, NotText} from '../../../src/output/input.js'
-import {readTextLines} from '../../../src/output/input_streams.js'
+import {decodeText, NotText, readTextLines} from '../../../src/output/input.js'
 import {root} from '../../helpers/paths.js'
 import {runProcess, useSharedProcess} from '../../helpers/process.js'
 import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
@@ -61,7 +60,6 @@ describe('text input', () => {
       'config/system_ca.ts', // the PEM files of the system
       'lib/file_owners.ts', // /etc/passwd and /etc/group
       'output/input.ts',
-      'output/input_streams.ts',
       'output/prompt.ts', // a prompt at a terminal
       'output/screen/session.ts', // keys at a terminal
     ])

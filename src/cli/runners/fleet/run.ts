@@ -2,9 +2,11 @@ import {isUtf8} from 'node:buffer'
 import {Readable} from 'node:stream'
 import {buffer} from 'node:stream/consumers'
 import {assertOwnUrl, omitClusterVariables} from '../../../config/clusters.js'
-import {exitCodes, NothingChanged, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
+import {readProfiles} from '../../../config/profiles.js'
+import {ConfigError, exitCodes, NothingChanged, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
 import {type Json, parse, stringify} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
+import {wildcardsToRegExp} from '../../../lib/wildcards.js'
 import {Capture} from '../../../output/capture.js'
 import type {Context} from '../../../output/context.js'
 import type {Io} from '../../../output/io.js'
@@ -15,7 +17,6 @@ import {selectsObjects} from '../../parser/flags.js'
 import {type CommandInvocation, lastValue} from '../../parser/invocation.js'
 import {isNagiosMode} from '../../parser/nagios_mode.js'
 import {runNested} from '../../parser/report_error.js'
-import {matchProfiles} from './profiles.js'
 import {getRequestedProfiles} from './requested_profiles.js'
 
 const singleClusterFlags = [
@@ -171,3 +172,27 @@ function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
   const text = `${failed.length} of ${runs.length} clusters failed: ${failed.map(({profile}) => profile).join(', ')}.`
   return new ToolError(text, toExitName(exitCode), {exitCode})
 }
+
+/**
+ * Finds the profiles that patterns match, in the order of the config file. A leading `!` excludes profiles; alone, it
+ * selects all others.
+ *
+ * @throws ConfigError (78) if there is none, or if one of the patterns matches none
+ */
+async function matchProfiles(requested: readonly string[], context: Context, config?: string): Promise<string[]> {
+  const profiles = await readProfiles({config}, context)
+  const known = [...profiles.tables.keys()]
+  const exclusions = requested.filter((each) => each.startsWith('!'))
+  const inclusions = requested.filter((each) => !each.startsWith('!'))
+  const isMatch = (patterns: string[], name: string) =>
+    patterns.some((each) => wildcardsToRegExp(stripNegation(each)).test(name))
+  const included = known.filter((name) => inclusions.length === 0 || isMatch(inclusions, name))
+  const matches = included.filter((name) => !isMatch(exclusions, name))
+  // With a misspelt `!name`, a change would reach the cluster that was meant to be excluded.
+  const missing = requested.map(stripNegation).find((each) => !known.some((name) => wildcardsToRegExp(each).test(name)))
+  if (matches.length > 0 && missing === undefined) return matches
+  const names = known.length > 0 ? `available profiles are ${known.join(', ')}` : 'no profiles are configured'
+  throw new ConfigError(`No profile matches '${missing ?? requested.join("', '")}': ${names}.`)
+}
+
+const stripNegation = (pattern: string) => pattern.replace(/^!/, '')
