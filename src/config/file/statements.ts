@@ -15,26 +15,42 @@ export interface TomlStatement extends Span {
   value: Span
 }
 
+/** Matches a string, a comment, a newline, or any other character except whitespace. */
+const tokenPattern = new RegExp(
+  [
+    // A multi-line string may have up to two literal quotes before its closing delimiter.
+    String.raw`"{3}(?:[^\\]|\\.)*?"{3,5}|'{3}.*?'{3,5}`,
+    String.raw`"(?:[^"\\]|\\.)*"|'[^']*'`,
+    String.raw`#[^\n]*|\n|\S`,
+  ].join('|'),
+  'gs',
+)
+
 /** Lists the statements of a valid TOML document in order. Only blank lines and comments lie between them. */
 export function scanStatements(text: string): TomlStatement[] {
   const statements: TomlStatement[] = []
-  let offset = 0
-  while (offset < text.length) {
-    const contentStart = skipBlanks(text, offset)
-    if (isLineEnd(text, contentStart) || text[contentStart] === '#') {
-      offset = findNextLine(text, contentStart)
-      continue
-    }
-    const isHeader = text[contentStart] === '['
-    const equalsOffset = isHeader ? contentStart : skipUntil(text, contentStart, '=')
-    const start = isHeader ? contentStart : skipBlanks(text, equalsOffset + 1)
-    const end = skipValue(text, start)
-    const path = parseKeyPath(isHeader ? text.slice(start, end) : `${text.slice(contentStart, equalsOffset)} = 0`)
-    const nextOffset = findNextLine(text, end)
-    statements.push({isHeader, path, start: offset, end: nextOffset, value: {start, end}})
-    offset = nextOffset
+  const tokens: Span[] = []
+  let start = 0
+  let depth = 0
+  for (const {0: token, index} of `${text}\n`.matchAll(tokenPattern)) {
+    const end = Math.min(index + token.length, text.length)
+    if (token === '[' || token === '{') depth++
+    if (token === ']' || token === '}') depth--
+    if (token !== '\n' && !token.startsWith('#')) tokens.push({start: index, end})
+    // A statement ends with its line, unless a bracket is still open.
+    if (token !== '\n' || depth > 0) continue
+    if (tokens.length > 0) statements.push(toStatement(text, {start, end}, tokens.splice(0)))
+    start = end
   }
   return statements
+}
+
+function toStatement(text: string, lines: Span, tokens: readonly Span[]): TomlStatement {
+  const equalsIndex = tokens.findIndex(({start}) => text[start] === '=')
+  const isHeader = equalsIndex === -1
+  const value = {start: (tokens[equalsIndex + 1] as Span).start, end: (tokens.at(-1) as Span).end}
+  const path = parseKeyPath(isHeader ? text.slice(value.start, value.end) : `${text.slice(lines.start, value.start)}0`)
+  return {...lines, isHeader, path, value}
 }
 
 /** @param statement valid TOML with a single key */
@@ -49,58 +65,4 @@ function parseKeyPath(statement: string): string[] {
     node = entry[1]
   }
   return path
-}
-
-const isLineEnd = (text: string, offset: number) =>
-  offset >= text.length || text[offset] === '\n' || text.startsWith('\r\n', offset)
-
-function findNextLine(text: string, offset: number): number {
-  const newline = text.indexOf('\n', offset)
-  return newline === -1 ? text.length : newline + 1
-}
-
-function skipBlanks(text: string, offset: number): number {
-  let cursor = offset
-  while (text[cursor] === ' ' || text[cursor] === '\t') cursor++
-  return cursor
-}
-
-function skipUntil(text: string, offset: number, terminator: string): number {
-  let cursor = offset
-  while (cursor < text.length && text[cursor] !== terminator)
-    cursor = isQuote(text[cursor]) ? skipString(text, cursor) : cursor + 1
-  return cursor
-}
-
-/** A value ends at the end of its line, unless a bracket or a string is still open. */
-function skipValue(text: string, offset: number): number {
-  let depth = 0
-  let end = offset
-  for (let cursor = offset; cursor < text.length; ) {
-    const character = text[cursor] ?? ''
-    if (depth === 0 && (character === '#' || isLineEnd(text, cursor))) break
-    if (character === '#') {
-      cursor = findNextLine(text, cursor)
-      continue
-    }
-    if ('[{'.includes(character)) depth++
-    if (']}'.includes(character)) depth--
-    cursor = isQuote(character) ? skipString(text, cursor) : cursor + 1
-    if (!/\s/.test(character)) end = cursor
-  }
-  return end
-}
-
-const isQuote = (character: string | undefined) => character === '"' || character === "'"
-
-function skipString(text: string, offset: number): number {
-  const quote = text[offset] ?? ''
-  const delimiter = text.startsWith(quote.repeat(3), offset) ? quote.repeat(3) : quote
-  let cursor = offset + delimiter.length
-  while (cursor < text.length && !text.startsWith(delimiter, cursor))
-    cursor += quote === '"' && text[cursor] === '\\' ? 2 : 1
-  cursor += delimiter.length
-  // A multi-line string may have up to two literal quotes before its closing delimiter.
-  for (let extraQuotes = 0; delimiter.length === 3 && extraQuotes < 2 && text[cursor] === quote; extraQuotes++) cursor++
-  return cursor
 }
