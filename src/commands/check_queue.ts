@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {CheckCommand} from '../cli/base/check.js'
 import {repeatable, timeout, vhost} from '../cli/parser/flags.js'
-import {parseCondition, Selection} from '../cli/views/conditions.js'
+import {parseSelection, type Selection} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
 import type {Queue} from '../client/api/queues/index.js'
 import * as queues from '../client/api/queues/index.js'
@@ -100,10 +100,7 @@ function parseLimits(min: string[] = [], max: string[] = [], conditions: string[
     ...min.map((text) => text.replace('=', '>=')),
     ...max.map((text) => text.replace('=', '<=')),
   ]
-  return new Selection(
-    texts.map((text) => parseCondition(text, queueColumns)),
-    queueColumns,
-  )
+  return parseSelection({where: texts}, queueColumns, 'name')
 }
 
 const countColumns = ['messages', 'messages_ready', 'messages_unacknowledged'] as const

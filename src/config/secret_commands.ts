@@ -82,19 +82,12 @@ async function runSecretCommand(
     output = Buffer.concat([output, chunk])
     if (output.length > maxOutputBytes) kill()
   })
-  let isTimedOut = false
-  const timer = setTimeout(() => {
-    isTimedOut = true
-    kill()
-  }, timeout * 1000)
-  try {
-    const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null]
-    if (isTimedOut)
-      throw new TimedOut('idle', `The command of ${source} did not exit within ${pluralize(timeout, 'second')}.`)
-    if (code !== 0) throw new ConfigError(`The command of ${source} failed (${signal ?? `exit code ${code}`}).`)
-  } finally {
-    clearTimeout(timer)
-  }
+  const deadline = AbortSignal.timeout(timeout * 1000)
+  deadline.addEventListener('abort', kill)
+  const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null]
+  if (deadline.aborted)
+    throw new TimedOut('idle', `The command of ${source} did not exit within ${pluralize(timeout, 'second')}.`)
+  if (code !== 0) throw new ConfigError(`The command of ${source} failed (${signal ?? `exit code ${code}`}).`)
   const line = decodeFirstLine(output, source)
   if (!line) throw new ConfigError(`The command of ${source} printed nothing on its first line.`)
   return line

@@ -1,7 +1,4 @@
-import {Float} from './float.js'
-
-/** Converts a parsed JSON number, which may be a Float or a bigint, to a plain number. */
-export const toPlainNumber = (value: unknown): number => (value instanceof Float ? value.value : Number(value))
+import type {Float} from './float.js'
 
 /** V8 creates the formatter on first use, which takes 15 ms, and then reuses it. */
 const formatWithSeparators = (value: number | bigint): string => value.toLocaleString('en-US')
@@ -15,19 +12,19 @@ export const formatQuantity = (value: number, noun: string): string =>
   `${formatCount(value)} ${noun}${value === 1 ? '' : 's'}`
 
 /** Formats a number with at most three decimals, such as `0.875`. */
-export const formatNumber = (value: number | bigint | Float): string => formatWithSeparators(toPlainNumber(value))
+export const formatNumber = (value: number | bigint | Float): string => formatWithSeparators(Number(value))
 
 /** Formats a per-second rate such as `12.4`. Returns '' for `undefined`. */
 export function formatPerSecond(value: number | bigint | Float | undefined): string {
   if (value === undefined) return ''
-  const perSecond = toPlainNumber(value)
+  const perSecond = Number(value)
   return perSecond >= 1000 ? formatCount(Math.round(perSecond)) : perSecond.toFixed(1)
 }
 
 /** Formats a number of bytes in decimal units, such as `62 GB`. Returns '' for `undefined`. */
 export function formatSize(value: number | bigint | Float | undefined): string {
   if (value === undefined) return ''
-  const bytes = toPlainNumber(value)
+  const bytes = Number(value)
   const units = ['B', 'kB', 'MB', 'GB', 'TB']
   const power = bytes < 1000 ? 0 : Math.min(units.length - 1, Math.floor(Math.log10(bytes) / 3))
   const scaled = bytes / 1000 ** power

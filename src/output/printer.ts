@@ -1,5 +1,4 @@
-import {groupValues} from '../lib/collections.js'
-import {type Row, rowToTerm, type Term, Tuple, termMap} from '../lib/erlang/term.js'
+import {type Row, type Term, Tuple, termMap} from '../lib/erlang/term.js'
 import {type ExitName, ToolError} from '../lib/errors.js'
 import type {CheckResult} from './check_result.js'
 import type {AlignedListOptions, FormatOptions} from './formatters/formatter.js'
@@ -123,9 +122,8 @@ export class Printer {
     return this.formatterName === 'erlang' || this.formatterName === 'string'
   }
 
-  /** Prints a list of rows for each group, for a formatter that `showsGroups`. */
-  async printGrouped<R>(items: readonly R[], toRow: (item: R) => Row, groupOf: (item: R) => string): Promise<void> {
-    const terms = groupValues(items, groupOf).map((group) => group.map(toRow).map(rowToTerm))
+  /** Prints one term for each group, for a formatter that `showsGroups`. */
+  async printGroups(terms: readonly Term[]): Promise<void> {
     if (this.formatterName === 'erlang') await this.printValue(terms)
     else for (const term of terms) await this.printValue(term)
   }
@@ -139,8 +137,7 @@ export class Printer {
   /** Prints a short table. With `erlang`, its headings are strings, whereas those of a list are atoms. */
   async printSummary(rows: Row[]): Promise<void> {
     const toPairs = (row: Row): Term => row.map((pair) => new Tuple(pair))
-    if (this.formatterName === 'erlang') await this.printValue(rows.map(toPairs))
-    else if (this.formatterName === 'string') for (const row of rows) await this.printValue(toPairs(row))
+    if (this.showsGroups) await this.printGroups(rows.map(toPairs))
     else await this.printRows(rows)
   }
 

@@ -2,7 +2,8 @@ import * as Args from '@oclif/core/args'
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import {nodeSupports} from '../../client/api/versions.js'
-import type {Row} from '../../lib/erlang/term.js'
+import {groupValues} from '../../lib/collections.js'
+import {type Row, rowToTerm} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 import type {Capability} from '../../model/capabilities.js'
 import {type Columns, toRow} from '../../output/columns.js'
@@ -181,7 +182,8 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   #printItems(names: readonly string[], items: readonly R[]): Promise<void> {
     const toItemRow = (item: R) => this.row(names, item)
     if (!this.groupOf || !this.printer.showsGroups) return this.printer.printRows(mapLazily(items, toItemRow))
-    return this.printer.printGrouped(items, toItemRow, this.groupOf.bind(this))
+    const groups = groupValues(items, this.groupOf.bind(this))
+    return this.printer.printGroups(groups.map((group) => group.map(toItemRow).map(rowToTerm)))
   }
 
   /** Prints the items of several clusters as one list, in the caller's context. Each item has a `profile` field. */

@@ -176,7 +176,8 @@ export const listFlags = inHelpGroup('LIST', {
   ...watchFlag,
 })
 
-interface CommandDefinition {
+/** What the parser needs of a command. */
+export interface CommandDefinition {
   args: ArgInput
   flags: FlagInput
   baseFlags?: FlagInput

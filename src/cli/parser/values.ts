@@ -1,15 +1,9 @@
-import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
+import type {FlagInput} from '@oclif/core/interfaces'
 import {parse} from '@oclif/core/parser'
-
 import {mapValues} from '../../lib/collections.js'
-import {connectionFlags, globalFlags} from './flags.js'
+import {type CommandDefinition, connectionFlags, globalFlags} from './flags.js'
 import type {Invocation} from './invocation.js'
 import type {Options} from './tokenize.js'
-
-interface Definitions {
-  args: ArgInput
-  flags: FlagInput
-}
 
 /** Precedes the values of a flag if oclif would take one of them, such as `-secret`, for another flag. */
 const escapePrefix = '\0'
@@ -23,8 +17,8 @@ const maxParsedArgs = 100
 /** Rewrites a command line for oclif's parser, as `--name value … -- args`, and adapts the definitions to it. */
 export function toParserInput(
   {args, options}: Pick<Invocation, 'args' | 'options'>,
-  definitions: Definitions,
-): Definitions & {argv: string[]} {
+  definitions: CommandDefinition,
+): CommandDefinition & {argv: string[]} {
   const flags = Object.fromEntries(
     Object.entries(definitions.flags).filter(([name, flag]) => options.has(name) || !omissibleFlags.has(flag)),
   )

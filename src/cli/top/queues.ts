@@ -1,6 +1,6 @@
 import type {MonitoredQueue} from '../../client/api/queues/statistics.js'
 import type {MetricDetails} from '../../client/api/statistics.js'
-import {formatCount, formatPerSecond, formatSize, toPlainNumber} from '../../lib/numbers.js'
+import {formatCount, formatPerSecond, formatSize} from '../../lib/numbers.js'
 import {countOf, isAvailable, isKnownToReach} from '../../model/queue_counts.js'
 import type {ScreenLine} from '../../output/screen/lines.js'
 import {drawChart, drawSparkline} from '../../output/screen/sparkline.js'
@@ -19,7 +19,7 @@ export const getMessageHistory = ({messages_details: details}: Pick<MonitoredQue
   getSamples(details)
 
 export const getSamples = (details: MetricDetails | undefined): number[] =>
-  (details?.samples ?? []).map(({sample}) => toPlainNumber(sample)).reverse()
+  (details?.samples ?? []).map(({sample}) => Number(sample)).reverse()
 
 export const getPublishRate = ({message_stats: stats}: MonitoredQueue) => stats?.publish_details?.rate
 export const getDeliverRate = ({message_stats: stats}: MonitoredQueue) => stats?.deliver_get_details?.rate

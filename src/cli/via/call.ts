@@ -12,7 +12,13 @@ import {findSecretArg} from '../parser/redact_argv.js'
 import {getToolName} from '../parser/tools.js'
 
 /** An invocation of the node's CLI tool (`--via`). */
-export interface ViaCall extends ToolCommandLine {
+export interface ViaCall {
+  /** The tool and its arguments. */
+  argv: string[]
+  /** The same, with secrets redacted. */
+  redactedArgv: string[]
+  /** A secret argument, as a line for the tool's stdin. */
+  stdin?: string | undefined
   /** The setting that specifies how to reach the tool, such as `--via`. */
   source: string
   /** Whether the command line is only printed, for --dry-run. In compatibility mode, the tool does the dry run. */
@@ -70,16 +76,6 @@ function inlineJsonFiles({invocation, argValues}: ViaCallOptions): Invocation {
   return {...invocation, args, options: new Map([...invocation.options, ['quiet', true]])}
 }
 
-/** A command line for one of RabbitMQ's CLI tools. */
-interface ToolCommandLine {
-  /** The tool and its arguments. */
-  argv: string[]
-  /** The same, with secrets redacted. */
-  redactedArgv: string[]
-  /** A secret argument, as a line for the tool's stdin. */
-  stdin?: string | undefined
-}
-
 /** Flags that are not forwarded: those that only rmqctl has, and those that the settings may have changed. */
 const omittedFlags = new Set([
   ...Object.keys({...connectionFlags, ...yesFlag}),
@@ -113,7 +109,7 @@ function buildToolCommandLine(
   {topic, name, args: inputArgs, options: inputFlags, tool: {isCompatibilityMode}}: Invocation,
   {secretIndex, readsStdin}: {secretIndex: number; readsStdin: boolean},
   {forwardedFlags, allowsSecretsInArgv}: Pick<ViaSettings, 'forwardedFlags' | 'allowsSecretsInArgv'>,
-): ToolCommandLine {
+): Pick<ViaCall, 'argv' | 'redactedArgv' | 'stdin'> {
   const tool = getToolName(topic)
   // rmqctl's dry run prints the command line of the real run.
   const isOmitted = (flagName: string) => omittedFlags.has(flagName) || (flagName === 'dry-run' && !isCompatibilityMode)

@@ -80,7 +80,8 @@ async function tryReplace(shutdown: Shutdown, target: string, lockDirectory: str
     try {
       // Another writer may have considered this lock stale and recreated the directory.
       if ((await readdir(lockDirectory)).length > 1) return false
-      await handle.writeFile(await edit(await readTextFile(target).catch(emptyIfMissing)))
+      const text = await readTextFile(target).catch(falseOnErrorCodes('ENOENT'))
+      await handle.writeFile(await edit(text || ''))
       await handle.sync()
     } finally {
       await handle.close()
@@ -118,11 +119,6 @@ const falseOnErrorCodes =
     if (codes.includes((error as NodeJS.ErrnoException).code ?? '')) return false
     throw error
   }
-
-function emptyIfMissing(error: NodeJS.ErrnoException): string {
-  if (error.code === 'ENOENT') return ''
-  throw error
-}
 
 /** Makes the rename durable across a power failure. Not every file system supports this. */
 async function syncDirectory(directory: string): Promise<void> {

@@ -13,23 +13,19 @@ export async function runAll<J extends {access: ResourceAccess}>(
   {parallel, mayStart}: Schedule,
   run: (job: J) => Promise<void>,
 ): Promise<void> {
-  const running = new Set<J>()
+  const running = new Map<J, Promise<void>>()
   const failures: unknown[] = []
-  let wake = () => {}
-  const nextCompletion = () => new Promise<void>((resolve) => (wake = resolve))
   const isBlocked = ({access}: J) =>
-    running.size >= parallel || [...running].some((other) => isConflicting(access, other.access))
+    running.size >= parallel || [...running.keys()].some((other) => isConflicting(access, other.access))
   const start = async (job: J) => {
     await run(job).catch((error) => failures.push(error))
     running.delete(job)
-    wake()
   }
   for (const job of jobs) {
-    while (isBlocked(job)) await nextCompletion()
+    while (isBlocked(job)) await Promise.race(running.values())
     if (!mayStart() || failures.length > 0) break
-    running.add(job)
-    void start(job)
+    running.set(job, start(job))
   }
-  while (running.size > 0) await nextCompletion()
+  await Promise.all(running.values())
   if (failures.length > 0) throw failures[0]
 }
