@@ -25,7 +25,7 @@ const conditionPattern = /^([\w.-]+)(\s*)(!=|<=|>=|=|<|>|~)(\s*)(.*)$/s
 const emptyValuePattern = '^$'
 
 /** Parses a condition on a table with these columns. @throws UsageError */
-export function parseCondition(text: string, columns: Columns<never>): Condition {
+function parseCondition(text: string, columns: Columns<never>): Condition {
   const [, column = '', spaceBefore = '', operator = '', spaceAfter = '', operand = ''] =
     conditionPattern.exec(text) ?? []
   if (column === '')
