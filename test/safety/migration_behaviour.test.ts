@@ -168,7 +168,7 @@ describe('migrate', {timeout: 300_000}, () => {
     expect(await runMigrate('start')).toMatchObject({exitCode: 0})
     expect(await runMigrate('switch', '-p', 'expiring', 'jobs')).toEqual({
       exitCode: 2,
-      text: expect.stringContaining('expires 600000'),
+      text: expect.stringContaining('unused for 10 minutes'),
     })
   })
 

@@ -209,7 +209,9 @@ function findRouteHazards(transition: Transition): Hazard[] {
   // A shovel can deliver messages with any key, whatever the bindings of the queue.
   const contents = [{routingKey: name}, ...before.routing.listBoundMessages(name), ...(isMoved ? [{}] : [])]
   const lostRoute = findLostRoute(toOutlet(before, name, from), toOutlet(after, name, to), contents)
-  const hazards: Hazard[] = lostRoute ? [{...lostRoute, cause: 'dead-letter-route', fields}] : []
+  const key = isMoved && fields.length === 0 ? lostRoute?.routingKey : undefined
+  const detail = key === undefined ? undefined : `has no dead-letter route for the routing key '${key}'`
+  const hazards: Hazard[] = lostRoute ? [{...lostRoute, cause: 'dead-letter-route', fields, detail}] : []
   if (!isMoved) return hazards
   const kept = new Set([...listTargets(after, name, to), ...before.routing.queuesWithUnknownBindings])
   const lost = listTargets(before, name, from).find((target) => !kept.has(target))

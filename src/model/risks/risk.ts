@@ -45,6 +45,8 @@ export interface Risk extends RiskObject {
   fields: readonly {path: string; from?: Json; to?: Json}[]
   /** Replaces the clause of the cause. It follows the name, as in `keeps at most 10 messages`. */
   detail?: string | undefined
+  /** A key with which messages no longer reach a queue. */
+  routingKey?: string | undefined
   /** The last known number of messages in the queue. */
   backlog?: Count
   /** Set if the queue is unavailable: see `describeOutage`. */

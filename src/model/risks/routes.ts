@@ -16,7 +16,7 @@ interface Outlet {
   findHazards: (queue: string) => Hazard[]
 }
 
-type RouteHazard = Pick<Risk, 'isDeadLettered' | 'delayMs' | 'isBelowLimit' | 'displaced'>
+type RouteHazard = Pick<Risk, 'routingKey' | 'isDeadLettered' | 'delayMs' | 'isBelowLimit' | 'displaced'>
 
 const ranks = {never: 0, possibly: 1, certainly: 2}
 
@@ -36,7 +36,8 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
       outlet.state.isLongLived,
     )
   const samples = [...new Set([...contents, ...listUnboundSamples(from, to, contents)])]
-  if (samples.some((messages) => rank(to, messages) < rank(from, messages))) return {}
+  const unrouted = samples.find((messages) => rank(to, messages) < rank(from, messages))
+  if (unrouted) return {routingKey: toSent(to, unrouted).routingKey}
 
   const hazards = samples.flatMap((messages) => {
     const [oldTargets, newTargets] = [listTargets(from, messages), new Set(listTargets(to, messages))]

@@ -135,7 +135,13 @@ const sources: Record<string, Source> = {
   },
 }
 
-const responses = {'GET /users': [], 'GET /user-limits': [], 'POST /exchanges/%2F/amq.default/publish': {routed: true}}
+const responses = {
+  'GET /users': [],
+  'GET /user-limits': [],
+  'GET /policies/%2F': [],
+  'GET /operator-policies/%2F': [],
+  'POST /exchanges/%2F/amq.default/publish': {routed: true},
+}
 
 describe.each(Object.entries(sources))('%s', (_, {text, args, refused}) => {
   async function run(encode: Encode) {
