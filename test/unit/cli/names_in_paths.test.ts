@@ -16,6 +16,7 @@ const namesOfObjects = ['username', 'vhost', 'name', 'queue', 'queue_name', 'str
 const withoutPath = [
   'authenticate_user username',
   'close_all_connections --vhost',
+  'diagnostics:list_policies_that_match --vhost',
   'diagnostics:list_policies_that_match name',
   'export_definitions --vhost',
   'federation_status --vhost',
@@ -36,7 +37,6 @@ const responses = {
 /** The requests that some commands make before they need the name. */
 const firstRequests: Record<string, Array<keyof typeof responses>> = {
   'diagnostics:check_for_quorum_queues_without_an_elected_leader': ['overview'],
-  'diagnostics:list_policies_that_match': ['overview'],
   'queues:add_member': ['nodes', 'overview'],
   'queues:quorum_status': ['overview'],
   restart_shovel: ['overview'],
