@@ -8,8 +8,7 @@ import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan
 import {UsageError} from '../lib/errors.js'
 import type {DesiredState} from '../operations/definitions/load/desired_state.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
-import {Comparison} from '../operations/definitions/plan/comparison.js'
-import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
+import {compare} from '../operations/definitions/plan/comparison.js'
 import {toSelection} from '../operations/definitions/plan/unfinished_runs.js'
 import type {Selection} from '../operations/recreate/recovery.js'
 
@@ -70,9 +69,9 @@ export default class Apply extends ApiCommand<typeof Apply> {
 
   /** The files are loaded once, because a recovery plans again and they may be standard input. */
   async #compare() {
-    const filter = new ItemFilter(this.flags.only)
+    const scope = toScopeOptions(this.flags)
     this.#desired ??= await loadDesiredState(this.args.file ?? [], this.#loadOptions)
-    return Comparison.fromDesiredState(this.client, this.#desired, toScopeOptions(this.flags), filter)
+    return compare(this.client, this.#desired, scope)
   }
 
   /** Aborts the runs that have a queue or an exchange of the files, or else those of --vhost, or else all. */

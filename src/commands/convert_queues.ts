@@ -8,7 +8,7 @@ import {parseMatchFlag} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {UsageError} from '../lib/errors.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
-import {Comparison} from '../operations/definitions/plan/comparison.js'
+import {compare} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
 import type {Requirements} from '../operations/preflight.js'
 import type {Selection} from '../operations/recreate/recovery.js'
@@ -91,7 +91,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
       ignoresClients: flags['ignore-clients'],
     })
     const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
-    return Comparison.fromDesiredState(client, {...desired, notes}, {selection, loaded})
+    return compare(client, {...desired, notes}, {selection, loaded})
   }
 
   protected override banner() {

@@ -7,9 +7,8 @@ import {connect} from '../config/connect.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {groupByCategory, toExport} from '../operations/definitions/apply/undo.js'
 import {kinds} from '../operations/definitions/kinds/index.js'
-import {toDesiredState} from '../operations/definitions/load/reader.js'
-import {Comparison} from '../operations/definitions/plan/comparison.js'
-import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
+import {loadDesiredState, toDesiredState} from '../operations/definitions/load/reader.js'
+import {type Comparison, compare} from '../operations/definitions/plan/comparison.js'
 import {fetchUserDefinedItems} from '../operations/definitions/plan/live_state.js'
 import {hasWrites} from '../operations/definitions/plan/plan.js'
 import {predictFailure} from '../operations/definitions/plan/requirements.js'
@@ -71,15 +70,16 @@ export default class Diff extends ApiCommand<typeof Diff> {
       overrides: flags.override,
       access: toAccessOptions(flags, this.context, this.connection.settings),
     }
-    if (flags.from === undefined) return Comparison.fromFiles(client, files, options, toScopeOptions(flags))
+    const scope = toScopeOptions(flags)
+    if (flags.from === undefined) return compare(client, await loadDesiredState(files, options), scope)
     const settings = await resolveCluster(flags.from, {...flags, vhost: undefined, node: undefined}, this.context)
     const source = connect(this.io, settings, {idleMs: 0})
     try {
       const items = await fetchUserDefinedItems(source, explicitVhost)
       const definitions = {rmqctl: {covers_vhosts: true}, ...groupByCategory([], kinds), ...toExport('', items)}
       const desired = await toDesiredState(source.url, definitions, options)
-      const scope = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
-      return await Comparison.fromDesiredState(client, desired, scope, new ItemFilter(flags.only))
+      const pruning = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
+      return await compare(client, desired, {...scope, ...pruning})
     } finally {
       await source.close()
     }

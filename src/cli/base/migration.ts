@@ -8,7 +8,7 @@ import {keyOf} from '../../model/topology.js'
 import {vhost as vhosts} from '../../operations/definitions/kinds/index.js'
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
-import {Comparison} from '../../operations/definitions/plan/comparison.js'
+import {compare} from '../../operations/definitions/plan/comparison.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 import {fetchMigrationTarget, OldCluster} from '../../operations/migrate/clusters.js'
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
@@ -123,11 +123,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const isExcluded = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
     const findMigratedQueue = (ref: ResourceRef) => queues.get(keyOf(ref))
-    const comparison = await Comparison.fromDesiredState(
-      this.client,
-      {...desired, notes},
-      {isExcluded, findMigratedQueue},
-    )
+    const comparison = await compare(this.client, {...desired, notes}, {isExcluded, findMigratedQueue})
     for (const change of comparison.excludedChanges) comparison.notes.push(formatExclusionNote(change))
     return comparison
   }

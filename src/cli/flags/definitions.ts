@@ -1,3 +1,5 @@
+import {ItemFilter} from '../../operations/definitions/plan/item_filter.js'
+
 /** Arguments and flags that the commands for definitions files share. */
 
 import * as Args from '@oclif/core/args'
@@ -66,5 +68,5 @@ export const toScopeOptions = (flags: InferredFlags<typeof scopeFlags>) => ({
   prune: flags.prune,
   pruneUsers: flags['prune-users'],
   pruneVhosts: flags['prune-vhosts'],
-  only: flags.only,
+  filter: new ItemFilter(flags.only),
 })

@@ -17,7 +17,6 @@ import {kinds, parameter, queue} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
-import {type LoadOptions, loadDesiredState} from '../load/reader.js'
 import {analyseChanges, type LoadedVhost} from './effects.js'
 import {ItemFilter} from './item_filter.js'
 import {fetchLiveState, type LiveState, toResourceRef} from './live_state.js'
@@ -33,9 +32,9 @@ import {
 } from './plan.js'
 import {planRecoveries} from './unfinished_runs.js'
 
-export interface ComparisonOptions extends PruneOptions {
-  /** Selectors such as `queues` or `queues/^billing\.`. Default: all objects. */
-  only?: readonly string[] | undefined
+interface ComparisonOptions extends PruneOptions {
+  /** Default: all objects. */
+  filter?: ItemFilter
   /** Whether to exclude a change from the plan. */
   isExcluded?: (change: Change) => boolean
   /** The queues and exchanges that the command line names. Default: those of the desired state. */
@@ -52,78 +51,57 @@ export interface MigratedQueue {
 }
 
 /** The result of comparing the desired state with the live state of a broker. */
-export class Comparison {
-  private constructor(
-    readonly cluster: string,
-    readonly plan: Plan,
-    /** The values of resolved references, which must not appear in any message. */
-    readonly secrets: ReadonlySet<string>,
-    /** Warnings about the files and the broker. */
-    readonly notes: string[],
-    /** Plans again against the current live state, to verify the applied changes. */
-    readonly replan: (client: HttpClient) => Promise<Plan>,
-    /** The changes that `isExcluded` removed from the plan. */
-    readonly excludedChanges: readonly Change[],
-  ) {}
+export interface Comparison {
+  cluster: string
+  plan: Plan
+  /** The values of resolved references, which must not appear in any message. */
+  secrets: ReadonlySet<string>
+  /** Warnings about the files and the broker. */
+  notes: string[]
+  /** Plans again against the current live state, to verify the applied changes. */
+  replan: (client: HttpClient) => Promise<Plan>
+  /** The changes that `isExcluded` removed from the plan. */
+  excludedChanges: readonly Change[]
+}
 
-  /**
-   * Loads definitions files and compares them with the broker. No request is sent if the files are invalid.
-   *
-   * @throws ToolError (64) for an invalid `--only`, (65) for invalid files; ConfigError (78) if the files are for
-   *   another cluster
-   */
-  static async fromFiles(
-    client: HttpClient,
-    files: readonly string[],
-    loadOptions: LoadOptions,
-    options: ComparisonOptions,
-  ): Promise<Comparison> {
-    const filter = new ItemFilter(options.only)
-    return Comparison.fromDesiredState(client, await loadDesiredState(files, loadOptions), options, filter)
-  }
-
-  /**
-   * @throws ToolError (65) if an object depends on a missing one; ConfigError (78) if the files are for another cluster
-   */
-  static async fromDesiredState(
-    client: HttpClient,
-    desired: DesiredState,
-    options: ComparisonOptions = {},
-    filter = new ItemFilter(undefined),
-  ): Promise<Comparison> {
-    const cluster = await overview.getClusterName(client)
-    if (desired.cluster !== undefined && desired.cluster !== cluster)
-      throw new ConfigError(`the files are for the cluster ${quote(desired.cluster)}, and this is ${quote(cluster)}.`)
-    const replan = (client: HttpClient) => fetchPlan(client, desired, options, filter)
-    const {isExcluded = () => false, loaded, findMigratedQueue} = options
-    const states = loaded && [...loaded.values()].map(({state}) => state)
-    const draft = await fetchPlan(client, desired, options, filter, states)
-    const listedItems = [...desired.present.values(), ...desired.absent.values()].filter(({kind, item}) =>
-      filter.matches(kind, item),
-    )
-    const analysis = await analyseChanges(
-      client,
-      draft.changes.filter((change) => !isExcluded(change)),
-      loaded,
-    )
-    const {changes, notes: shovelNotes} = await analyseShovels(client, listedItems, analysis.changes)
-    const {recoveries, notes: journalNotes} = await planRecoveries(
-      client,
-      listedItems,
-      {...draft, changes},
-      options.selection,
-    )
-    const migrated = changes.map(({kind, item}) =>
-      kind === queue ? findMigratedQueue?.(toResourceRef(item)) : undefined,
-    )
-    const risks = [analysis, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
-    const complete = (change: Change, index: number) =>
-      withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
-    const plan = withoutSecrets({...draft, changes: changes.map(complete), recoveries, risks}, desired.secrets)
-    const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
-    const notes = [...new Set([...desired.notes, ...argumentNotes, ...shovelNotes, ...journalNotes])]
-    return new Comparison(cluster, plan, desired.secrets, notes, replan, draft.changes.filter(isExcluded))
-  }
+/** @throws ToolError (65) if an object depends on a missing one; ConfigError (78) if the files are for another cluster */
+export async function compare(
+  client: HttpClient,
+  desired: DesiredState,
+  options: ComparisonOptions,
+): Promise<Comparison> {
+  const cluster = await overview.getClusterName(client)
+  if (desired.cluster !== undefined && desired.cluster !== cluster)
+    throw new ConfigError(`the files are for the cluster ${quote(desired.cluster)}, and this is ${quote(cluster)}.`)
+  const {filter = new ItemFilter(), isExcluded = () => false, loaded, findMigratedQueue} = options
+  const replan = (client: HttpClient) => fetchPlan(client, desired, options, filter)
+  const states = loaded && [...loaded.values()].map(({state}) => state)
+  const draft = await fetchPlan(client, desired, options, filter, states)
+  const listedItems = [...desired.present.values(), ...desired.absent.values()].filter(({kind, item}) =>
+    filter.matches(kind, item),
+  )
+  const analysis = await analyseChanges(
+    client,
+    draft.changes.filter((change) => !isExcluded(change)),
+    loaded,
+  )
+  const {changes, notes: shovelNotes} = await analyseShovels(client, listedItems, analysis.changes)
+  const {recoveries, notes: journalNotes} = await planRecoveries(
+    client,
+    listedItems,
+    {...draft, changes},
+    options.selection,
+  )
+  const migrated = changes.map(({kind, item}) =>
+    kind === queue ? findMigratedQueue?.(toResourceRef(item)) : undefined,
+  )
+  const risks = [analysis, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
+  const complete = (change: Change, index: number) =>
+    withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
+  const plan = withoutSecrets({...draft, changes: changes.map(complete), recoveries, risks}, desired.secrets)
+  const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
+  const notes = [...new Set([...desired.notes, ...argumentNotes, ...shovelNotes, ...journalNotes])]
+  return {cluster, plan, secrets: desired.secrets, notes, replan, excludedChanges: draft.changes.filter(isExcluded)}
 }
 
 /** Removes referenced values from risks and behaviour. The limit in a live policy may also have come from a reference. */

@@ -7,7 +7,7 @@ import {toMap} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {findSchemaViolations} from '../load/schema.js'
 import {findTypos} from '../load/typos.js'
-import {Comparison} from './comparison.js'
+import {type Comparison, compare} from './comparison.js'
 import {ItemFilter} from './item_filter.js'
 
 /** A partial change to a policy or an operator policy. */
@@ -45,7 +45,7 @@ export async function planPolicyUpdate(client: HttpClient, kind: Kind, update: P
     ...findTypos(kind, {definition: set}),
   ]
   const desired = toSingleItemState(kind, {...live, ...fields, definition}, notes)
-  const comparison = await Comparison.fromDesiredState(client, desired, {}, new ItemFilter([kind.plural]))
+  const comparison = await compare(client, desired, {filter: new ItemFilter([kind.plural])})
   // The plan has read the policy again, and would revert a change made between the two reads.
   if (comparison.plan.changes.some((change) => toCanonicalJson(change.live) !== toCanonicalJson(live)))
     throw new NothingChanged(`${kind.name} '${name}' is being changed concurrently. Run the command again.`)
