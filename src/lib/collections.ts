@@ -23,8 +23,11 @@ export const countBy = <T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K,
 export const mapValues = <T, U>(record: Record<string, T>, map: (value: T, key: string) => U): Record<string, U> =>
   Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value, key)]))
 
+/** A `Map` or a `WeakMap`. */
+type Cache<K, V> = Pick<Map<K, V>, 'has' | 'get'> & {set(key: K, value: V): unknown}
+
 /** Returns the value of a key, after computing and storing it if the map has none. */
-export function getOrCompute<K, V>(map: Map<K, V>, key: K, compute: () => V): V {
+export function getOrCompute<K, V>(map: Cache<K, V>, key: K, compute: () => NoInfer<V>): V {
   if (!map.has(key)) map.set(key, compute())
   return map.get(key) as V
 }

@@ -1,4 +1,5 @@
 import {compareBytes} from '../lib/byte_order.js'
+import {getOrCompute} from '../lib/collections.js'
 import {ToolError} from '../lib/errors.js'
 import type {Json, JsonObject} from '../lib/json.js'
 import {compileBytePatterns} from './byte_pattern.js'
@@ -122,15 +123,12 @@ interface CompiledPolicies {
 const compiledPolicyCache = new WeakMap<readonly NamedPolicy[], CompiledPolicies>()
 
 /** Sorts and compiles policies. The result is cached, so that a virtual host has one time limit for all its queues. */
-function compilePolicies(policies: readonly NamedPolicy[]): CompiledPolicies {
-  const cached = compiledPolicyCache.get(policies)
-  if (cached) return cached
-  const sorted = policies.toSorted(byPriority)
-  const indexes = new Map(sorted.map((policy, index) => [policy, index]))
-  const compiled = {sorted, indexes, match: compileBytePatterns(sorted.map(({pattern}) => pattern))}
-  compiledPolicyCache.set(policies, compiled)
-  return compiled
-}
+const compilePolicies = (policies: readonly NamedPolicy[]): CompiledPolicies =>
+  getOrCompute(compiledPolicyCache, policies, () => {
+    const sorted = policies.toSorted(byPriority)
+    const indexes = new Map(sorted.map((policy, index) => [policy, index]))
+    return {sorted, indexes, match: compileBytePatterns(sorted.map(({pattern}) => pattern))}
+  })
 
 const byPriority = (a: NamedPolicy, b: NamedPolicy) =>
   Number(b.priority) - Number(a.priority) || compareBytes(a.name, b.name)
@@ -261,14 +259,10 @@ const unsupportedByQueueType: Partial<Record<string, readonly UnsupportedSetting
 const unsupportedSettingsCache = new Map<string, Set<string>>()
 
 /** A policy with one of these settings does not apply to the queue at all. */
-function listUnsupportedSettings(type: string, version: string): Set<string> {
-  const key = `${type} ${version}`
-  const cached = unsupportedSettingsCache.get(key)
-  if (cached) return cached
-  const groups = (unsupportedByQueueType[type] ?? []).filter(
-    (group) => (!group.with || supports(version, group.with)) && !(group.without && supports(version, group.without)),
-  )
-  const settings = new Set(groups.flatMap(({keys}) => keys.split(' ')))
-  unsupportedSettingsCache.set(key, settings)
-  return settings
-}
+const listUnsupportedSettings = (type: string, version: string): Set<string> =>
+  getOrCompute(unsupportedSettingsCache, `${type} ${version}`, () => {
+    const groups = (unsupportedByQueueType[type] ?? []).filter(
+      (group) => (!group.with || supports(version, group.with)) && !(group.without && supports(version, group.without)),
+    )
+    return new Set(groups.flatMap(({keys}) => keys.split(' ')))
+  })

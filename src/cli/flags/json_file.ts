@@ -1,3 +1,4 @@
+import {getOrCompute} from '../../lib/collections.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {parseUserJson} from '../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
@@ -18,10 +19,8 @@ const textCache = new WeakMap<Io, Map<string, Promise<string>>>()
  */
 export async function readJsonFile(io: Io, path: string): Promise<string> {
   if (path === '') throw new UsageError('@ requires a file name, or - for standard input')
-  const texts = textCache.get(io.root) ?? new Map<string, Promise<string>>()
-  const pendingText = texts.get(path) ?? readValidJson(io.root, path)
-  textCache.set(io.root, texts.set(path, pendingText))
-  const text = await pendingText
+  const texts = getOrCompute(textCache, io.root, () => new Map())
+  const text = await getOrCompute(texts, path, () => readValidJson(io.root, path))
   redactSecrets(text, '', (name, secret) => {
     io.redactor.add(name === userinfoSecretName ? secret.replace(/^[^:]*:?/, '') : secret)
     return ''

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
-import {mapValues} from '../../lib/collections.js'
+import {getOrCompute, mapValues} from '../../lib/collections.js'
 
 /** Defines a flag that may be repeated, with one value each time. */
 export const repeatable = (help: {helpValue: string; summary: string}) =>
@@ -193,14 +193,12 @@ const flagsWithoutTable = new WeakMap<object, FlagInput>()
  */
 export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
   const cache = isTable ? flagsWithTable : flagsWithoutTable
-  const definitions = cache.get(Class) ?? {
+  return getOrCompute(cache, Class, () => ({
     ...globalFlags,
     ...(isTable && tableFlags),
     ...Class.baseFlags,
     ...Class.flags,
-  }
-  cache.set(Class, definitions)
-  return definitions
+  }))
 }
 
 /** Like `getFlagDefinitions`, for compatibility mode. */

@@ -1,5 +1,5 @@
 import type {Connection} from '../../client/api/connections/index.js'
-import {groupBy} from '../../lib/collections.js'
+import {getOrCompute, groupBy} from '../../lib/collections.js'
 import type {ClientApplication} from '../../model/application.js'
 import {describeMissing, supports} from '../../model/capabilities.js'
 import type {DeadLetterRoute} from '../../model/dead_letters.js'
@@ -98,28 +98,27 @@ export class ClusterView {
 
   /** Returns the model of a virtual host. The policies of its queues are resolved, since the user may not see them. */
   state(vhost: string): VhostState {
-    const cached = this.#states.get(vhost)
-    if (cached) return cached
-    const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
-    const {exchanges, bindings, version} = this.snapshot
-    const queues = [...new Set([...this.snapshot.queues, ...this.queues])].filter(isInVhost)
-    const downQueues = queues.filter((queue) => queue.type === 'classic' && !isAvailable(queue))
-    const resolve = (queue: QueueSnapshot) => queue.effective_policy_definition ?? this.resolvePolicy(queue).definition
-    const state = new VhostState({
-      vhost,
-      rules: this.policyRules(vhost),
-      queues: new Map(queues.map((queue) => [queue.name, queue])),
-      definitions: new Map(queues.map((queue) => [queue.name, resolve(queue)])),
-      hasAllQueues: true,
-      consumers: new Map(queues.map(({name, consumers}) => [name, consumers ?? 'unknown'])),
-      topology: {
-        exchanges: exchanges.filter(isInVhost),
-        bindings: bindings.filter(isInVhost),
-        queuesWithUnknownBindings: supports(version, 'bindingsOfDownQueues') ? [] : downQueues.map(({name}) => name),
-      },
+    return getOrCompute(this.#states, vhost, () => {
+      const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
+      const {exchanges, bindings, version} = this.snapshot
+      const queues = [...new Set([...this.snapshot.queues, ...this.queues])].filter(isInVhost)
+      const downQueues = queues.filter((queue) => queue.type === 'classic' && !isAvailable(queue))
+      const resolve = (queue: QueueSnapshot) =>
+        queue.effective_policy_definition ?? this.resolvePolicy(queue).definition
+      return new VhostState({
+        vhost,
+        rules: this.policyRules(vhost),
+        queues: new Map(queues.map((queue) => [queue.name, queue])),
+        definitions: new Map(queues.map((queue) => [queue.name, resolve(queue)])),
+        hasAllQueues: true,
+        consumers: new Map(queues.map(({name, consumers}) => [name, consumers ?? 'unknown'])),
+        topology: {
+          exchanges: exchanges.filter(isInVhost),
+          bindings: bindings.filter(isInVhost),
+          queuesWithUnknownBindings: supports(version, 'bindingsOfDownQueues') ? [] : downQueues.map(({name}) => name),
+        },
+      })
     })
-    this.#states.set(vhost, state)
-    return state
   }
 
   /** Returns the limits of a queue, from its arguments and policies. */
@@ -143,13 +142,11 @@ export class ClusterView {
   }
 
   policyRules(vhost: string): PolicyRules {
-    const cached = this.#policies.get(vhost)
-    if (cached) return cached
-    const {policies, operatorPolicies, version} = this.snapshot
-    const isInVhost = (policy: {vhost: string}) => policy.vhost === vhost
-    const rules = {policies: policies.filter(isInVhost), operatorPolicies: operatorPolicies.filter(isInVhost), version}
-    this.#policies.set(vhost, rules)
-    return rules
+    return getOrCompute(this.#policies, vhost, () => {
+      const {policies, operatorPolicies, version} = this.snapshot
+      const isInVhost = (policy: {vhost: string}) => policy.vhost === vhost
+      return {policies: policies.filter(isInVhost), operatorPolicies: operatorPolicies.filter(isInVhost), version}
+    })
   }
 }
 

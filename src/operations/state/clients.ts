@@ -6,6 +6,7 @@ import * as exchanges from '../../client/api/exchanges/index.js'
 import * as queues from '../../client/api/queues/index.js'
 import {hasRates} from '../../client/api/statistics.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {getOrCompute} from '../../lib/collections.js'
 import type {ClientApplication} from '../../model/application.js'
 import {supports} from '../../model/capabilities.js'
 import {countPolls, findPollingChannels, pollFields} from '../../model/polling.js'
@@ -51,9 +52,7 @@ export function groupByApplication(connections: readonly Connection[]): ClientAp
       host: connection.peer_host ?? '',
     }
     const key = JSON.stringify(application)
-    const group = applications.get(key) ?? {...application, connections: []}
-    group.connections.push(connection.name)
-    applications.set(key, group)
+    getOrCompute(applications, key, () => ({...application, connections: []})).connections.push(connection.name)
   }
   return [...applications.values()]
 }
@@ -86,9 +85,7 @@ async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<
   for (const {queue, channel_details, exclusive} of await consumers.list(client, vhost, fields)) {
     const {user = '', name, connection_name: connection = name} = channel_details
     if (!isRealUser(user)) continue
-    const clients = clientsByQueue.get(queue.name) ?? []
-    clients.push({user, connection, consumer: {exclusive}})
-    clientsByQueue.set(queue.name, clients)
+    getOrCompute(clientsByQueue, queue.name, () => []).push({user, connection, consumer: {exclusive}})
   }
   return clientsByQueue
 }

@@ -6,6 +6,7 @@ import {getProperties} from '../../../client/api/messages/losses.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ExchangeNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {getOrCompute} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
@@ -92,14 +93,9 @@ export class MessageRestorer {
   }
 
   #resolveExchange(exchange: string, queue: string): Promise<string> {
-    const key = originKey(exchange, queue)
-    const resolved =
-      this.#exchangesByOrigin.get(key) ??
-      this.#routesOnlyTo(queue, exchange).then((isSoleDestination) =>
-        isSoleDestination ? exchange : this.#openTemporaryRoute(queue),
-      )
-    this.#exchangesByOrigin.set(key, resolved)
-    return resolved
+    return getOrCompute(this.#exchangesByOrigin, originKey(exchange, queue), async () =>
+      (await this.#routesOnlyTo(queue, exchange)) ? exchange : this.#openTemporaryRoute(queue),
+    )
   }
 
   async #routesOnlyTo(queue: string, name: string): Promise<boolean> {
