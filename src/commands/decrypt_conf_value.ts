@@ -1,40 +1,29 @@
-import {BaseCommand} from '../cli/base/base.js'
 import {extractCiphertext} from '../cli/encryption/ciphers.js'
-import {cipherArgs, createDecryption, encryptionFlags} from '../cli/encryption/encryption.js'
+import {CipherCommand, cipherArgs, createDecryption} from '../cli/encryption/encryption.js'
 import {printLocalResult} from '../cli/views/local_result.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
 
 const prefix = 'encrypted:'
 
-const decryption = createDecryption((value) => {
-  const text = value.startsWith(prefix) ? value : extractCiphertext(parseLiteralTerm(value))
-  return text.startsWith(prefix) ? text.slice(prefix.length) : text
-})
-
-export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {
+export default class DecryptConfValue extends CipherCommand {
   static override summary = 'Decrypt a value from rabbitmq.conf'
   static override description =
     'Decrypt an Erlang term that was encrypted with encrypt_conf_value; does not contact a broker'
   static override usage =
     'decrypt_conf_value value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = ['<%= config.bin %> <%= command.id %> encrypted:... < passphrase.txt']
-  static override section = 'Configuration and Environment'
-  static override guides = ['configure#configuration-encryption']
   static override args = cipherArgs('Encrypted value, as encrypt_conf_value prints it, with or without double quotes')
-  static override flags = encryptionFlags
-  static override defaultFormatter = 'erlang' as const
-  static override effect = 'read' as const
-  static override access = 'no broker'
 
-  protected override validate() {
-    decryption.validate(this.args, this.flags)
-  }
+  protected readonly operation = createDecryption((value) => {
+    const text = value.startsWith(prefix) ? value : extractCiphertext(parseLiteralTerm(value))
+    return text.startsWith(prefix) ? text.slice(prefix.length) : text
+  })
 
   protected override banner() {
     return 'Decrypting a rabbitmq.conf string value...'
   }
 
   protected override async work() {
-    await printLocalResult(this, await decryption.run(this, this.args, this.flags))
+    await printLocalResult(this, await this.convert())
   }
 }

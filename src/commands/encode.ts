@@ -1,31 +1,21 @@
-import {BaseCommand} from '../cli/base/base.js'
-import {encryption, encryptionArgs, encryptionFlags} from '../cli/encryption/encryption.js'
+import {CipherCommand, encryption} from '../cli/encryption/encryption.js'
 import {printLocalResult} from '../cli/views/local_result.js'
 import {atom, Tuple} from '../lib/erlang/term.js'
 
-export default class Encode extends BaseCommand<typeof Encode> {
+export default class Encode extends CipherCommand {
   static override summary = 'Encrypt a value for advanced.config'
   static override description = 'Encrypt an Erlang term for advanced.config; does not contact a broker'
   static override usage = 'encode value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = [`<%= config.bin %> <%= command.id %> '<<"bunny">>' < passphrase.txt`]
-  static override section = 'Configuration and Environment'
-  static override guides = ['configure#configuration-encryption']
-  static override args = encryptionArgs
-  static override flags = encryptionFlags
-  static override defaultFormatter = 'erlang' as const
-  static override effect = 'read' as const
-  static override access = 'no broker'
 
-  protected override validate() {
-    encryption.validate(this.args, this.flags)
-  }
+  protected readonly operation = encryption
 
   protected override banner() {
     return 'Encrypting value to be used in advanced.config...'
   }
 
   protected override async work() {
-    const result = await encryption.run(this, this.args, this.flags)
+    const result = await this.convert()
     await printLocalResult(this, new Tuple([atom('encrypted'), result]))
   }
 }

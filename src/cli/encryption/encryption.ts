@@ -4,9 +4,8 @@ import {decodeTerm, encodeTerm} from '../../lib/erlang/external_term.js'
 import {parseLiteralTerm} from '../../lib/erlang/parse.js'
 import type {Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
-import type {Context} from '../../output/context.js'
-import type {Printer} from '../../output/printer.js'
 import {readSecrets} from '../../output/prompt.js'
+import {BaseCommand} from '../base/base.js'
 import {secret} from '../parser/redact_argv.js'
 import {
   assertUsable,
@@ -18,7 +17,7 @@ import {
   isHash,
 } from './ciphers.js'
 
-export const encryptionFlags = {
+const encryptionFlags = {
   cipher: Flags.string({
     default: defaultEncryptionMethod.cipher,
     helpValue: '<cipher>',
@@ -42,10 +41,6 @@ export const cipherArgs = (description: string) => ({
   passphrase: secret(Args.string({description: 'Passphrase (default: read from standard input, or prompt)'})),
 })
 
-export const encryptionArgs = cipherArgs(
-  'Erlang term, not an expression; if omitted, it is read from standard input or prompted for',
-)
-
 /** rabbitmqctl's messages for invalid arguments. */
 interface CipherMessages {
   missingValue?: string
@@ -56,57 +51,70 @@ interface CipherMessages {
   value: string
 }
 
-const encryptionMessages: CipherMessages = {
-  cipher: 'The requested cipher is not supported.',
-  hash: 'The requested hash is not supported',
-  iterations: 'The requested number of iterations is incorrect',
-  value: 'Error during cipher operation',
-}
-
-const decryptionMessages: CipherMessages = {
-  missingValue: 'not enough arguments: Please provide a value to decode and a passphrase',
-  cipher: 'The requested cipher is not supported',
-  hash: 'The requested hash is not supported',
-  iterations: 'The requested number of iterations is incorrect (must be a positive integer)',
-  value:
-    'Failed to decrypt the value. Things to check: is the passphrase correct? Are the cipher and hash algorithms the same as those used for encryption?',
-}
-
-type CipherArgs = Record<'value' | 'passphrase', string | undefined>
-
-type Convert = (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>
-
 /** Encryption or decryption of one value of a configuration file. */
-const createOperation = (messages: CipherMessages, convert: Convert) => ({
-  /** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
-  validate({value}: CipherArgs, method: EncryptionMethod): void {
-    if (messages.missingValue !== undefined && value === undefined) throw new UsageError(messages.missingValue)
-    if (!isCipher(method.cipher)) throw UsageError.badArgument(messages.cipher)
-    if (!isHash(method.hash)) throw UsageError.badArgument(messages.hash)
-    if (method.iterations <= 0) throw UsageError.badArgument(messages.iterations)
-  },
-
-  /** Missing arguments are read from standard input. @throws ToolError (69) */
-  async run(command: {context: Context; printer: Printer}, args: CipherArgs, method: EncryptionMethod): Promise<Term> {
-    assertUsable(method)
-    const provided = [args.value, args.passphrase].filter((arg) => arg !== undefined)
-    const prompts = ['Value to encode: ', 'Passphrase: '].slice(provided.length)
-    const entered = prompts.length === 0 ? [] : await readSecrets(command.context, prompts, command.printer.isQuiet)
-    if (!entered) throw ToolError.block('not_enough_args', 'unavailable')
-    const [value = '', passphrase = ''] = [...provided, ...entered]
-    return convert(value, passphrase, method).catch((error: Error) => {
-      throw new ToolError(messages.value, 'unavailable', {layout: 'block', cause: error})
-    })
-  },
-})
+interface CipherOperation {
+  messages: CipherMessages
+  convert(value: string, passphrase: string, method: EncryptionMethod): Promise<Term>
+}
 
 /** Encrypts an Erlang term to Base64. */
-export const encryption = createOperation(encryptionMessages, async (text, passphrase, method) =>
-  encrypt(encodeTerm(parseLiteralTerm(text)), passphrase, method),
-)
+export const encryption: CipherOperation = {
+  messages: {
+    cipher: 'The requested cipher is not supported.',
+    hash: 'The requested hash is not supported',
+    iterations: 'The requested number of iterations is incorrect',
+    value: 'Error during cipher operation',
+  },
+  convert: async (text, passphrase, method) => encrypt(encodeTerm(parseLiteralTerm(text)), passphrase, method),
+}
 
 /** Decrypts to an Erlang term. @param toBase64 extracts the ciphertext from the value as it was typed */
-export const createDecryption = (toBase64: (value: string) => string) =>
-  createOperation(decryptionMessages, async (value, passphrase, method) =>
-    decodeTerm(await decrypt(toBase64(value), passphrase, method)),
+export const createDecryption = (toBase64: (value: string) => string): CipherOperation => ({
+  messages: {
+    missingValue: 'not enough arguments: Please provide a value to decode and a passphrase',
+    cipher: 'The requested cipher is not supported',
+    hash: 'The requested hash is not supported',
+    iterations: 'The requested number of iterations is incorrect (must be a positive integer)',
+    value:
+      'Failed to decrypt the value. Things to check: is the passphrase correct? Are the cipher and hash algorithms the same as those used for encryption?',
+  },
+  convert: async (value, passphrase, method) => decodeTerm(await decrypt(toBase64(value), passphrase, method)),
+})
+
+/** A command that encrypts or decrypts one value. */
+export abstract class CipherCommand extends BaseCommand<typeof CipherCommand> {
+  static override section = 'Configuration and Environment'
+  static override guides = ['configure#configuration-encryption']
+  static override args = cipherArgs(
+    'Erlang term, not an expression; if omitted, it is read from standard input or prompted for',
   )
+  static override flags = encryptionFlags
+  static override defaultFormatter = 'erlang' as const
+  static override effect = 'read' as const
+  static override access = 'no broker'
+
+  protected abstract readonly operation: CipherOperation
+
+  /** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
+  protected override validate() {
+    const {messages} = this.operation
+    if (messages.missingValue !== undefined && this.args.value === undefined)
+      throw new UsageError(messages.missingValue)
+    if (!isCipher(this.flags.cipher)) throw UsageError.badArgument(messages.cipher)
+    if (!isHash(this.flags.hash)) throw UsageError.badArgument(messages.hash)
+    if (this.flags.iterations <= 0) throw UsageError.badArgument(messages.iterations)
+  }
+
+  /** Missing arguments are read from standard input. @throws ToolError (69) */
+  protected async convert(): Promise<Term> {
+    assertUsable(this.flags)
+    const provided = [this.args.value, this.args.passphrase].filter((arg) => arg !== undefined)
+    const prompts = ['Value to encode: ', 'Passphrase: '].slice(provided.length)
+    const entered = prompts.length === 0 ? [] : await readSecrets(this.context, prompts, this.printer.isQuiet)
+    if (!entered) throw ToolError.block('not_enough_args', 'unavailable')
+    const [value = '', passphrase = ''] = [...provided, ...entered]
+    return this.operation.convert(value, passphrase, this.flags).catch((error: Error) => {
+      throw new ToolError(this.operation.messages.value, 'unavailable', {layout: 'block', cause: error})
+    })
+  }
+}
