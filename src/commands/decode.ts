@@ -1,5 +1,5 @@
+import {CipherCommand, cipherArgs, createDecryption} from '../cli/base/cipher.js'
 import {extractCiphertext} from '../cli/encryption/ciphers.js'
-import {CipherCommand, cipherArgs, createDecryption} from '../cli/encryption/encryption.js'
 import {printLocalResult} from '../cli/views/local_result.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
 

@@ -1,4 +1,4 @@
-import {CipherCommand, encryption} from '../cli/encryption/encryption.js'
+import {CipherCommand, encryption} from '../cli/base/cipher.js'
 import {printLocalResult} from '../cli/views/local_result.js'
 
 export default class EncryptConfValue extends CipherCommand {

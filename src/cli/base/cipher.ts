@@ -5,8 +5,6 @@ import {parseLiteralTerm} from '../../lib/erlang/parse.js'
 import type {Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {readSecrets} from '../../output/prompt.js'
-import {BaseCommand} from '../base/base.js'
-import {secret} from '../parser/redact_argv.js'
 import {
   assertUsable,
   decrypt,
@@ -15,7 +13,9 @@ import {
   encrypt,
   isCipher,
   isHash,
-} from './ciphers.js'
+} from '../encryption/ciphers.js'
+import {secret} from '../parser/redact_argv.js'
+import {BaseCommand} from './base.js'
 
 const encryptionFlags = {
   cipher: Flags.string({
