@@ -26,6 +26,29 @@ export const compareBehaviour = (
   ...listMoveEffects(before, activity),
 ]
 
+/** Predicts the behaviour of a replaced queue. What the desired state asks for is no side effect, and needs no flag. */
+export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
+  const [before, after] = args
+  const requestedFeatures = listRequestedFeatures(before, after)
+  const behaviour = compareBehaviour(...args).flatMap((each): BehaviourChange[] => {
+    if (!requestedFeatures.includes(each.feature)) return [each]
+    // With the same type, `differences` says it all.
+    return before.queue.type === after.queue.type ? [] : [{...each, impact: 'notice'}]
+  })
+  return {behaviour, expectedSettings: listPossibleSettings(after)}
+}
+
+/**
+ * Lists the features that would change in the same way if the queue kept its type, and those that the new type stands
+ * for: a queue that is created from the same definitions accepts the same declarations, and has the same delivery limit.
+ */
+function listRequestedFeatures(before: QueueState, after: QueueState): string[] {
+  const withOldType = {...after, queue: {...after.queue, type: before.queue.type}}
+  const sideEffects = compareSettings(withOldType, after).map(({feature}) => feature)
+  const changedSettings = compareSettings(before, after).map(({feature}) => feature)
+  return ['declaration', 'delivery-limit', ...changedSettings.filter((feature) => !sideEffects.includes(feature))]
+}
+
 /** Compares the effective settings of a queue. If a policy is ambiguous, any possible difference counts. */
 export function compareSettings(before: QueueState, after: QueueState): BehaviourChange[] {
   const changes = listPossibleSettings(before).flatMap((from) =>

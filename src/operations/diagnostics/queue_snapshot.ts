@@ -58,7 +58,7 @@ async function takePartialSnapshot(client: HttpClient, subject: QueueDetails): P
 
   async function addDeadLetterRoute(queue: QueueSnapshot): Promise<void> {
     const retention = new ClusterView(snapshot).retention(queue)
-    const exchange = retention.get('dead-letter-exchange')?.toString()
+    const exchange = retention.deadLetterExchange
     if (exchange === undefined) return
     const {version, nodes} = snapshot
     const areAllNodesRunning = nodes.length > 0 && nodes.every(({running}) => running)

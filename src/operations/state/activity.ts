@@ -2,30 +2,41 @@ import * as channels from '../../client/api/channels.js'
 import * as environment from '../../client/api/nodes/environment.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
-import type {QueueActivity} from '../../model/behaviour/clients.js'
+import {type QueueActivity, resolveDefaultType} from '../../model/behaviour/clients.js'
 import {countOf} from '../../model/queue_counts.js'
 import type {QueueRecord, VhostState} from '../../model/vhost_state.js'
+import {vhost as vhostKind} from '../definitions/kinds/index.js'
 import * as clients from './clients.js'
 
 /** These map hashes to queues by the order of their bindings, which the API does not report. */
 const hashExchangeTypes = ['x-consistent-hash', 'x-modulus-hash']
 
 /** The use of a queue, and the users of the clients that consume from it or may poll it. */
-export type Activity = QueueActivity & {users: string[]}
+type Activity = QueueActivity & {users: string[]}
+
+/** What decides how the clients of a virtual host react to new queues. */
+export interface ClientFacts {
+  activities: ReadonlyMap<string, Activity>
+  /** See `DeclarationRules`. */
+  defaultType: string | undefined
+  hasRelaxedChecks: boolean
+}
 
 /**
- * Fetches the activity of the queues of a virtual host, keyed by name: `GET /api/consumers/{vhost}`, `/api/connections`
- * and `/api/channels`. New clients appear within five seconds.
+ * Fetches the activity of the queues of a virtual host, keyed by name, and its rules for declarations:
+ * `GET /api/consumers/{vhost}`, `/api/connections`, `/api/channels` and `/api/vhosts`. New clients appear within five seconds.
  *
  * @param state has all queues and routes
  * @throws StatisticsDisabled (69)
  */
-export async function fetchActivity(client: HttpClient, state: VhostState): Promise<Map<string, Activity>> {
+export async function fetchClientFacts(client: HttpClient, state: VhostState): Promise<ClientFacts> {
   const {vhost, rules} = state.facts
-  const [receivers, connections, liveChannels] = await Promise.all([
+  const [receivers, connections, liveChannels, liveVhosts, hasRelaxedChecks] = await Promise.all([
     clients.listReceiversByQueue(client, vhost),
     clients.listConnections(client),
     channels.list(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
+    vhostKind.list(client, []),
+    fetchHasRelaxedChecks(client),
   ])
   const hashBindings = state.topology.bindings.filter(
     ({source, destination_type: type}) =>
@@ -57,7 +68,9 @@ export async function fetchActivity(client: HttpClient, state: VhostState): Prom
       hashExchanges: [...new Set(hashBindingsByQueue.get(queue.name)?.map(({source}) => source))],
     }
   }
-  return new Map(state.queues.map((queue) => [queue.name, toActivity(queue)]))
+  const activities = new Map(state.queues.map((queue) => [queue.name, toActivity(queue)]))
+  const storedType = liveVhosts.find(({name}) => name === vhost)?.default_queue_type
+  return {activities, defaultType: resolveDefaultType(storedType, rules.version), hasRelaxedChecks}
 }
 
 /**

@@ -72,13 +72,9 @@ export async function fetchFreshDepth(
  *
  * @param since the `clock` time at which the wait began, so that many queues can share it
  */
-export async function fetchMessageBytes(
-  client: HttpClient,
-  {vhost, name}: ResourceRef,
-  since?: number,
-): Promise<Count> {
+export async function fetchMessageBytes(client: HttpClient, {vhost, name}: ResourceRef, since: number): Promise<Count> {
   if (!(await hasStatistics(client))) return 'unknown'
-  const delayMs = since === undefined ? statisticsDelayMs : since + statisticsDelayMs - clock.now()
+  const delayMs = since + statisticsDelayMs - clock.now()
   if (delayMs > 0) await client.waitFor(`the statistics of queue '${name}'`, () => clock.sleep(delayMs))
   return countOf(await queues.get(client, vhost, name, ['message_bytes', ...availabilityFields]), 'message_bytes')
 }

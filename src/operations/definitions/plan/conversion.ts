@@ -16,13 +16,13 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import {type Journal, listJournals} from '../../recreate/journal.js'
 import {describeOrphans} from '../../recreate/lost_journal.js'
 import {type Selection, selectsRun} from '../../recreate/recovery.js'
+import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
 import {loadWholeVhost} from '../../state/load.js'
 import {isTemporary} from '../../temporary.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
 import {isPluginQueue, toLiveItem, toQueueDefinition} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
-import {type ClientFacts, fetchClientFacts} from './behaviour.js'
 import type {LoadedVhost} from './effects.js'
 import {toResourceRef} from './live_state.js'
 
@@ -132,7 +132,7 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
   const isConverting = convertedQueues.length > 0 || vhostInfo.unfinished.some((each) => each.defaultType === 'quorum')
   return {
     vhosts: after === before || !isConverting ? [] : [{name, default_queue_type: 'quorum'}],
-    policies: policies,
+    policies,
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
     queueRefs: liveQueues.map(toResourceRef),
     notes: [...notes, ...describePreservingPolicies(policies)],

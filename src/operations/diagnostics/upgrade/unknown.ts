@@ -6,8 +6,7 @@ export const xDeathRule: UpgradeRule = {
   since: '4.0',
   source: 'release notes of 4.0.1',
   find({cluster}) {
-    if (cluster.snapshot.queues.every((queue) => cluster.retention(queue).get('dead-letter-exchange') === undefined))
-      return []
+    if (cluster.snapshot.queues.every((queue) => cluster.retention(queue).deadLetterExchange === undefined)) return []
     return clusterFinding(
       'whether applications count retries with the x-death header of republished messages: 4.0 restarts the count at 1',
     )
