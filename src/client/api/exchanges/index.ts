@@ -1,5 +1,4 @@
 import {HttpError, ToolError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
 import {shellJoin} from '../../../lib/shell_quote.js'
 import type {Exchange} from '../../../model/topology.js'
 import {ExchangeNotFound, ignoreNotFound} from '../../broker_errors.js'
@@ -62,25 +61,6 @@ export async function get(client: HttpClient, vhost: string, name: string): Prom
   const similarName = findClosestMatch(name, names)
   const advice = similarName ? `: did you mean '${similarName}'?` : '.'
   throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'${advice}`, 'dataError')
-}
-
-/**
- * Returns the name of an exchange's alternate exchange, from its arguments or else its policy:
- * `GET /api/policies/{vhost}/{name}`. Returns `undefined` if it has none.
- *
- * @see https://www.rabbitmq.com/docs/ae
- */
-export async function findAlternateExchange(
-  client: HttpClient,
-  vhost: string,
-  exchange: Exchange,
-): Promise<string | undefined> {
-  const argument = exchange.arguments['alternate-exchange']
-  if (argument !== undefined) return String(argument)
-  if (!exchange.policy) return undefined
-  const policy = await client.get<{definition: JsonObject}>(path`/policies/${vhost}/${exchange.policy}`)
-  const alternate = policy.definition['alternate-exchange']
-  return alternate === undefined ? undefined : String(alternate)
 }
 
 /** The properties of a new exchange. The API would create a transient exchange if `durable` were omitted. */

@@ -1,8 +1,10 @@
 import * as bindings from '../../../client/api/bindings/index.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
+import {listInVhost} from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
+import {Routing} from '../../../model/routing.js'
 
 /** The exchange and routing keys that a tap queue is bound with to receive copies of messages. */
 export interface TraceSource {
@@ -61,8 +63,9 @@ export async function resolveExchangeSource(client: HttpClient, vhost: string, s
   if (name === '') throw untappableError('no queue can be bound to the default exchange')
   if (!tappableExchangeTypes.includes(type))
     throw untappableError(`exchange '${name}' of type ${type} would divert messages from its other queues`)
+  const policies = exchange.policy ? await listInVhost(client, 'policies', vhost) : []
   // The tap would match otherwise unroutable messages, which would then not reach the alternate exchange.
-  if ((await exchanges.findAlternateExchange(client, vhost, exchange)) !== undefined)
+  if (new Routing({exchanges: [exchange], bindings: [], policies}).findAlternateExchange(name) !== undefined)
     throw untappableError(`exchange '${name}' has an alternate exchange, which would miss messages`)
   // The broker deletes an auto-delete exchange with its last binding, which would be that of the tap.
   if (exchange.auto_delete === true && (await fetchBindingKeys(client, vhost, name)).size === 0)
