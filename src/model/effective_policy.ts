@@ -31,12 +31,9 @@ export interface EffectivePolicy {
  * @see https://www.rabbitmq.com/docs/policies
  */
 export function resolveEffectivePolicy(target: PolicyTarget, rules: PolicyRules): EffectivePolicy {
-  const [policy, operatorPolicy] = [rules.policies, rules.operatorPolicies].map((policies) => {
-    const {candidates, unknown} = findCandidates(policies, target, rules.version, 0)
-    if (unknown[0]) throw unknownPatternError(unknown[0])
-    return candidates[0]
-  })
-  return combinePolicies(policy, operatorPolicy)
+  const unknown = findUnknownPolicy(target, rules)
+  if (unknown) throw unknownPatternError(unknown)
+  return resolvePossiblePolicies(target, rules)[0] as EffectivePolicy
 }
 
 /** Returns the policy for which `resolveEffectivePolicy` would throw, if there is one. */
@@ -65,7 +62,8 @@ export function resolvePossiblePolicies(target: PolicyTarget, rules: PolicyRules
   )
 }
 
-const combinePolicies = (policy?: NamedPolicy, operatorPolicy?: NamedPolicy): EffectivePolicy => ({
+/** Pairs a policy and an operator policy with their merged definition. */
+export const combinePolicies = (policy?: NamedPolicy, operatorPolicy?: NamedPolicy): EffectivePolicy => ({
   policy,
   operatorPolicy,
   definition: mergeDefinitions(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),

@@ -1,6 +1,6 @@
 import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
 import {supports} from '../capabilities.js'
-import {type EffectivePolicy, mergeDefinitions, type PolicyRules, resolvePossiblePolicies} from '../effective_policy.js'
+import {combinePolicies, type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../effective_policy.js'
 import type {Queue} from '../queue.js'
 import {Retention, retentionLimits} from '../retention.js'
 
@@ -73,11 +73,7 @@ export function listPossiblePolicies({queue, rules}: QueueState): EffectivePolic
   const policy = rules.policies.find(({name}) => name === queue.policy)
   // The rules may omit a temporary policy that the broker reports.
   if (!policy && queue.policy !== null) return candidates
-  return [...new Set(candidates.map(({operatorPolicy}) => operatorPolicy))].map((operatorPolicy) => ({
-    policy,
-    operatorPolicy,
-    definition: mergeDefinitions(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),
-  }))
+  return [...new Set(candidates.map(({operatorPolicy}) => operatorPolicy))].map((each) => combinePolicies(policy, each))
 }
 
 /** Returns the settings of a queue under each of `listPossiblePolicies`. */

@@ -1,7 +1,12 @@
-import {ignoreError, ignoreStatus, ToolError} from '../../../lib/errors.js'
+import {ignoreStatus} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {supports} from '../../../model/capabilities.js'
-import {listMatching, mergeDefinitions, type PolicyRules} from '../../../model/effective_policy.js'
+import {
+  combinePolicies,
+  findUnknownPolicy,
+  type PolicyRules,
+  resolvePossiblePolicies,
+} from '../../../model/effective_policy.js'
 import type {Queue} from '../../../model/queue.js'
 import type {HttpClient} from '../../http/client.js'
 import * as overview from '../overview.js'
@@ -41,22 +46,11 @@ function withEffectivePolicy(queue: Queue, {policies, operatorPolicies, version}
   if (queue.policy && !policy) return queue
   if (operatorPolicies.length > 0 && !supports(version, 'policyMatching')) return queue
   const target = {queue: queue.name, type: queue.type}
-  const matching = findMatching(operatorPolicies, target, version)
-  const [operatorPolicy, runnerUp] = matching ?? []
+  const rules = {policies: [], operatorPolicies, version}
+  if (findUnknownPolicy(target, rules)) return queue
+  const [effective, rival] = resolvePossiblePolicies(target, rules)
   // The broker chooses arbitrarily among policies of equal priority.
-  if (!matching || (runnerUp && runnerUp.priority === operatorPolicy?.priority)) return queue
-  return {
-    ...queue,
-    operator_policy: operatorPolicy?.name ?? null,
-    effective_policy_definition: mergeDefinitions(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),
-  }
-}
-
-/** Like `listMatching`, but returns `undefined` if a pattern cannot be evaluated. */
-function findMatching(...args: Parameters<typeof listMatching>) {
-  try {
-    return listMatching(...args)
-  } catch (error) {
-    return ignoreError(ToolError)(error)
-  }
+  if (rival) return queue
+  const {operatorPolicy, definition} = combinePolicies(policy, effective?.operatorPolicy)
+  return {...queue, operator_policy: operatorPolicy?.name ?? null, effective_policy_definition: definition}
 }
