@@ -1,14 +1,7 @@
 import {ApiCommand} from '../cli/base/api.js'
-import {
-  parsePolicyUpdate,
-  policyUpdateArgs,
-  policyUpdateFlags,
-  validatePolicyUpdate,
-} from '../cli/flags/policy_update.js'
-import {vhost} from '../cli/parser/flags.js'
+import {planUpdate, policyUpdateArgs, policyUpdateFlags, validatePolicyUpdate} from '../cli/flags/policy_update.js'
 import {PlanRunner, planExits} from '../cli/plans/plan_runner.js'
 import {operatorPolicy} from '../operations/definitions/kinds/index.js'
-import {planPolicyUpdate} from '../operations/definitions/plan/policy_update.js'
 
 export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperatorPolicy> {
   static override isExtension = true
@@ -25,12 +18,12 @@ export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperat
   static override access = 'the administrator tag'
   static override verifyWith = 'list_operator_policies'
   static override args = policyUpdateArgs
-  static override flags = {...vhost, ...policyUpdateFlags}
+  static override flags = policyUpdateFlags
   static override exits = planExits
   static override effect = 'write' as const
 
   readonly #planRunner: PlanRunner = new PlanRunner(this, {
-    compare: async () => planPolicyUpdate(this.client, operatorPolicy, await parsePolicyUpdate(this.args, this.flags)),
+    compare: () => planUpdate(this.client, operatorPolicy, this.args, this.flags),
     getFlags: () => this.flags,
   })
 

@@ -1,14 +1,7 @@
 import {ApiCommand} from '../cli/base/api.js'
-import {
-  parsePolicyUpdate,
-  policyUpdateArgs,
-  policyUpdateFlags,
-  validatePolicyUpdate,
-} from '../cli/flags/policy_update.js'
-import {vhost} from '../cli/parser/flags.js'
+import {planUpdate, policyUpdateArgs, policyUpdateFlags, validatePolicyUpdate} from '../cli/flags/policy_update.js'
 import {PlanRunner, planExits} from '../cli/plans/plan_runner.js'
 import {policy} from '../operations/definitions/kinds/index.js'
-import {planPolicyUpdate} from '../operations/definitions/plan/policy_update.js'
 
 export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
   static override isExtension = true
@@ -25,12 +18,12 @@ export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
   static override access = 'the policymaker tag and access to the virtual host'
   static override verifyWith = 'list_policies'
   static override args = policyUpdateArgs
-  static override flags = {...vhost, ...policyUpdateFlags}
+  static override flags = policyUpdateFlags
   static override exits = planExits
   static override effect = 'write' as const
 
   readonly #planRunner: PlanRunner = new PlanRunner(this, {
-    compare: async () => planPolicyUpdate(this.client, policy, await parsePolicyUpdate(this.args, this.flags)),
+    compare: () => planUpdate(this.client, policy, this.args, this.flags),
     getFlags: () => this.flags,
   })
 

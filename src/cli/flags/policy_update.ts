@@ -1,11 +1,13 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import type {InferredArgs, InferredFlags} from '@oclif/core/interfaces'
+import type {HttpClient} from '../../client/http/client.js'
 import {UsageError} from '../../lib/errors.js'
 import {omitUndefined} from '../../lib/json.js'
+import type {Kind} from '../../operations/definitions/kinds/kind.js'
 import {expectsString} from '../../operations/definitions/load/schema.js'
-import type {PolicyUpdate} from '../../operations/definitions/plan/policy_update.js'
-import {integer, repeatable} from '../parser/flags.js'
+import {planPolicyUpdate} from '../../operations/definitions/plan/policy_update.js'
+import {integer, repeatable, vhost} from '../parser/flags.js'
 import {dataLossFlags} from './data_loss.js'
 import {parsePairs} from './pairs.js'
 import {policyArgs} from './policies.js'
@@ -16,6 +18,7 @@ export const policyUpdateArgs = {
 }
 
 export const policyUpdateFlags = {
+  ...vhost,
   unset: repeatable({helpValue: '<key>', summary: 'Key to remove; can be repeated'}),
   pattern: Flags.string({helpValue: '<regexp>', summary: 'New pattern for the names that the policy applies to'}),
   priority: integer({helpValue: '<priority>', summary: 'New priority, an integer'}),
@@ -50,7 +53,8 @@ export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flag
 }
 
 /** A value is JSON if it parses, except for keys that take a string, as in `dead-letter-routing-key=404`. */
-export async function parsePolicyUpdate(args: UpdateArgs, flags: UpdateFlags): Promise<PolicyUpdate> {
+export async function planUpdate(client: HttpClient, kind: Kind, args: UpdateArgs, flags: UpdateFlags) {
   const set = await parsePairs('key', args['key=value'], (key) => expectsString(['policies', 0, 'definition', key]))
-  return {vhost: flags.vhost, name: args.name, fields: toFields(flags), set, unset: flags.unset ?? []}
+  const update = {vhost: flags.vhost, name: args.name, fields: toFields(flags), set, unset: flags.unset ?? []}
+  return planPolicyUpdate(client, kind, update)
 }
