@@ -4,7 +4,6 @@ import type {InferredFlags, OptionFlag} from '@oclif/core/interfaces'
 import {toLocalUri} from '../../client/api/shovels.js'
 import {UsageError} from '../../lib/errors.js'
 import {type Json, type JsonObject, omitUndefined} from '../../lib/json.js'
-import {linkChoices} from '../../operations/links/choices.js'
 import {resolveUris} from '../../operations/links/uris.js'
 import {repeatable} from '../parser/flags.js'
 
@@ -30,7 +29,7 @@ const prefetchFlag = Flags.integer({
 
 const sharedSettings = {
   'ack-mode': Flags.string({
-    options: linkChoices['ack-mode'],
+    options: ['on-confirm', 'on-publish', 'no-ack'],
     default: 'on-confirm',
     helpValue: '<mode>',
     summary: 'When to acknowledge: on-confirm (default), or on-publish or no-ack, which lose messages on a failure',
@@ -89,10 +88,10 @@ export const upstreamSettings = {
   }),
   'message-ttl': Flags.integer({min: 0, helpValue: '<ms>', summary: "For exchanges: message TTL in the link's queue"}),
   'queue-type': textFlag('type', "For exchanges: type of the link's queue, classic or quorum", {
-    options: linkChoices['queue-type'],
+    options: ['classic', 'quorum'],
   }),
   'resource-cleanup-mode': textFlag('mode', "For exchanges: when to delete the link's queue, default or never", {
-    options: linkChoices['resource-cleanup-mode'],
+    options: ['default', 'never'],
   }),
   ...sharedSettings,
 }

@@ -80,12 +80,8 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 export const checkRisks: Check = async (execution, changes) => {
   const {client, outcomes, allowsLoss} = execution
   const parameterChanges = changes.filter(({kind}) => kind === parameter)
-  const [linkRisk] = (
-    await fetchUpstreamRisks(
-      client,
-      parameterChanges.map(({item}) => item),
-    )
-  ).filter((risk) => !allowsLoss(risk))
+  const parameters = parameterChanges.map(({item}) => item)
+  const linkRisk = (await fetchUpstreamRisks(client, parameters)).find((risk) => !allowsLoss(risk))
   if (linkRisk) for (const change of parameterChanges) outcomes.fail(change, describeNewRisk(change, linkRisk))
 
   const since = clock.now()
