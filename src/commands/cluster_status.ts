@@ -1,10 +1,10 @@
-import {ApiCommand} from '../cli/base/api.js'
+import {StatusCommand} from '../cli/base/status.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {ClusterReport} from '../cli/views/cluster_status.js'
 import {describeUnreported, printReport} from '../cli/views/node_report.js'
 import * as cluster from '../client/api/cluster.js'
 
-export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
+export default class ClusterStatus extends StatusCommand<typeof ClusterStatus> {
   static override summary = 'Show cluster members, alarms and network partitions'
   static override description =
     'Show cluster members, versions, alarms, partitions, listeners and feature flags, as one node sees them'
@@ -17,8 +17,6 @@ export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
   static override access = 'the monitoring tag; on 3.10 the administrator tag to see feature flags'
   static override flags = {...timeout, ...watchFlag}
   static override defaultTimeout = 60
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override banner() {
     return `Cluster status of node ${this.flags.node} ...`

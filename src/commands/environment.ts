@@ -1,8 +1,8 @@
-import {ApiCommand} from '../cli/base/api.js'
+import {StatusCommand} from '../cli/base/status.js'
 import * as environment from '../client/api/nodes/environment.js'
 import {charlistsToBinaries, parseTerm} from '../lib/erlang/parse.js'
 
-export default class Environment extends ApiCommand<typeof Environment> {
+export default class Environment extends StatusCommand<typeof Environment> {
   static override summary = 'Print the application environment of a node as Erlang terms'
   static override aliases = ['diagnostics:environment']
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet']
@@ -11,8 +11,6 @@ export default class Environment extends ApiCommand<typeof Environment> {
   static override limitation = 'works only for the serving node, and only from 3.9.27, 3.10.13 and 3.11.5 on'
   static override access = 'the administrator tag'
   static override defaultFormatter = 'erlang' as const
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override banner() {
     return `Application environment of node ${this.flags.node} ...`

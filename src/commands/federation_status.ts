@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
+import {StatusCommand} from '../cli/base/status.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
@@ -7,7 +7,7 @@ import * as session from '../client/api/session/index.js'
 import {assertNotHidden} from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
 
-export default class FederationStatus extends ApiCommand<typeof FederationStatus> {
+export default class FederationStatus extends StatusCommand<typeof FederationStatus> {
   static override summary = 'List the federation links of a node'
   static override aliases = ['diagnostics:federation_status']
   static override usage = 'federation_status [--only-down]'
@@ -22,8 +22,6 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
     'only-down': Flags.boolean({summary: 'List only links that are down'}),
   }
   static override defaultFormatter = 'erlang' as const
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   get #subject() {
     const {node, 'only-down': onlyDown} = this.flags

@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
+import {StatusCommand} from '../cli/base/status.js'
 import * as attempts from '../client/api/auth_attempts.js'
 import {TermMap, termMap} from '../lib/erlang/term.js'
 import {fields, toRow} from '../output/columns.js'
@@ -7,19 +7,16 @@ import {fields, toRow} from '../output/columns.js'
 const counts = ['protocol', 'auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'] as const
 const columns = fields<attempts.AuthAttemptCounts>()('remote_address', 'username', ...counts)
 
-export default class ListNodeAuthAttemptStats extends ApiCommand<typeof ListNodeAuthAttemptStats> {
+export default class ListNodeAuthAttemptStats extends StatusCommand<typeof ListNodeAuthAttemptStats> {
   static override summary = 'Show how many login attempts on the node succeeded and failed'
   static override aliases = ['diagnostics:list_node_auth_attempt_stats']
   static override examples = ['<%= config.bin %> <%= command.id %> --by-source']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['access-control', 'monitoring']
   static override access = 'the monitoring tag'
   static override flags = {
     'by-source': Flags.boolean({summary: 'List attempts by client address and user name, if the node tracks these'}),
   }
   static override defaultFormatter = 'table' as const
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override banner() {
     // rabbitmqctl has this newline too.
@@ -27,7 +24,7 @@ export default class ListNodeAuthAttemptStats extends ApiCommand<typeof ListNode
   }
 
   protected override async work() {
-    const {node = '', 'by-source': isBySource} = this.flags
+    const {node, 'by-source': isBySource} = this.flags
     const all = await attempts.list(this.client, node, isBySource)
     const names = isBySource ? Object.keys(columns) : [...counts]
     const rows = all.map((each) => toRow(columns, names, each))

@@ -1,4 +1,4 @@
-import {ApiCommand} from '../cli/base/api.js'
+import {StatusCommand} from '../cli/base/status.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as health from '../client/api/health.js'
 import {nodeSupports} from '../client/api/versions.js'
@@ -7,7 +7,7 @@ import {ToolError} from '../lib/errors.js'
 
 const advice = 'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.'
 
-export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> {
+export default class NodeHealthCheck extends StatusCommand<typeof NodeHealthCheck> {
   static override summary = 'Run the deprecated health check of a node; does nothing from 3.13 on'
   static override aliases = ['diagnostics:node_health_check']
   static override section = 'Deprecated'
@@ -16,8 +16,6 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
   static override access = 'the management tag'
   static override flags = timeout
   static override defaultTimeout = 70
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override async banner() {
     if (await nodeSupports(this.client, 'cliNoNodeHealthCheck'))
@@ -32,7 +30,7 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
   }
 
   protected override async work() {
-    const {node = ''} = this.flags
+    const {node} = this.flags
     if (!(await nodeSupports(this.client, 'cliNoNodeHealthCheck'))) {
       const reason = await health.checkNode(this.client, this.connection.settings.node?.name)
       if (reason !== undefined) throw ToolError.block(`Error: health check failed. Message: ${reason}`, 'software')

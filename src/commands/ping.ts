@@ -1,24 +1,21 @@
-import {ApiCommand} from '../cli/base/api.js'
+import {StatusCommand} from '../cli/base/status.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as nodes from '../client/api/nodes/index.js'
 import {NodeNotRunning} from '../client/broker_errors.js'
 import {AlreadyReported, isTransient, ToolError} from '../lib/errors.js'
 
-export default class Ping extends ApiCommand<typeof Ping> {
+export default class Ping extends StatusCommand<typeof Ping> {
   static override summary = 'Check that a node responds and accepts the credentials'
   static override description =
     'Check that the management API responds and accepts the credentials. For any other node of the cluster, check that it is running'
   static override aliases = ['diagnostics:ping']
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 5']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation = 'checks the management API, not the operating system process of the node'
   static override access = 'the management tag'
   static override flags = timeout
   static override defaultTimeout = 60
-  static override effect = 'read' as const
   static override supportsNagios = true
-  static override actsOnNode = true
 
   /** The banner comes first, so `work` checks the node instead. */
   protected override async assertNode() {}

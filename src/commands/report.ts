@@ -1,4 +1,4 @@
-import {ApiCommand} from '../cli/base/api.js'
+import {StatusCommand} from '../cli/base/status.js'
 import {createCommand, parseNested} from '../cli/oclif/scope.js'
 import * as overview from '../client/api/overview.js'
 import * as vhosts from '../client/api/vhosts.js'
@@ -7,18 +7,15 @@ import {MissingFromApi, StatisticsDisabled, ToolError, UsageError} from '../lib/
 import {supports} from '../model/capabilities.js'
 import {splitNames} from '../output/columns.js'
 
-export default class Report extends ApiCommand<typeof Report> {
+export default class Report extends StatusCommand<typeof Report> {
   static override summary = 'Print a status report of a node, its cluster and every virtual host, for support'
   static override aliases = ['diagnostics:report']
   static override examples = ['<%= config.bin %> <%= command.id %> > report.txt']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation =
     "the report omits the node's command-line arguments and environment variables, and has the limitations of the included commands; errors in individual sections go to stderr"
   static override access = 'the monitoring tag; the administrator tag to see all parts'
   static override exits = {partial: 'Some parts of the report are missing'}
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   #failedCount = 0
 
@@ -34,8 +31,7 @@ export default class Report extends ApiCommand<typeof Report> {
     await this.via.prefer('does not show the command-line arguments and environment variables of the node')
     const {rabbitmq_version: version} = await overview.get(this.client)
     // The parts need not check the node again.
-    const {node} = this.flags
-    if (node) this.connection.confirmNode(node)
+    this.connection.confirmNode(this.flags.node)
     // Nor need each of them wait for the statistics.
     await this.client.awaitStatistics()
     this.connection.settings = {...this.connection.settings, waitsForStatistics: false}

@@ -1,4 +1,4 @@
-import {ApiCommand} from '../cli/base/api.js'
+import {StatusCommand} from '../cli/base/status.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toLinkRows, toShovelRecord} from '../cli/views/links.js'
 import * as session from '../client/api/session/index.js'
@@ -7,7 +7,7 @@ import {nodeSupports} from '../client/api/versions.js'
 import {assertNotHidden, noAccessError} from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
 
-export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
+export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
   static override summary = 'List shovels with their states, sources and destinations'
   static override aliases = ['diagnostics:shovel_status']
   static override usage = 'shovel_status'
@@ -18,8 +18,6 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
   static override strict = false
   static override flags = vhost
   static override defaultFormatter = 'table' as const
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override banner() {
     return `Shovel status on node ${this.flags.node}`

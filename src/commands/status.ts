@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
+import {StatusCommand} from '../cli/base/status.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {describeUnreported, printReport} from '../cli/views/node_report.js'
 import {toStatusSections} from '../cli/views/status/sections.js'
@@ -10,12 +10,11 @@ import * as status from '../client/api/nodes/status.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {UsageError} from '../lib/errors.js'
 
-export default class Status extends ApiCommand<typeof Status> {
+export default class Status extends StatusCommand<typeof Status> {
   static override summary =
     'Show the status of a node: runtime, plugins, files, alarms, memory, limits, totals and listeners'
   static override aliases = ['diagnostics:status']
   static override examples = ['<%= config.bin %> <%= command.id %> --unit mb']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation =
     'the API does not report the operating system, the configured memory high watermark, the number of open files and, up to 4.0, the crypto library; the plugins file and the Raft data directory are shown only to administrators, from 3.10.13 on; numbers can be a few seconds old'
@@ -30,8 +29,6 @@ export default class Status extends ApiCommand<typeof Status> {
     ...watchFlag,
   }
   static override defaultTimeout = 60
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override validate() {
     if (!isUnit(this.flags.unit)) throw this.#createUnitError('bytes, mb, mib, gb, gib, tb, tib')
@@ -49,7 +46,7 @@ export default class Status extends ApiCommand<typeof Status> {
   }
 
   protected override async work() {
-    const values = toStatusValues(await status.get(this.client, `${this.flags.node}`))
+    const values = toStatusValues(await status.get(this.client, this.flags.node))
     const report = {
       sections: toStatusSections(values, this.flags.unit),
       object: toStatusObject(values),

@@ -1,24 +1,21 @@
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 
-export default class Alarms extends ApiCommand<typeof Alarms> {
+export default class Alarms extends StatusCommand<typeof Alarms> {
   static override summary = 'List the resource alarms in effect in the cluster'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['alarms', 'monitoring']
   static override access = 'the management tag; the monitoring tag to see which node has an alarm'
   static override flags = timeout
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override banner() {
     return `Asking node ${this.flags.node} to report any known resource alarms ...`
   }
 
   protected override async work() {
-    const {node = ''} = this.flags
+    const {node} = this.flags
     const alarms = await health.listAlarms(this.client)
     if (alarms.length > 0)
       return this.printer.printMessage(formatAlarms(alarms), {result: 'ok', ...toAlarmsObject(alarms, node)})

@@ -1,14 +1,13 @@
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as overview from '../../client/api/overview.js'
 import {MissingFromApi} from '../../lib/errors.js'
 
-export default class ErlangVersion extends ApiCommand<typeof ErlangVersion> {
+export default class ErlangVersion extends StatusCommand<typeof ErlangVersion> {
   static override summary = 'Print the Erlang/OTP version of the node'
   static override usage = 'erlang_version'
   static override examples = ['<%= config.bin %> <%= command.id %> --details']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'which-erlang']
   static override access = 'the management tag'
   static override flags = {
@@ -18,8 +17,6 @@ export default class ErlangVersion extends ApiCommand<typeof ErlangVersion> {
     }),
     ...timeout,
   }
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override async prepare() {
     if (!this.flags.offline) await super.prepare()

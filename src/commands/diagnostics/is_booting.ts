@@ -1,19 +1,16 @@
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes/index.js'
 
-export default class IsBooting extends ApiCommand<typeof IsBooting> {
+export default class IsBooting extends StatusCommand<typeof IsBooting> {
   static override summary = 'Show whether RabbitMQ is booting on the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation =
     'a booting node is recognised only once it runs plugins, and a node that is down looks the same as one that was stopped'
   static override access = 'the monitoring tag'
   static override flags = timeout
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override assertNode(node: string) {
     return nodes.assertMember(this.client, node)
@@ -24,7 +21,7 @@ export default class IsBooting extends ApiCommand<typeof IsBooting> {
   }
 
   protected override async work() {
-    const {node = ''} = this.flags
+    const {node} = this.flags
     const result = (await cluster.getBootState(this.client, node)) === 'booting'
     const message = result
       ? `RabbitMQ on node ${node} is booting`

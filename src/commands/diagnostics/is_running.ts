@@ -1,19 +1,16 @@
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatRunningState} from '../../cli/views/checks.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes/index.js'
 
-export default class IsRunning extends ApiCommand<typeof IsRunning> {
+export default class IsRunning extends StatusCommand<typeof IsRunning> {
   static override summary = 'Show whether RabbitMQ is fully booted on the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation = 'a node that is down looks the same as a node on which only RabbitMQ was stopped'
   static override access = 'the monitoring tag'
   static override flags = timeout
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override assertNode(node: string) {
     return nodes.assertMember(this.client, node)
@@ -24,7 +21,7 @@ export default class IsRunning extends ApiCommand<typeof IsRunning> {
   }
 
   protected override async work() {
-    const {node = ''} = this.flags
+    const {node} = this.flags
     const result = (await cluster.getBootState(this.client, node)) === 'booted'
     const message = formatRunningState(node, result)
     return this.printer.printMessage(message, {result, message})

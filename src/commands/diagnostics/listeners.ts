@@ -1,25 +1,22 @@
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatListenerLine, sortListeners, toListenerMap, toListenerRow} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {termMap} from '../../lib/erlang/term.js'
 
-export default class Listeners extends ApiCommand<typeof Listeners> {
+export default class Listeners extends StatusCommand<typeof Listeners> {
   static override summary = 'List the interfaces, ports and protocols that the node listens on'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter csv']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['networking', 'monitoring']
   static override access = 'the monitoring tag'
   static override flags = timeout
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override banner() {
     return `Asking node ${this.flags.node} to report its protocol listeners ...`
   }
 
   protected override async work() {
-    const {node = ''} = this.flags
+    const {node} = this.flags
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
     if (this.printer.isObjectFormat) {
       await this.printer.printValue(termMap({result: 'ok', node, listeners: listeners.map(toListenerMap)}))

@@ -1,10 +1,10 @@
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as nodes from '../../client/api/nodes/index.js'
 import {ToolError} from '../../lib/errors.js'
 
-export default class LogLocation extends ApiCommand<typeof LogLocation> {
+export default class LogLocation extends StatusCommand<typeof LogLocation> {
   static override summary = "Print the path of the node's log file"
   static override usage = 'log_location [--all|-a]'
   static override examples = ['<%= config.bin %> <%= command.id %> --all']
@@ -15,15 +15,13 @@ export default class LogLocation extends ApiCommand<typeof LogLocation> {
     all: Flags.boolean({char: 'a', summary: 'Print all log locations, one per line'}),
     ...timeout,
   }
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override banner() {
     return `Log file location(s) on node ${this.flags.node} ...`
   }
 
   protected override async work() {
-    const {node = '', all} = this.flags
+    const {node, all} = this.flags
     const logs = await nodes.listLogFiles(this.client, node)
     const main = logs.find((log) => !log.startsWith('<')) ?? logs[0]
     if (main === undefined) throw ToolError.block('No log files configured on the node', 'unavailable')

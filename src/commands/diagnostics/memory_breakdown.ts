@@ -1,15 +1,14 @@
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {timeout, watchFlag} from '../../cli/parser/flags.js'
 import {toMemoryReport} from '../../cli/views/memory.js'
 import {isUnit} from '../../cli/views/units.js'
 import * as nodes from '../../client/api/nodes/index.js'
 import {UsageError} from '../../lib/errors.js'
 
-export default class MemoryBreakdown extends ApiCommand<typeof MemoryBreakdown> {
+export default class MemoryBreakdown extends StatusCommand<typeof MemoryBreakdown> {
   static override summary = "Show what uses the node's memory"
   static override examples = ['<%= config.bin %> <%= command.id %> --unit mb']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['memory-use', 'monitoring']
   static override access = 'the monitoring tag'
   static override flags = {
@@ -21,8 +20,6 @@ export default class MemoryBreakdown extends ApiCommand<typeof MemoryBreakdown> 
     ...timeout,
     ...watchFlag,
   }
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override validate() {
     const {unit} = this.flags
@@ -34,7 +31,7 @@ export default class MemoryBreakdown extends ApiCommand<typeof MemoryBreakdown> 
   }
 
   protected override async work() {
-    const report = toMemoryReport(await nodes.getMemory(this.client, `${this.flags.node}`), this.flags.unit)
+    const report = toMemoryReport(await nodes.getMemory(this.client, this.flags.node), this.flags.unit)
     if (this.printer.isObjectFormat) await this.printer.printValue(report.object)
     else if (this.printer.formatterName === 'csv') await this.printer.printRows([report.row])
     else if (this.flags.formatter) await this.printer.printValue(report.term)

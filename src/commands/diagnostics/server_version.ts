@@ -1,16 +1,13 @@
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as overview from '../../client/api/overview.js'
 
-export default class ServerVersion extends ApiCommand<typeof ServerVersion> {
+export default class ServerVersion extends StatusCommand<typeof ServerVersion> {
   static override summary = 'Print the RabbitMQ version of the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override access = 'the management tag'
   static override flags = timeout
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override banner() {
     return `Asking node ${this.flags.node} for its RabbitMQ version...`

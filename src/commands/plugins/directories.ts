@@ -1,4 +1,4 @@
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {assertOnlineMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
 import * as environment from '../../client/api/nodes/environment.js'
 import {getProplistValue, parseTerm, termToString} from '../../lib/erlang/parse.js'
@@ -10,17 +10,14 @@ const labels = {
   enabled_plugins_file: 'Enabled plugins file',
 }
 
-export default class Directories extends ApiCommand<typeof Directories> {
+export default class Directories extends StatusCommand<typeof Directories> {
   static override summary = 'Show the plugin directories and the enabled plugins file'
   static override usage = 'directories [--offline] [--online]'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
   static override limitation = 'the API reports the directories only for the serving node, and not with --offline'
   static override access = 'the administrator tag'
   static override flags = pluginModeFlags
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override validate() {
     assertOnlineMode(this.flags, 'the environment of a stopped node')

@@ -1,15 +1,14 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {assertOnlineMode} from '../../cli/flags/node_flags.js'
 import {pluginDelayLimitation} from '../../cli/views/plugins.js'
 import * as plugins from '../../client/api/nodes/plugins.js'
 
-export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
+export default class IsEnabled extends StatusCommand<typeof IsEnabled> {
   static override summary = 'Fail if any of the plugins is not enabled on a node'
   static override usage = 'is_enabled <plugin1> [ <plugin2>] [--offline] [--online]'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_shovel rabbitmq_stream']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
   static override limitation = 'the API cannot read the enabled plugins file of a stopped node (--offline)'
   static override access = 'the monitoring tag'
@@ -18,8 +17,6 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
     offline: Flags.boolean({summary: "Read the node's enabled plugins file; needs --via"}),
     online: Flags.boolean({allowNo: true, summary: 'Query the running node (default)'}),
   }
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override validate() {
     assertOnlineMode(this.flags, 'the enabled plugins file')
@@ -32,7 +29,7 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
   protected override async work() {
     await this.via.prefer(pluginDelayLimitation)
     const {node} = this.flags
-    const active = await plugins.listRunning(this.client, `${node}`)
+    const active = await plugins.listRunning(this.client, node)
     const missing = this.args.plugin.filter((name) => !active.includes(name))
     if (missing.length === 0) {
       const message = capitalize(`${describePlugins(this.args.plugin)} enabled on node ${node}`)

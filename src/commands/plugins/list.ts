@@ -1,12 +1,12 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {formatPlugins, pluginDelayLimitation, toPluginsTerm} from '../../cli/views/plugins.js'
 import * as plugins from '../../client/api/nodes/plugins.js'
 import {UsageError} from '../../lib/errors.js'
 import {compileBytePattern} from '../../model/byte_pattern.js'
 
-export default class List extends ApiCommand<typeof List> {
+export default class List extends StatusCommand<typeof List> {
   static override summary = 'List the plugins that are enabled on a node'
   static override usage = 'list [pattern] [--verbose] [--minimal] [--enabled] [--implicitly-enabled]'
   static override examples = ["<%= config.bin %> <%= command.id %> --implicitly-enabled '^rabbitmq_shovel'"]
@@ -29,8 +29,6 @@ export default class List extends ApiCommand<typeof List> {
       summary: 'List only enabled plugins, including those that another plugin needs',
     }),
   }
-  static override effect = 'read' as const
-  static override actsOnNode = true
 
   protected override validate() {
     const {verbose, minimal} = this.flags
@@ -49,11 +47,11 @@ export default class List extends ApiCommand<typeof List> {
       await this.via.preferOrWarn('does not list disabled plugins', '; only enabled ones are shown')
     if (verbose) await this.via.preferOrWarn('does not list the dependencies of plugins', '; they are left empty')
     const detail = verbose ? 'verbose' : minimal ? 'minimal' : 'normal'
-    const active = await plugins.listActive(this.client, `${node}`)
+    const active = await plugins.listActive(this.client, node)
     const matches = active.filter(
       (plugin) => plugins.isPlugin(plugin) && isMatch(plugin.name) && (plugin.isExplicit || !enabled),
     )
     if (formatter !== undefined) return this.printer.printValue(toPluginsTerm(matches, detail))
-    for (const line of formatPlugins(matches, detail, `${node}`, this.printer.isQuiet)) this.io.log(line)
+    for (const line of formatPlugins(matches, detail, node, this.printer.isQuiet)) this.io.log(line)
   }
 }

@@ -1,24 +1,21 @@
 import * as Args from '@oclif/core/args'
-import {ApiCommand} from '../../cli/base/api.js'
+import {StatusCommand} from '../../cli/base/status.js'
 import {vhost} from '../../cli/parser/flags.js'
 import * as overview from '../../client/api/overview.js'
 import * as status from '../../client/api/queues/quorum_status.js'
 import {supportsAllRaftTypes} from '../../client/api/queues/replicas.js'
 import {atom, type Term} from '../../lib/erlang/term.js'
 
-export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
+export default class QuorumStatus extends StatusCommand<typeof QuorumStatus> {
   static override summary = 'Show the Raft state of the replicas of a quorum queue'
   static override aliases = ['diagnostics:quorum_status']
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['quorum-queues']
   static override limitation =
     'up to 3.13.6, and while a member is down, the API shows only which replicas are online and which one leads; the other columns are empty'
   static override access = 'the management tag and access to the virtual host'
   static override args = {queue: Args.string({required: true, description: 'Name of the quorum queue'})}
   static override flags = vhost
-  static override effect = 'read' as const
-  static override actsOnNode = true
   static override defaultFormatter = 'pretty_table' as const
 
   /** Up to 4.2 the banner of rabbitmq-queues says "quorum queue". */
