@@ -65,9 +65,12 @@ describe('trace_tail on a broker', () => {
   it.each([
     ['x-consistent-hash', {}, 'of type x-consistent-hash'],
     ['topic', {arguments: {'alternate-exchange': 'rest'}}, 'has an alternate exchange'],
+    ['topic', {policy: 'fallback'}, 'has an alternate exchange'],
     ['topic', {auto_delete: true}, 'is auto-delete'],
   ])('binds no queue that would affect an exchange of type %s with %j', async (type, extra, reason) => {
     broker.addExchange('events', type, extra)
+    const definition = {'alternate-exchange': 'rest'}
+    broker.on(/^GET \/policies/, () => [200, [{vhost: '/', name: 'fallback', pattern: '', priority: 0, definition}]])
     expect(await run('trace_tail', '--exchange', 'events')).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining(reason),
