@@ -11,7 +11,6 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
   static override guides = ['clustering']
   static override limitation =
     'counting starts once the management API responds, and reflects the view of the serving node'
-  static override access = 'the monitoring tag'
   static override args = {count: Args.string({required: true, description: 'Number of running nodes to wait for'})}
   static override flags = timeout
   static override defaultTimeout = 300

@@ -29,6 +29,7 @@ const singleNodePrefix = 'Target node seems to be the only one in a single node 
 /** A command that waits until a node reports a condition. */
 export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'read'
+  static override access = 'the monitoring tag'
   static override actsOnNode = true
 
   protected abstract readonly timeoutMessage: string

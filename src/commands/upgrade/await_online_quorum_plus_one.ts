@@ -9,7 +9,6 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
   static override section = 'Upgrade'
   static override guides = ['quorum-queues', 'upgrade']
   static override limitation = 'works only for the serving node'
-  static override access = 'the monitoring tag'
   static override defaultTimeout = 120
 
   /** Up to 3.10 the messages of rabbitmq-upgrade mention only quorum queues. */

@@ -10,7 +10,6 @@ export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof Aw
   static override section = 'Upgrade'
   static override guides = ['ha', 'upgrade']
   static override limitation = 'works only for the serving node'
-  static override access = 'the monitoring tag'
   static override defaultTimeout = 120
 
   protected override readonly timeoutMessage =

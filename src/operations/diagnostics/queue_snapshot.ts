@@ -65,10 +65,7 @@ async function takePartialSnapshot(client: HttpClient, subject: QueueDetails): P
     if (!supports(version, 'bindingsOfDownQueues') && !areAllNodesRunning) throw new NeedsFullSnapshot()
     if (snapshot.exchanges.length === 0) snapshot.exchanges = await list.exchanges(noStatistics)
     await addBindings(exchange)
-    const route = findDeadLetterRoute(
-      {name: queue.name, retention},
-      new ClusterView(snapshot).state(queue.vhost).routing,
-    )
+    const route = findDeadLetterRoute({name: queue.name, retention}, new ClusterView(snapshot).state(vhost).routing)
     await addQueues(route?.queues ?? [])
   }
 

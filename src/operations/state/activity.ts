@@ -11,12 +11,10 @@ import * as clients from './clients.js'
 /** These map hashes to queues by the order of their bindings, which the API does not report. */
 const hashExchangeTypes = ['x-consistent-hash', 'x-modulus-hash']
 
-/** The use of a queue, and the users of the clients that consume from it or may poll it. */
-type Activity = QueueActivity & {users: string[]}
-
 /** What decides how the clients of a virtual host react to new queues. */
 export interface ClientFacts {
-  activities: ReadonlyMap<string, Activity>
+  /** `users` are those of the clients that consume from the queue or may poll it. */
+  activities: ReadonlyMap<string, QueueActivity & {users: string[]}>
   /** See `DeclarationRules`. */
   defaultType: string | undefined
   hasRelaxedChecks: boolean
@@ -46,7 +44,7 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
   const globalQosConnections = new Set(clients.listWithGlobalPrefetch(rules.version, connections, liveChannels))
   const hashBindingsByQueue = groupBy(hashBindings, ({destination}) => destination)
 
-  const toActivity = (queue: QueueRecord): Activity => {
+  const toActivity = (queue: QueueRecord) => {
     const listApplications = (isSelected: (receiver: clients.QueueClient) => boolean) => {
       const names = new Set(
         receivers

@@ -64,7 +64,7 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
     const state = await loadWholeVhost(client, name)
     const clients = await fetchClientFacts(client, state)
     loaded.set(name, {state, clients})
-    conversions.push(planVhostConversion({name, version, unfinished, state, ...clients}, options))
+    conversions.push(planVhostConversion({unfinished, state, ...clients}, options))
   }
   return {
     loaded,
@@ -82,16 +82,14 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
 }
 
 interface VhostInfo extends ClientFacts {
-  name: string
   state: VhostState
-  version: string
   /** The journals that have a selected queue. The plan is applied only if they are verified or confirmed. */
   unfinished: readonly Journal[]
 }
 
 function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
-  const {name, version, state, activities, hasRelaxedChecks, defaultType: before} = vhostInfo
-  const {rules} = state.facts
+  const {state, activities, hasRelaxedChecks, defaultType: before} = vhostInfo
+  const {vhost: name, rules} = state.facts
   const liveQueues = listQueues(vhostInfo)
   const isSelected = createQueueSelector(liveQueues, name, options)
   const classicQueues = liveQueues.filter((item) => item.type === 'classic' && !isTemporary(String(item.name)))
@@ -111,7 +109,7 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
 
   // With `quorum` as the default type, clients could not declare the queues that remain classic.
   const convertsAll = convertibleQueues.every((item) => isSelected(item) && !findBrokenClients(item, 'quorum'))
-  const after = convertsAll && supports(version, 'defaultQueueTypeUpdate') ? 'quorum' : before
+  const after = convertsAll && supports(rules.version, 'defaultQueueTypeUpdate') ? 'quorum' : before
   const convertedQueues = convertibleQueues.filter((item) => isSelected(item) && !findBrokenClients(item, after))
   const incompatibilities = convertibleQueues.filter(isSelected).flatMap((item) => {
     const reason = findBrokenClients(item, after)
@@ -122,7 +120,7 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
 
   const unconvertibleQueues = classicQueues.filter((item) => isSelected(item) && !convertibleQueues.includes(item))
   const notes = [...describeUnconvertibleQueues(unconvertibleQueues), ...incompatibilities]
-  if (convertedQueues.length > 0 && after !== 'quorum') notes.push(describeUnchangedDefault(vhostInfo))
+  if (convertedQueues.length > 0 && after !== 'quorum') notes.push(describeKeptDefault(name, rules.version, before))
   const policies = derivePreservingPolicies(convertedQueues.map(toTransition), {
     vhost: name,
     rules,
@@ -140,11 +138,11 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
 }
 
 /** Lists the queues of a virtual host, and those that an interrupted run has deleted but not declared again. */
-function listQueues({name, state, unfinished}: VhostInfo): JsonObject[] {
-  const queuesByName = new Map(state.queues.map((each) => [each.name, toLiveItem(each, name)]))
+function listQueues({state, unfinished}: VhostInfo): JsonObject[] {
+  const queuesByName = new Map(state.queues.map((each) => [each.name, toLiveItem(each, state.facts.vhost)]))
   for (const item of unfinished.flatMap(({items}) => items))
     if (item.kind === 'queue' && !queuesByName.has(item.name))
-      queuesByName.set(item.name, queue.normalize({...item.from, vhost: name, name: item.name}))
+      queuesByName.set(item.name, queue.normalize({...item.from, vhost: state.facts.vhost, name: item.name}))
   return [...queuesByName.values()]
 }
 
@@ -179,7 +177,7 @@ const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[])
       : `${formatQueueNames(items)} stay classic, because they are ${blocker}`,
   )
 
-const describeUnchangedDefault = ({name, version, defaultType = 'classic'}: VhostInfo): string =>
+const describeKeptDefault = (name: string, version: string, defaultType = 'classic'): string =>
   supports(version, 'defaultQueueTypeUpdate')
     ? `the default type of ${quote(name)} stays ${defaultType}, because some queues remain classic`
     : `RabbitMQ ${version} cannot change the default type of ${quote(name)}`

@@ -25,7 +25,7 @@ export class MessageRestorer {
   readonly #temporaryRoutes: Promise<TemporaryRoute>[] = []
   /** The state of each queue before its first message, and the volume that it has received since. */
   readonly #receivers = new Map<string, {state: VhostState; messages: number; bytes: number}>()
-  readonly #statesByExchange = new Map<string, VhostState>()
+  readonly #statesByExchange = new Map<string, Promise<VhostState>>()
   #closing: Promise<void> | undefined
   readonly #client: HttpClient
   readonly #vhost: string
@@ -62,9 +62,8 @@ export class MessageRestorer {
     const {exchange, routing_key: routingKey} = message
     if (exchange === '' || exchange === 'amq.default')
       return routingKey === '' ? undefined : this.#assertKept(routingKey, message)
-    const state =
-      this.#statesByExchange.get(exchange) ?? (await loadVhost(this.#client, this.#vhost, {exchanges: [exchange]}))
-    this.#statesByExchange.set(exchange, state)
+    const load = () => loadVhost(this.#client, this.#vhost, {exchanges: [exchange]})
+    const state = await getOrCompute(this.#statesByExchange, exchange, load)
     for (const queue of state.findReceivers(exchange, {routingKey})) await this.#assertKept(queue, message)
   }
 

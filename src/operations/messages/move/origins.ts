@@ -28,9 +28,10 @@ export function findDeadLetterOrigins(state: VhostState, source: string): DeadLe
   if (unavailableOrigin) throw new QueueUnavailable({...unavailableOrigin, vhost: state.facts.vhost})
   const availableNames = new Set(origins.filter(isAvailable).map(({name}) => name))
   const byFirstDeathQueue = origins.flatMap(({name}): [string, string][] => {
-    const lastHops = [...findReachableQueues(name, deadLetterTargets)].filter((queueName) =>
-      deadLetterTargets.get(queueName)?.has(source),
-    )
+    // A queue and all queues that its dead letters can reach, transitively.
+    const reachable = new Set([name])
+    for (const each of reachable) for (const target of deadLetterTargets.get(each) ?? []) reachable.add(target)
+    const lastHops = [...reachable].filter((each) => deadLetterTargets.get(each)?.has(source))
     return lastHops.length > 1 ? [] : [[name, lastHops[0] ?? name]]
   })
   return {
@@ -38,11 +39,4 @@ export function findDeadLetterOrigins(state: VhostState, source: string): DeadLe
     directQueues: directOrigins.map(({name}) => name),
     byFirstDeathQueue: new Map(byFirstDeathQueue.filter(([, target]) => availableNames.has(target))),
   }
-}
-
-/** Returns a queue and all queues that its dead letters can reach, transitively. */
-function findReachableQueues(name: string, deadLetterTargets: ReadonlyMap<string, ReadonlySet<string>>): Set<string> {
-  const reachable = new Set([name])
-  for (const queueName of reachable) for (const target of deadLetterTargets.get(queueName) ?? []) reachable.add(target)
-  return reachable
 }
