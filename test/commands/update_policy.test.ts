@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../helpers/clock.js'
 import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
@@ -45,6 +46,13 @@ describe('update_policy', () => {
   ])('reads %s=%s as %j', async (key, text, value) => {
     await update(`${key}=${text}`)
     expect(broker.policies.get('limit')?.definition).toEqual({...definition, [key]: value})
+  })
+
+  it('ignores a queue that is deleted while its size is measured', async () => {
+    useFakeClock()
+    broker.addQueue('orders.reply', createMessages(3))
+    beforeRequest(/^GET \/queues\/orders.reply/, 1, () => broker.queues.delete('orders.reply'))
+    expect(await update('max-length-bytes=5')).toMatchObject({exitCode: 0})
   })
 
   it('leaves the temporary policy of an interrupted apply alone', async () => {

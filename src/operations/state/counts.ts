@@ -39,11 +39,10 @@ export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef)
  * Fetches the up-to-date message count of a queue of any type. Returns `'unknown'` for a stream or an unavailable
  * queue.
  */
-export const fetchCountIfKnown = async (client: HttpClient, queueRef: ResourceRef): Promise<Count> =>
-  (await ifReported(fetchFreshDepth(client, queueRef)))?.messages ?? 'unknown'
-
-const ifReported = (depth: Promise<QueueDepth>) =>
-  depth.catch(ignoreError(QueueUnavailable)).catch(ignoreError(UnsupportedFeature))
+export async function fetchCountIfKnown(client: HttpClient, queueRef: ResourceRef): Promise<Count> {
+  const depth = fetchFreshDepth(client, queueRef).catch(ignoreError(QueueUnavailable))
+  return (await depth.catch(ignoreError(UnsupportedFeature)))?.messages ?? 'unknown'
+}
 
 /** Quorum queues refresh their counts every 5 seconds. */
 export const quorumRefreshMs = 5500
@@ -76,12 +75,13 @@ export async function fetchMessageBytes(client: HttpClient, {vhost, name}: Resou
   if (!(await hasStatistics(client))) return 'unknown'
   const delayMs = since + statisticsDelayMs - clock.now()
   if (delayMs > 0) await client.waitFor(`the statistics of queue '${name}'`, () => clock.sleep(delayMs))
-  return countOf(await queues.get(client, vhost, name, ['message_bytes', ...availabilityFields]), 'message_bytes')
+  const queue = await queues.find(client, vhost, name, ['message_bytes', ...availabilityFields])
+  return countOf(queue ?? {}, 'message_bytes')
 }
 
 /**
  * Fetches the volume of a queue, after waiting until it is more recent than a `clock` time. What the queue does not report
- * is unknown.
+ * is unknown. One that has been deleted meanwhile, such as a client's reply queue, has nothing to lose.
  */
 export async function fetchVolume(
   client: HttpClient,
@@ -91,8 +91,9 @@ export async function fetchVolume(
   const bytes = needsBytes ? await fetchMessageBytes(client, queue, since) : 'unknown'
   const delayMs = since + quorumRefreshMs - clock.now()
   if (delayMs > 0) await client.waitFor(`the message count of queue '${queue.name}'`, () => clock.sleep(delayMs))
-  const depth = await ifReported(fetchDepth(client, queue))
-  return {messages: depth?.messages ?? 'unknown', bytes: depth?.messages === 0 ? 0 : bytes}
+  const current = await queues.find(client, queue.vhost, queue.name, totalFields)
+  const messages = current?.[countsFromStatistics] ? 'unknown' : countOf(current ?? {messages: 0})
+  return {messages, bytes: messages === 0 ? 0 : bytes}
 }
 
 /** Returns whether the total and ready counts are both equal. */
