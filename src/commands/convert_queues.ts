@@ -91,7 +91,8 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
       ignoresClients: flags['ignore-clients'],
     })
     const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
-    return compare(client, {...desired, notes}, {selection, loaded})
+    const scopes = desired.scopes.filter(({category}) => category !== 'vhosts')
+    return compare(client, {...desired, scopes, notes}, {selection, loaded})
   }
 
   protected override banner() {

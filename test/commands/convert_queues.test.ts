@@ -13,7 +13,7 @@ interface BrokerState {
   settings?: string
 }
 
-/** Mocks a broker with one virtual host, for any number of requests. */
+/** Mocks a broker whose queues are in `/`, for any number of requests. */
 function broker({
   version = '4.0.5',
   queues = [],
@@ -29,7 +29,7 @@ function broker({
   mockResponse('/api/whoami', {name: 'guest', tags: ['administrator']})
   mockResponse('/api/users/guest/permissions', [{vhost: '/', configure: '.*', write: '.*', read: '.*'}])
   mockResponse('/api/users/web', {name: 'web', tags: []})
-  mockResponse('/api/vhosts', [{name: '/', default_queue_type: 'classic'}])
+  mockResponse('/api/vhosts', [{name: '/', default_queue_type: 'classic'}, {name: 'other'}])
   mockResponse(
     '/api/queues/%2F',
     queues.map((queue) => ({messages: 0, messages_ready: 0, messages_unacknowledged: 0, consumers: 0, ...queue})),
@@ -194,4 +194,11 @@ describe('convert_queues', () => {
     broker({queues: [createClassicQueue('a', {type: 'quorum'})]})
     expect(await run('convert_queues')).toEqual({exitCode: 0, stdout: 'There is nothing to change.\n', stderr: ''})
   })
+})
+
+it('does not count other virtual hosts as unmanaged objects', async () => {
+  broker({queues: [createClassicQueue('orders')]})
+  const {stdout} = await run('convert_queues', '--dry-run')
+  expect(stdout).toContain('1 to replace')
+  expect(stdout).not.toContain('unmanaged')
 })
