@@ -1,11 +1,11 @@
 import * as channels from '../../client/api/channels.js'
 import * as environment from '../../client/api/nodes/environment.js'
+import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
 import {type QueueActivity, resolveDefaultType} from '../../model/behaviour/clients.js'
 import {countOf} from '../../model/queue_counts.js'
 import type {QueueRecord, VhostState} from '../../model/vhost_state.js'
-import {vhost as vhostKind} from '../definitions/kinds/index.js'
 import * as clients from './clients.js'
 
 /** These map hashes to queues by the order of their bindings, which the API does not report. */
@@ -33,7 +33,7 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
     clients.listReceiversByQueue(client, vhost),
     clients.listConnections(client),
     channels.list(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
-    vhostKind.list(client, []),
+    vhosts.list(client, ['default_queue_type', 'metadata']),
     fetchHasRelaxedChecks(client),
   ])
   const hashBindings = state.topology.bindings.filter(
@@ -67,7 +67,8 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
     }
   }
   const activities = new Map(state.queues.map((queue) => [queue.name, toActivity(queue)]))
-  const storedType = liveVhosts.find(({name}) => name === vhost)?.default_queue_type
+  const stored = liveVhosts.find(({name}) => name === vhost)
+  const storedType = stored?.metadata?.default_queue_type ?? stored?.default_queue_type
   return {activities, defaultType: resolveDefaultType(storedType, rules.version), hasRelaxedChecks}
 }
 

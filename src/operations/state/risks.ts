@@ -76,10 +76,8 @@ export async function fetchUpstreamRisks(
   if (changed.length === 0) return []
   const isStopped = (upstream?: string) =>
     changed.some(({component, name}) => component === 'federation-upstream-set' || name === (upstream ?? name))
-  const all = await parameters.list(
-    client,
-    changed.map(({vhost}) => String(vhost)),
-  )
+  const vhosts = new Set(changed.map(({vhost}) => String(vhost)))
+  const all = await parameters.list(client, [...vhosts])
   const affected = all.filter((each) => deletesBuffer(each) && isStopped(each.name))
   const risks: Risk[] = []
   for (const vhost of new Set(affected.map((each) => each.vhost))) {
