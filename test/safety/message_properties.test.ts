@@ -4,6 +4,7 @@ import {callApi} from '../helpers/broker/api.js'
 import {openAmqp10, receiveAmqp10, sendAmqp10} from '../helpers/live/amqp10_client.js'
 import {drainQueue, fillQueue, publishBinaryId} from '../helpers/live/queue_messages.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {it} from './isolated_vhost.js'
 
 it.skipIf(broker.version.startsWith('3.'))('a move converts an AMQP 1.0 message to 0-9-1', async ({isolatedVhost}) => {
@@ -47,6 +48,27 @@ describe.concurrent('a correlation_id that is not UTF-8', () => {
     expect([...printed, ...(await drainQueue(broker, vhost, 'q'))]).toEqual(['0', '1', '2', '3', '4', 'binary'])
     expect(stderr).toMatch(/3 messages were removed, then: .*requeued.*not UTF-8/s)
     expect(exitCode).toBe(69)
+  })
+
+  it('makes rabbitmqadmin get report the messages that it has removed', async ({isolatedVhost: {vhost, declare}}) => {
+    await declare('q')
+    await fillQueue(broker, vhost, 'q', 2)
+    await publishBinaryId(broker, vhost, 'q', 'binary')
+    const argv = [
+      '--script-name',
+      'rabbitmqadmin',
+      '-V',
+      vhost,
+      'get',
+      'queue=q',
+      'count=3',
+      'ackmode=ack_requeue_false',
+    ]
+    expect(await runRmqctl(broker, argv, asRmqctl)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/removed up to 3 messages of 'q'.*not UTF-8/),
+    })
+    expect(await drainQueue(broker, vhost, 'q')).toEqual([])
   })
 
   it('does not strand messages in the temporary queue of a conversion', async ({isolatedVhost}) => {

@@ -1,5 +1,5 @@
 import {open, rm} from 'node:fs/promises'
-import type {ReceivedMessage} from '../../client/api/messages/index.js'
+import {type ReceivedMessage, UnreadableMessages} from '../../client/api/messages/index.js'
 import {assertSupported} from '../../client/api/versions.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import {validateList, validateObject} from '../../client/http/validate.js'
@@ -43,17 +43,20 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   const body = await parseArgs(args, objects.getSyntax, settings)
   const path = expandPathTemplate(objects.getSyntax.path, body)
   const {payload_file: file, ackmode, count} = body
+  const queue = String(body.queue)
   if (!ackModes.includes(String(ackmode)))
     throw new AdminCommandError(`Invalid ackmode value: ${ackmode}. Valid values are: ${ackModes.join(', ')}`)
   if (file && count !== '1') throw new AdminUsageError('Cannot get multiple messages using payload_file')
   const isRequeued = String(ackmode).endsWith('_requeue_true')
+  const ackMode = isRequeued ? 'keep' : ackmode === 'ack_requeue_false' ? 'remove' : 'reject'
+  const explain = (error: unknown) => Promise.reject(UnreadableMessages.from(error, queue, Number(count), ackMode))
   const fetchMessages = async () => {
     const {value, source} = await session.send(path, async (client) => {
-      if (ackmode === 'reject_requeue_false') await assertSupported(client, ['messageRejection'])
+      if (ackMode === 'reject') await assertSupported(client, ['messageRejection'])
       // 3.6 reads `requeue`, and later versions `ackmode`.
-      const request = () => client.postAndRead(path, {...body, requeue: isRequeued})
+      const request = () => client.postAndRead(path, {...body, requeue: isRequeued}).catch(explain)
       if (!isRequeued) return request()
-      const plan = await planSafePeek(client, {vhost: String(body.vhost), name: String(body.queue)})
+      const plan = await planSafePeek(client, {vhost: String(body.vhost), name: queue})
       return withPeeks(client, context, plan, (peek) => peek(request))
     })
     return validateList<JsonObject>(value, {}, source)
@@ -64,7 +67,7 @@ export async function getMessages(session: AdminSession, args: readonly string[]
     context.io.print(await formatList(messages, format, {...settings, columns}))
   }
   if (isRequeued) await printMessages(fetchMessages)
-  else await withRecoveryFile(context, String(body.queue), fetchMessages, printMessages)
+  else await withRecoveryFile(context, queue, fetchMessages, printMessages)
 }
 
 /** @throws AdminCommandError if the queue may drop the messages. rabbitmqadmin has no option to allow that. */

@@ -104,9 +104,11 @@ const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reje
  * property that is not UTF-8 (seen on 4.2.5). Other crashes have the same response.
  */
 export class UnreadableMessages extends HttpError {
-  constructor(queue: string, count: number, ackMode: AckMode) {
+  /** Returns any other failure of a get unchanged. */
+  static from(error: unknown, queue: string, count: number, ackMode: AckMode): unknown {
+    if (!HttpError.is(error, 500) || error.reason !== '') return error
     const outcomes = {keep: 'requeued', remove: 'removed', reject: 'dead-lettered or dropped'}
-    super(
+    return new UnreadableMessages(
       500,
       '',
       `the broker responded with 500, and has probably ${outcomes[ackMode]} up to ${pluralize(count, 'message')} of '${queue}' that it did not return. It does so if a property such as correlation_id is not UTF-8: read such messages with an AMQP client.`,
@@ -145,12 +147,11 @@ export async function get(
       await assertAvailable(client, vhost, [name])
       throw queues.notFoundError(vhost, name)
     }
-    if (HttpError.is(error, 500) && error.reason === '') throw new UnreadableMessages(name, count, ackMode)
     if (error instanceof TooLarge)
       throw new TooLarge(`${count} messages of '${name}' are too large for one response: use a lower --count.`)
     throw HttpError.is(error, 400)
       ? new ToolError(`'${name}' does not allow basic.get: ${error.reason}`, 'unavailable', {cause: error})
-      : error
+      : UnreadableMessages.from(error, name, count, ackMode)
   }
 }
 

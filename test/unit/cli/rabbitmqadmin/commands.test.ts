@@ -50,6 +50,17 @@ describe('rabbitmqadmin', () => {
   })
 
   it.each([
+    ['ack_requeue_true', 'requeued'],
+    ['reject_requeue_true', 'requeued'],
+    ['ack_requeue_false', 'removed'],
+    ['reject_requeue_false', 'dead-lettered or dropped'],
+  ])('reports what became of the messages if a get with %s fails with an empty 500', async (ackmode, outcome) => {
+    broker.on(/^POST /, () => [500, ''])
+    const stderr = expect.stringContaining(`has probably ${outcome} up to 2 messages of 'orders'`)
+    expect(await admin(`get queue=orders count=2 ackmode=${ackmode}`)).toMatchObject({exitCode: 1, stderr})
+  })
+
+  it.each([
     ['-f bogus get queue=orders ackmode=ack_requeue_false', 'Format bogus not recognised'],
     ['declare queue', 'mandatory argument "name" is required'],
     ['delete bogus name=x', 'Type bogus not recognised'],
