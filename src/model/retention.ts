@@ -6,7 +6,10 @@ import type {Queue} from './queue.js'
 /** The limits that apply to messages waiting in a queue. */
 export const backlogLimits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires'] as const
 
-/** The settings that make a queue drop messages. If both a policy and an argument set one, the stricter applies. */
+/**
+ * The settings that make a queue drop messages. If both a policy and an argument set one, the stricter applies, except
+ * to a stream, whose policy takes precedence.
+ */
 export const retentionLimits = [...backlogLimits, 'delivery-limit', 'max-age'] as const
 
 export const lengthLimits = ['max-length', 'max-length-bytes'] as const
@@ -40,6 +43,7 @@ export class Retention {
     const {type, arguments: args} = this.#queue
     const [policyValue, argumentValue] = [this.#policy.definition[name], args[`x-${name}`]]
     if (policyValue === undefined || argumentValue === undefined) return policyValue ?? argumentValue
+    if (type === 'stream') return policyValue
     if (name === 'expires' && type === 'quorum' && !supports(this.#version, 'lowerQuorumExpiry')) return policyValue
     if ((retentionLimits as readonly string[]).includes(name))
       return toNumber(policyValue) < toNumber(argumentValue) ? policyValue : argumentValue

@@ -66,6 +66,16 @@ describe.concurrent('a change of definitions', () => {
     expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(5))
   })
 
+  it('does not let the smaller limit in the arguments of a stream take effect', async ({isolatedVhost}) => {
+    const {rmqctl, declare} = isolatedVhost
+    await rmqctl('set_policy', 'p', '^events$', '{"max-length-bytes":1000000000}')
+    await declare('events', '--type', 'stream', ...withArguments('max-length-bytes=20000'))
+    expect(await rmqctl('update_policy', 'p', '--pattern', '^other$')).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('max-length-bytes: 1000000000 → 20000'),
+    })
+  })
+
   it('does not end at-least-once dead lettering', async ({isolatedVhost: {rmqctl, declare}}) => {
     await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-strategy":"at-least-once","overflow":"reject-publish"}')
     await declare('jobs', '--type', 'quorum', ...withArguments(...toDead))
