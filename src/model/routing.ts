@@ -14,7 +14,7 @@ import {listPrefixes} from './topics.js'
 import type * as topology from './topology.js'
 
 type Binding = Omit<topology.Binding, 'properties_key'>
-type Exchange = Pick<topology.Exchange, 'name' | 'type' | 'arguments' | 'policy'> & {internal?: boolean}
+type Exchange = Pick<topology.Exchange, 'name' | 'type' | 'arguments' | 'policy'> & Partial<topology.Exchange>
 
 /** The fields of a binding that `Routing` reads. */
 export const bindingFields = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']

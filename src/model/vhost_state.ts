@@ -157,7 +157,7 @@ export class VhostState {
     return this.withFacts({consumers: new Map(this.queues.map(({name}) => [name, listClients(name)?.length ?? 0]))})
   }
 
-  /** Predicts the state after changes, including the bindings that the broker deletes with their ends. */
+  /** Predicts the state after changes, including the bindings and auto-delete exchanges that the broker deletes. */
   withChanges(changes: VhostChanges): VhostState {
     const {rules = this.facts.rules, declaredQueues = [], deletedQueues = []} = changes
     const queues = new Map(this.facts.queues)
@@ -192,13 +192,15 @@ export class VhostState {
       const others = after.filter((policy) => policy?.name !== (exchange.policy ?? undefined))
       return {...exchange, policy: [...others, ...after][0]?.name ?? null}
     }
-    return {
-      ...this.topology,
-      exchanges: changes.rules || changes.exchanges ? exchanges.map(withPolicy) : exchanges,
-      bindings: bindings.filter(
-        (each) => !deleted.exchange.has(each.source) && !deleted[each.destination_type].has(each.destination),
-      ),
-    }
+    const kept = bindings.filter(
+      (each) => !deleted.exchange.has(each.source) && !deleted[each.destination_type].has(each.destination),
+    )
+    const unbound = new Set(this.topology.bindings.map(({source}) => source))
+    for (const {source} of kept) unbound.delete(source)
+    const remaining = exchanges.filter((each) => !(each.auto_delete && unbound.has(each.name)))
+    if (remaining.length < exchanges.length) return this.#predictTopology({...changes, exchanges: remaining}, rules)
+    const predicted = changes.rules || changes.exchanges ? exchanges.map(withPolicy) : exchanges
+    return {...this.topology, exchanges: predicted, bindings: kept}
   }
 
   #throwNotLoaded(subject: string): never {

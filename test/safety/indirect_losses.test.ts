@@ -76,6 +76,20 @@ describe.concurrent('a change of definitions', () => {
     })
   })
 
+  it('does not delete the last binding of an auto-delete dead-letter exchange', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await Promise.all([declare('jobs', ...withArguments('dead-letter-exchange=dlx')), declare('dead'), declare('rest')])
+    await rmqctl('declare_exchange', 'dlx', '--auto-delete', '--argument', 'alternate-exchange=amq.fanout')
+    await rmqctl('declare_binding', 'amq.fanout', 'rest')
+    await rmqctl('declare_binding', 'dlx', 'dead')
+    await fillQueue(broker, vhost, 'jobs', 5)
+    const file = writeDefinitions({rmqctl: {absent: {bindings: [{source: 'dlx', destination: 'dead'}]}}})
+    expect(await rmqctl('apply', file)).toMatchObject({exitCode: 2})
+    expect(await rmqctl('apply', file, '--allow-data-loss-for', 'jobs')).toMatchObject({exitCode: 0})
+    await rejectAll(broker, vhost, 'jobs', 5)
+    expect(await drainQueue(broker, vhost, 'rest')).toEqual([])
+  })
+
   it('does not end at-least-once dead lettering', async ({isolatedVhost: {rmqctl, declare}}) => {
     await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-strategy":"at-least-once","overflow":"reject-publish"}')
     await declare('jobs', '--type', 'quorum', ...withArguments(...toDead))

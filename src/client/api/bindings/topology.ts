@@ -12,7 +12,7 @@ import * as bindings from './index.js'
  */
 export async function fetchTopology(client: HttpClient, vhost: string): Promise<Omit<Topology, 'policies'>> {
   const [sources, allBindings, downQueues] = await Promise.all([
-    exchanges.list(client, vhost, ['name', 'type', 'internal', 'arguments', 'policy']),
+    exchanges.list(client, vhost, ['name', 'type', 'internal', 'auto_delete', 'arguments', 'policy']),
     bindings.list(client, vhost, bindingFields),
     listWithUnknownBindings(client, vhost),
   ])
