@@ -116,6 +116,22 @@ describe('a replacement', () => {
     expect(requests.filter((request) => request.startsWith('GET /api/policies'))).toHaveLength(1)
   })
 
+  it('does not return messages to a TTL queue before its dead-letter route is complete', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-exchange":"amq.fanout"}')
+    await declare('jobs')
+    await fillQueue(broker, vhost, 'jobs', 10)
+    const file = writeDefinitions({
+      queues: [{name: 'jobs', arguments: {'x-message-ttl': 200}}, {name: 'dead'}],
+      bindings: [{source: 'amq.fanout', destination: 'dead'}],
+    })
+    expect(await rmqctl('apply', '--replace', file)).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('unconsumed messages expire'),
+    })
+    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(10))
+  })
+
   it('does not requeue unacknowledged messages into a full queue', async ({isolatedVhost, onTestFinished}) => {
     const {vhost, segment, rmqctl, declare} = isolatedVhost
     await sendRequest(broker, 'PUT', '/users/indirect', {password: 'bunny', tags: ''})

@@ -6,7 +6,7 @@ import {affectsRoutes} from '../../../model/policy.js'
 import {countOf} from '../../../model/queue_counts.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {findChangeRisks} from '../../../model/risks/changes.js'
-import {isExempt, type Operation} from '../../../model/risks/exemptions.js'
+import {isExempt} from '../../../model/risks/exemptions.js'
 import {type Hazard, type Risk, type RiskObject, toQueueRisks, toRisk, toRiskKey} from '../../../model/risks/risk.js'
 import {findExchangeRisks} from '../../../model/risks/routes.js'
 import {emptyVolume, type QueueRecord, type VhostState} from '../../../model/vhost_state.js'
@@ -87,21 +87,24 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
   const findQueueRisks = (live: QueueRecord): Risk[] => {
     const {name, type} = live
     const successor = after.findQueue(name)
-    const final = findChangeRisks(before, after, name)
-    const passing = successor ? stages.flatMap((stage) => findChangeRisks(before, stage, name)) : []
-    if (final.length + passing.length === 0) return []
+    // The messages of a queue that is about to be deleted may still push out those of another.
+    const found = [after, ...stages].flatMap((state) =>
+      findChangeRisks(before, state, name)
+        .filter((risk) => successor || state === after || risk.displaced?.length)
+        .map((risk) => ({risk, isUpdate: state.findQueue(name) === live})),
+    )
+    if (found.length === 0) return []
     const sideEffects = successor && successor.type !== type ? findChangeRisks(withOldTypes, after, name) : []
-    const toOperation = (risk: Risk): Operation => {
-      if (successor === live || passing.includes(risk)) return 'update'
-      return sideEffects.some(({cause}) => cause === risk.cause) ? 'convert' : 'replace'
-    }
+    const toOperation = ({cause}: Risk) => (sideEffects.some((each) => each.cause === cause) ? 'convert' : 'replace')
     const isTtlExplicit = resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
       [effective.policy, effective.operatorPolicy].some(
         (each) => plannedItems.has(each) && each?.definition['message-ttl'] === effective.definition['message-ttl'],
       ),
     )
     const circumstances = {isEmpty: before.volume(name).messages === 0, isTtlExplicit}
-    return [...final, ...passing].filter((risk) => !isExempt(toOperation(risk), risk, circumstances))
+    return found.flatMap(({risk, isUpdate}) =>
+      isExempt(isUpdate ? 'update' : toOperation(risk), risk, circumstances) ? [] : risk,
+    )
   }
   const exchangeRisks = (before.facts.topology?.exchanges ?? [])
     .flatMap(({name}) =>
@@ -125,6 +128,7 @@ function listStages(changes: readonly Change[]): Change[][] {
     selectNewRoutes(changes),
     ofKind(policy),
     ofKind(operatorPolicy),
+    ofKind(queue).filter(({action}) => action !== 'delete'),
   ]
   return stages
     .map((_, index) => stages.slice(0, index + 1).flat())

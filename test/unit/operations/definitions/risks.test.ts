@@ -104,6 +104,14 @@ describe('--allow-data-loss-for', () => {
     })
   })
 
+  it('does not let a queue that is about to be deleted push messages out of another', async () => {
+    broker.addQueue('b', createMessages(2), {'x-max-length': 2})
+    setPolicy({'max-length': 1, 'dead-letter-exchange': '', 'dead-letter-routing-key': 'b'}, '^a')
+    broker.policies.set('keep', {...toPolicy({'max-length': 100}, '^a'), name: 'keep', priority: 1})
+    const yaml = 'rmqctl: {absent: {policies: [{name: keep}], queues: [{name: a}]}}'
+    expect((await apply(yaml, '--allow-data-loss-for', 'a')).stderr).toContain('needs --allow-data-loss-for b.')
+  })
+
   it('refuses a name that stands for several objects, and accepts their qualified names', async () => {
     setPolicy({'alternate-exchange': 'rest'})
     broker.addExchange('a', 'direct', {policy: 'p'})
