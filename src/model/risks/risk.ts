@@ -70,7 +70,7 @@ export function toRisk(object: RiskObject, hazard: Hazard): Risk {
   return {when: 'later', messages: 'unknown', fields: [], ...hazard, kind, vhost, name}
 }
 
-/** Attributes hazards to a queue. Of those that differ only by the policy that applies, the worst one remains. */
+/** Attributes hazards to a queue. Of those with the same cause, the worst one remains, and displaces what any does. */
 export function toQueueRisks(state: VhostState, name: string, hazards: readonly Hazard[]): Risk[] {
   const {vhost, volumes} = state.facts
   const {queue} = state.queueState(name)
@@ -79,7 +79,10 @@ export function toQueueRisks(state: VhostState, name: string, hazards: readonly 
     ...(!isAvailable(queue) && {outage: describeOutage({...queue, vhost})}),
   }
   const risks = hazards.map((hazard) => toRisk({kind: 'queue', vhost, name}, {...hazard, ...usage}))
-  return groupValues(risks, ({cause}) => cause).map((group) => group.sort(bySeverity)[0])
+  return groupValues(risks, ({cause}) => cause).map((group) => {
+    const displaced = group.flatMap((risk) => (risk.isBelowLimit ? [] : (risk.displaced ?? [])))
+    return {...group.sort(bySeverity)[0], ...(displaced.length > 0 && {displaced})}
+  })
 }
 
 const bySeverity = (a: Risk, b: Risk): number =>

@@ -104,17 +104,18 @@ export function findExchangeRisks(before: VhostState, after: VhostState, name: s
     exchange: alternate,
     findHazards: (target: string) => findArrivalRisks(state, target, unknownVolume),
   })
-  let lostRoute: RouteHazard | undefined
+  const hazards: (RouteHazard | undefined)[] = []
   if (from !== undefined)
-    lostRoute = to === undefined ? {} : findLostRoute(toOutlet(before, from), toOutlet(after, to), [{}])
+    hazards.push(to === undefined ? {} : findLostRoute(toOutlet(before, from), toOutlet(after, to), [{}]))
   if (to !== undefined && to !== from) {
     const targets = [...after.routing.findReachableQueues(to)].filter(after.isLongLived)
-    lostRoute ??= findDisplacement(toOutlet(after, to), targets)
+    hazards.push(findDisplacement(toOutlet(after, to), targets))
   }
-  if (!lostRoute) return risks
   const fields = from === to ? [] : [{path: 'alternate-exchange', ...omitUndefined({from, to})}]
   const object = {kind: 'exchange', vhost: before.facts.vhost, name} as const
-  return [...risks, toRisk(object, {...lostRoute, cause: 'alternate-exchange', fields})]
+  return risks.concat(
+    hazards.flatMap((each) => (each ? toRisk(object, {...each, cause: 'alternate-exchange', fields}) : [])),
+  )
 }
 
 function findPolicy(state: VhostState, exchange: string) {

@@ -113,11 +113,17 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
       ),
     )
     .filter((risk) => !isExempt('update', risk))
-  const changeRisks = groupValues([...before.queues.flatMap(findQueueRisks), ...exchangeRisks], toRiskKey)
-  const risks = [...changeRisks.map(([first]) => first), ...findReplacementRisks(before, after, changes)]
+  const changeRisks = [...before.queues.flatMap(findQueueRisks), ...exchangeRisks]
+  const replacementRisks = findReplacementRisks(before, after, changes)
   // Accepting the risk of one queue does not allow it to push messages out of another.
-  const displaced = [...new Set(risks.flatMap((risk) => risk.displaced ?? []))].filter((name) => before.findQueue(name))
-  return [...risks, ...displaced.flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))]
+  const displaced = [...new Set([...changeRisks, ...replacementRisks].flatMap((risk) => risk.displaced ?? []))]
+  return [
+    ...groupValues(changeRisks, toRiskKey).map(([first]) => first),
+    ...replacementRisks,
+    ...displaced.flatMap((name) =>
+      before.findQueue(name) ? toQueueRisks(before, name, [{cause: 'displacement'}]) : [],
+    ),
+  ]
 }
 
 /** Lists what has been applied after each stage that may remove something which a later one restores. */

@@ -112,6 +112,21 @@ describe('--allow-data-loss-for', () => {
     expect((await apply(yaml, '--allow-data-loss-for', 'a')).stderr).toContain('needs --allow-data-loss-for b.')
   })
 
+  it.each([
+    ['dead-letter-exchange', 'a'],
+    ['alternate-exchange', 'in'],
+  ])('does not let a lost route hide that the new %s fills another queue', async (key, name) => {
+    setPolicy({[key]: 'old'}, `^${name}$`)
+    broker.addExchange('in', 'direct', name === 'in' ? {policy: 'p'} : {})
+    broker.bind('in', 'a', 'other')
+    addRoute('old', 'dead')
+    broker.addExchange('new', 'direct')
+    broker.addQueue('b', createMessages(2), {'x-max-length': 2})
+    broker.bind('new', 'b', 'a')
+    const {stderr} = await run('update_policy', 'p', `${key}=new`, '--allow-data-loss-for', name)
+    expect(stderr).toContain('needs --allow-data-loss-for b.')
+  })
+
   it('refuses a name that stands for several objects, and accepts their qualified names', async () => {
     setPolicy({'alternate-exchange': 'rest'})
     broker.addExchange('a', 'direct', {policy: 'p'})
