@@ -4,7 +4,7 @@ import {omitFields} from '../../../lib/json.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {affectsRoutes} from '../../../model/policy.js'
 import {countOf} from '../../../model/queue_counts.js'
-import {findArrivalRisks} from '../../../model/risks/arrivals.js'
+import {findArrivalRisks, hasRoom} from '../../../model/risks/arrivals.js'
 import {findChangeRisks} from '../../../model/risks/changes.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
 import {type Hazard, type Risk, type RiskObject, toQueueRisks, toRisk, toRiskKey} from '../../../model/risks/risk.js'
@@ -84,6 +84,8 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
   const withOldTypes = predictState(before, changes.map(withOldType))
   const plannedItems = new Set<unknown>(changes.map(({item}) => item))
 
+  // An empty queue or an explicit TTL does not justify the loss of another queue's messages.
+  const isFull = (name: string) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before)
   const findQueueRisks = (live: QueueRecord): Risk[] => {
     const {name, type} = live
     const successor = after.findQueue(name)
@@ -103,7 +105,9 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
     )
     const circumstances = {isEmpty: before.volume(name).messages === 0, isTtlExplicit}
     return found.flatMap(({risk, isUpdate}) =>
-      isExempt(isUpdate ? 'update' : toOperation(risk), risk, circumstances) ? [] : risk,
+      isExempt(isUpdate ? 'update' : toOperation(risk), risk, risk.displaced?.some(isFull) ? {} : circumstances)
+        ? []
+        : risk,
     )
   }
   const exchangeRisks = (before.facts.topology?.exchanges ?? [])

@@ -195,6 +195,14 @@ describe('a dead-letter route', () => {
     expect(await run('update_policy', 'p', 'dead-letter-exchange=dlx')).toMatchObject({exitCode: 0})
   })
 
+  it.each([
+    [2, 2],
+    [3, 0],
+  ])('gets expired messages only if its queue has room: with a limit of %i, exits with %i', async (limit, exitCode) => {
+    broker.addQueue('dead', createMessages(2), {'x-max-length': limit})
+    expect(await run('update_policy', 'p', 'message-ttl=500')).toMatchObject({exitCode})
+  })
+
   it('is complete before a policy points to it', async () => {
     broker.addQueue('jobs', createMessages(3))
     let destinations: string[] = []
