@@ -246,6 +246,15 @@ describe.concurrent('a backup', () => {
     expect([...saved, ...(await drainQueue(broker, vhost, 'jobs'))].sort()).toEqual([...ids(8), ...ids(12)].sort())
   })
 
+  it.for(['CC', 'BCC'])('is not restored into a full queue through its %s header', async (header, {isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await Promise.all([declare('jobs'), declare('full', ...withArguments('max-length=2'))])
+    await fillQueue(broker, vhost, 'full', 2)
+    const message = {exchange: '', routing_key: 'jobs', properties: {headers: {[header]: ['full']}}, payload: 'new'}
+    expect(await rmqctl('publish_message', '--from', writeDefinitions(message))).toMatchObject({exitCode: 2})
+    expect(await drainQueue(broker, vhost, 'full')).toEqual(ids(2))
+  })
+
   it('is not restored into a queue that is full or expires it', async ({isolatedVhost: {vhost, rmqctl, declare}}) => {
     await Promise.all([declare('jobs'), declare('full', ...withArguments('max-length=5'))])
     await declare('brief', ...withArguments('message-ttl=1000'))

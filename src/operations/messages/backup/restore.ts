@@ -53,18 +53,20 @@ export class MessageRestorer {
   }
 
   /**
-   * Checks the queues that a message may reach if it is published with its own exchange and routing key.
+   * Checks the queues that a message may reach if it is published with its own exchange and routing keys, which
+   * include those in its `CC` and `BCC` headers.
    *
    * @throws ToolError (2) if one of them would lose messages
    */
   async assertReceiversKeep(message: messages.Message): Promise<void> {
     if (this.#isLossAllowed) return
-    const {exchange, routing_key: routingKey} = message
-    if (exchange === '' || exchange === 'amq.default')
-      return routingKey === '' ? undefined : this.#assertKept(routingKey, message)
+    const exchange = message.exchange === 'amq.default' ? '' : message.exchange
+    const {CC = [], BCC = []} = getProperties(message).headers ?? {}
+    const keys = [message.routing_key, CC, BCC].flat().map(String)
     const load = () => loadVhost(this.#client, this.#vhost, {exchanges: [exchange]})
-    const state = await getOrCompute(this.#statesByExchange, exchange, load)
-    for (const queue of state.findReceivers(exchange, {routingKey})) await this.#assertKept(queue, message)
+    const state = exchange === '' ? undefined : await getOrCompute(this.#statesByExchange, exchange, load)
+    const receivers = keys.flatMap((routingKey) => state?.findReceivers(exchange, {routingKey}) ?? routingKey)
+    for (const queue of new Set(receivers.filter(Boolean))) await this.#assertKept(queue, message)
   }
 
   async #assertKept(name: string, {payload, payload_encoding: encoding}: messages.Message): Promise<void> {
