@@ -5,7 +5,7 @@ import type {Messages} from './binding_match.js'
 import {type DeadLetterRoute, findDeadLetterRoute} from './dead_letters.js'
 import {type PolicyRules, resolvePossiblePolicies} from './effective_policy.js'
 import type {Queue} from './queue.js'
-import {type Count, countOf, hasStaleCounts} from './queue_counts.js'
+import {type Count, countOf, hasStaleCounts, sumOf} from './queue_counts.js'
 import {Retention} from './retention.js'
 import {Routing, type Topology} from './routing.js'
 
@@ -17,6 +17,12 @@ export interface Volume {
 
 export const unknownVolume: Volume = {messages: 'unknown', bytes: 'unknown'}
 export const emptyVolume: Volume = {messages: 0, bytes: 0}
+
+/** Adds volumes. A sum is unknown if one of its terms is. */
+export const sumVolumes = (volumes: readonly Volume[]): Volume => ({
+  messages: sumOf(volumes.map(({messages}) => messages)),
+  bytes: sumOf(volumes.map(({bytes}) => bytes)),
+})
 
 /** A queue as `GET /api/queues` reports it, or only the definition of one that is about to be declared. */
 export type QueueRecord = QueueDefinition & Partial<Queue>

@@ -21,6 +21,23 @@ describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
     expect(await drainQueue(broker, vhost, 'to')).toEqual(ids)
   })
 
+  it('messages are moved to a delay queue only if its quorum target has room for them', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    const limits = {'max-length': ids.length + 10, 'max-length-bytes': 1_000_000}
+    await rmqctl('set_operator_policy', '--apply-to', 'queues', 'cap', '.*', JSON.stringify(limits))
+    await rmqctl('set_policy', 'p', '^delay$', '{"message-ttl":100,"dead-letter-exchange":"amq.fanout"}')
+    await Promise.all([declare('from'), declare('delay'), declare('jobs', '--type', 'quorum')])
+    await rmqctl('declare_binding', 'amq.fanout', 'jobs')
+    await fillQueue(broker, vhost, 'from', ids.length)
+    expect(await rmqctl('move_messages', 'from', 'delay')).toMatchObject({exitCode: 0})
+    await fillQueue(broker, vhost, 'from', 11)
+    expect(await rmqctl('move_messages', 'from', 'delay')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining("may overflow 'jobs'"),
+    })
+    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids)
+  })
+
   it('a quorum queue gets only limits that it has not reached, right after a publish', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await rmqctl('set_policy', 'p', '^jobs$', '{"max-length":5000}')

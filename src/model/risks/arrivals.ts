@@ -2,7 +2,7 @@ import {formatDuration, formatSize} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
 import {type Count, countOf, isAvailable, sumOf} from '../queue_counts.js'
 import {type Retention, timeLimits} from '../retention.js'
-import {unknownVolume, type VhostState, type Volume} from '../vhost_state.js'
+import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} from '../vhost_state.js'
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
 
 /** Messages that are about to be published to a queue. */
@@ -13,17 +13,28 @@ export interface Incoming extends Volume {
   ifRejected?: 'dropped' | 'retried' | undefined
   /** Whether an overflow counts even if it is dead-lettered, because the messages belong in this queue. */
   mustFit?: boolean
+  /** What the operation sends to other queues, which may have the same dead-letter queues. By default, it is unknown. */
+  elsewhere?: Volume
 }
 
 /** The queues that dead letters have passed, and how many more may be examined, since paths can be exponential. */
 interface Path {
   queues: readonly string[]
   budget: {queues: number}
+  /** The most that the last of the queues may dead-letter. */
+  volume: Volume
+  /** What each queue has received on all paths so far, since several may lead to it. */
+  received: Map<string, Volume>
 }
 
 const maxExaminedQueues = 50
 
-const startPath = (name: string): Path => ({queues: [name], budget: {queues: maxExaminedQueues}})
+const startPath = (name: string): Path => ({
+  queues: [name],
+  budget: {queues: maxExaminedQueues},
+  volume: unknownVolume,
+  received: new Map(),
+})
 
 /**
  * Finds the ways in which a queue would lose incoming messages, or drop others for them. A dead-lettered message is not
@@ -42,9 +53,9 @@ export const findArrivalRisks = (state: VhostState, name: string, incoming: Inco
 
 function findArrivalHazards(state: VhostState, name: string, incoming: Incoming, path: Path): Hazard[] {
   const retentions = state.possibleRetentions(name)
-  const current = state.volume(name)
   const added = state.retention(name).countsMetadata ? withMetadata(incoming) : incoming
-  const total = {messages: sumOf([current.messages, added.messages]), bytes: sumOf([current.bytes, added.bytes])}
+  const total = sumVolumes([state.volume(name), added])
+  const onward = {...path, volume: sumVolumes([total, incoming.elsewhere ?? unknownVolume])}
   // A stream discards only whole segments.
   const isPredictable = retentions.length === 1 && state.findQueue(name)?.type !== 'stream'
   const hazards = retentions.flatMap((retention) => {
@@ -53,13 +64,13 @@ function findArrivalHazards(state: VhostState, name: string, incoming: Incoming,
     // An overflow drops the messages that are already there, whose keys are unknown.
     const dropped = retention.dropsOldest
       ? overflows.flatMap((hazard) =>
-          incoming.mustFit ? hazard : followDeadLetters(state, name, retention, hazard, undefined, path),
+          incoming.mustFit ? hazard : followDeadLetters(state, name, retention, hazard, undefined, onward),
         )
       : overflows.flatMap(() => findRejections(state, name, retention, incoming, path))
     const expired = timeouts.flatMap((hazard) =>
       hazard.cause === 'expires'
         ? hazard
-        : followDeadLetters(state, name, retention, hazard, incoming.routingKey, path),
+        : followDeadLetters(state, name, retention, hazard, incoming.routingKey, onward),
     )
     return [...expired, ...dropped]
   })
@@ -133,9 +144,10 @@ function findRejections(
   if (incoming.ifRejected === 'retried') return [{cause: 'flooding', detail}]
   const {deadLetterExchange = '', deadLetterKey: routingKey = incoming.routingKey} = retention
   const targets = [...state.routing.findReachableQueues(deadLetterExchange, {routingKey})]
-  const mayOverflow = (target: string) =>
-    findDeadLetterHazards(state, name, target, routingKey, path).some(displacesOthers)
-  return targets.some(mayOverflow) ? [...hazards, {cause: 'flooding'}] : hazards
+  // A sender may repeat a rejected message any number of times.
+  const isFlooded = (target: string) =>
+    findDeadLetterHazards(state, name, target, routingKey, {...path, volume: unknownVolume}).some(displacesOthers)
+  return targets.some(isFlooded) ? [...hazards, {cause: 'flooding'}] : hazards
 }
 
 /** Whether arrivals push other messages out of a queue, which is a loss even if the arrivals are kept elsewhere. */
@@ -150,7 +162,7 @@ export const listDisplaced = (target: string, hazards: readonly Hazard[]): strin
 
 /**
  * Returns what remains of a hazard if the queue dead-letters the messages: nothing if they are certain to be kept, and
- * push no others out. Other queues may dead-letter at the same time, so any length limit on the way may be reached.
+ * push no others out. Unless the path has a known volume, any length limit on the way may be reached.
  *
  * @see https://www.rabbitmq.com/docs/dlx
  */
@@ -197,8 +209,9 @@ export function findDeadLetterHazards(
   source: string,
   target: string,
   routingKey?: string,
-  {queues, budget} = startPath(source),
+  path = startPath(source),
 ): Hazard[] {
+  const {queues, budget, received} = path
   // The broker drops dead letters in a cycle, and those for a queue that is down.
   if (queues.includes(target) || !state.isLongLived(target) || !isAvailable(state.queueState(target).queue))
     return [{cause: 'dead-letter-route'}]
@@ -206,6 +219,8 @@ export function findDeadLetterHazards(
     .possibleRetentions(target)
     .some((each) => each.listDroppingLimits().length > 0 || each.deadLettersRejections)
   if (mayForward && --budget.queues < 0) return [{cause: 'max-length'}]
-  const incoming = {...unknownVolume, routingKey, ifRejected: 'dropped'} as const
-  return findArrivalHazards(state, target, incoming, {queues: [...queues, target], budget})
+  const volume = sumVolumes([received.get(target) ?? emptyVolume, path.volume])
+  received.set(target, volume)
+  const incoming = {...volume, routingKey, ifRejected: 'dropped', elsewhere: emptyVolume} as const
+  return findArrivalHazards(state, target, incoming, {...path, queues: [...queues, target]})
 }

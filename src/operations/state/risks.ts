@@ -6,13 +6,15 @@ import {groupBy} from '../../lib/collections.js'
 import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
-import {type Count, describeOutage} from '../../model/queue_counts.js'
+import {type Count, describeOutage, isAvailable} from '../../model/queue_counts.js'
 import {findArrivalRisks, type Incoming} from '../../model/risks/arrivals.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {deletesBuffer, findLinkRisks} from '../../model/risks/routes.js'
-import type {VhostState} from '../../model/vhost_state.js'
+import {type QueueRecord, sumVolumes, type VhostState} from '../../model/vhost_state.js'
 import {fetchFreshDepth, fetchMessageBytes, fetchVolume, type ResourceRef} from './counts.js'
 import {loadVhost} from './load.js'
+
+const volumeCauses: readonly Risk['cause'][] = ['max-length', 'max-length-bytes', 'displacement', 'rejection']
 
 /**
  * Finds risks, and if one of them depends on a volume that is unknown, measures it and finds them again. That takes
@@ -27,26 +29,31 @@ export async function measureRisks(
   since = clock.now(),
 ): Promise<{state: VhostState; risks: Risk[]}> {
   const risks = findRisks(state)
-  const dependsOnSize = ({cause, name}: Risk) =>
-    cause === 'max-length-bytes' || (cause === 'displacement' && hasByteLimit(state, name))
-  const open = risks.filter((risk) => {
-    const {cause, name, outage} = risk
-    if ((cause !== 'max-length' && !dependsOnSize(risk)) || outage || state.findQueue(name)?.type === 'stream')
-      return false
-    return state.volume(name)[dependsOnSize(risk) ? 'bytes' : 'messages'] === 'unknown'
+  const open = risks.flatMap((risk) => {
+    const {cause, name, displaced = []} = risk
+    if (!volumeCauses.includes(cause) && displaced.length === 0) return []
+    const field = dependsOnSize(state, risk) ? 'bytes' : 'messages'
+    return [name, ...displaced]
+      .filter((each) => isMeasurable(state.findQueue(each)) && state.volume(each)[field] === 'unknown')
+      .map((each) => ({name: each, field}))
   })
   if (open.length === 0) return {state, risks}
   const volumes = new Map(state.facts.volumes)
   await consumeConcurrently([...groupBy(open, ({name}) => name)], async ([name, group]) => {
-    const needsBytes = group.some(dependsOnSize)
+    const needsBytes = group.some(({field}) => field === 'bytes')
     volumes.set(name, await fetchVolume(client, {vhost: state.facts.vhost, name}, {needsBytes, since}))
   })
   const measured = state.withFacts({volumes})
   return {state: measured, risks: findRisks(measured)}
 }
 
-const hasByteLimit = (state: VhostState, name: string): boolean =>
-  state.possibleRetentions(name).some((retention) => Number.isFinite(retention.limit('max-length-bytes')))
+const isMeasurable = (queue: QueueRecord | undefined) => queue && queue.type !== 'stream' && isAvailable(queue)
+
+function dependsOnSize(state: VhostState, {cause, name, displaced = []}: Risk): boolean {
+  const limited = cause === 'displacement' || cause === 'rejection' ? [name] : displaced
+  const retentions = limited.flatMap((each) => (state.findQueue(each) ? state.possibleRetentions(each) : []))
+  return cause === 'max-length-bytes' || retentions.some((each) => Number.isFinite(each.limit('max-length-bytes')))
+}
 
 /** Like `measureRisks`, for messages that come from a source queue. Each of the named queues may get all of them. */
 export async function measureArrivalRisks(
@@ -56,10 +63,12 @@ export async function measureArrivalRisks(
   {source, ...incoming}: Omit<Incoming, 'bytes'> & {source: ResourceRef},
   since = clock.now(),
 ): Promise<Risk[]> {
-  const findRisks = (each: VhostState, bytes: Count) =>
-    names.flatMap((name) => findArrivalRisks(each, name, {...incoming, bytes}))
+  const findRisks = (each: VhostState, bytes: Count) => {
+    const elsewhere = sumVolumes(names.slice(1).map(() => ({messages: incoming.messages, bytes})))
+    return names.flatMap((name) => findArrivalRisks(each, name, {elsewhere, ...incoming, bytes}))
+  }
   let bytes: Count = incoming.messages === 0 ? 0 : 'unknown'
-  if (bytes !== 0 && findRisks(state, bytes).some(({name}) => hasByteLimit(state, name)))
+  if (bytes !== 0 && findRisks(state, bytes).some((risk) => dependsOnSize(state, risk)))
     bytes = await fetchMessageBytes(client, source, since)
   return (await measureRisks(client, state, (each) => findRisks(each, bytes), since)).risks
 }

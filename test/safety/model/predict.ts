@@ -3,7 +3,7 @@ import {findArrivalRisks} from '../../../src/model/risks/arrivals.js'
 import {findChangeRisks} from '../../../src/model/risks/changes.js'
 import type {Risk} from '../../../src/model/risks/risk.js'
 import {findExchangeRisks} from '../../../src/model/risks/routes.js'
-import type {VhostState} from '../../../src/model/vhost_state.js'
+import {emptyVolume, type VhostState} from '../../../src/model/vhost_state.js'
 import {loadVhost} from '../../../src/operations/state/load.js'
 import {measureRisks} from '../../../src/operations/state/risks.js'
 import type {Arrival, Change} from './scenarios.js'
@@ -22,7 +22,13 @@ export async function predictRisks(client: HttpClient, vhost: string, operation:
 }
 
 const predictArrival = (state: VhostState, {name, count, ifRejected}: Arrival) =>
-  findArrivalRisks(state, name, {messages: count, bytes: count * toId(0).length, routingKey: name, ifRejected})
+  findArrivalRisks(state, name, {
+    messages: count,
+    bytes: count * toId(0).length,
+    routingKey: name,
+    ifRejected,
+    elsewhere: emptyVolume,
+  })
 
 function predictChange(before: VhostState, change: Change): Risk[] {
   const after = before.withChanges(toChanges(before, change))

@@ -50,7 +50,10 @@ const decisions: [settings: Settings, refused: string, variant?: 'consumed' | 'q
   [{'max-length': 2, ...rejecting}, 'set drop-head'],
   [{'max-length': 100, overflow: 'reject-publish-dlx', ...deadLetterTo('dead')}, 'shovel convert clear'],
   [{'max-length': 2, ...deadLetterTo('dead')}, 'set replace clear'],
-  [{'max-length': 2, ...deadLetterTo('limited')}, 'move restore shovel set replace clear'],
+  [{'max-length': 2, ...deadLetterTo('limited')}, 'shovel set replace clear'],
+  [{'max-length': 2, ...deadLetterTo('full')}, 'move restore shovel set replace clear'],
+  [{'message-ttl': 1000, ...deadLetterTo('limited')}, 'shovel replace clear'],
+  [{'message-ttl': 1000, ...deadLetterTo('full')}, 'move restore shovel set replace clear'],
   [{'max-length-bytes': 1000}, 'shovel'],
   [{'max-length-bytes': 6}, 'move restore shovel set replace'],
   [{'max-length-bytes': 6, ...rejecting}, 'drop-head'],
@@ -76,6 +79,7 @@ it.for(decisions)('with %j, refuses "%s" (%s)', async ([settings, expected, vari
   const broker = new FakeBroker()
   broker.addQueue('dead')
   broker.addQueue('limited', [], {'x-max-length': 10})
+  broker.addQueue('full', createMessages(2), {'x-max-length': 2})
   broker.addQueue('archive', [], {'x-expires': 28 * dayMs})
   if (variant === 'consumed') broker.consumedQueues.add('q')
   const refused: string[] = []

@@ -8,9 +8,9 @@ import {ExchangeNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
-import {findArrivalRisks} from '../../../model/risks/arrivals.js'
+import {findArrivalRisks, type Incoming} from '../../../model/risks/arrivals.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
-import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
+import {sumVolumes, unknownVolume, type VhostState} from '../../../model/vhost_state.js'
 import {loadVhost} from '../../state/load.js'
 import {measureRisks} from '../../state/risks.js'
 import {TemporaryRoute} from '../move/route.js'
@@ -70,15 +70,16 @@ export class MessageRestorer {
   }
 
   async #assertKept(name: string, {payload, payload_encoding: encoding}: messages.Message): Promise<void> {
-    const findRisks = (state: VhostState, volume = unknownVolume) =>
-      state.findQueue(name) ? findArrivalRisks(state, name, volume) : []
+    const findRisks = (state: VhostState, incoming: Incoming = unknownVolume) =>
+      state.findQueue(name) ? findArrivalRisks(state, name, incoming) : []
     const load = async () =>
       measureRisks(this.#client, await loadVhost(this.#client, this.#vhost, {queues: [name]}), findRisks)
     const receiver = this.#receivers.get(name) ?? {state: (await load()).state, messages: 0, bytes: 0}
     this.#receivers.set(name, receiver)
     receiver.messages++
     receiver.bytes += Buffer.byteLength(payload, encoding === 'base64' ? 'base64' : 'utf8')
-    const reason = findRefusal('move', findRisks(receiver.state, receiver))
+    const elsewhere = sumVolumes([...this.#receivers.values()].filter((each) => each !== receiver))
+    const reason = findRefusal('move', findRisks(receiver.state, {...receiver, elsewhere}))
     if (reason) throw new ToolError(`${reason}. To publish the message anyway, add --allow-data-loss.`, 'differs')
   }
 

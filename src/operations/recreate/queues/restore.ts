@@ -6,6 +6,7 @@ import {shellQuote} from '../../../lib/shell_quote.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Retention} from '../../../model/retention.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
+import {unknownVolume} from '../../../model/vhost_state.js'
 import {fetchDepth, fetchMovableCount} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
@@ -106,7 +107,7 @@ export async function loadDestinations(group: QueueGroup, destination: 'planned'
     const present = destination === 'live' ? (await fetchDepth(client, item)).messages : 0
     const volumes = new Map(state.facts.volumes).set(item.name, {messages: present, bytes: present && 'unknown'})
     const ifRejected = hasDeliveryLimit ? 'dropped' : undefined
-    const incoming = {source: tempQueue, messages, mustFit: isPlanned, ifRejected} as const
+    const incoming = {source: tempQueue, messages, mustFit: isPlanned, ifRejected, elsewhere: unknownVolume} as const
     const since = present > 0 ? clock.now() : member.movedAt
     const risks = await measureArrivalRisks(client, state.withFacts({volumes}), [item.name], incoming, since)
     if (risks.some(({cause}) => cause === 'rejection'))
