@@ -58,7 +58,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
         signal: cancellation.signal,
         isLossAllowed,
       })
-      if (given) await this.printer.printResult(formatRequeueResult(source, given, this.flags.count && total))
+      if (given) await this.printer.printResult(formatRequeueResult(source, given, total, !!this.flags.count))
       if (given?.get(source.name))
         this.io.warn('The remaining messages did not come from a queue that dead-letters to this one.')
       if (!given && !result.wasDisrupted)

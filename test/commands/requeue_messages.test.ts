@@ -75,13 +75,23 @@ describe('requeue_messages', () => {
   })
 
   it('stops before a queue would drop its oldest messages', async () => {
-    broker.addQueue('orders', [{payload: 'old'}], {'x-dead-letter-exchange': 'missing', 'x-max-length': 2})
-    broker.addQueue('failed', [deadLetter('orders'), deadLetter('orders')])
+    broker.addQueue('orders', [{payload: 'old'}], {...toFailed, 'x-max-length': 2})
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('orders')], {'x-max-length': 2})
     expect(await run('requeue_messages', 'failed')).toMatchObject({
       exitCode: 3,
+      stdout: expect.stringContaining("1 message remained in 'failed'"),
       stderr: expect.stringContaining('only 1 of 2 messages'),
     })
     expect(['orders', 'failed'].map(broker.getPayloads)).toEqual([['old', 'from orders'], ['from orders']])
+  })
+
+  it('keeps the messages of a queue that no longer dead-letters here, unless all fit', async () => {
+    broker.addQueue('orders', [{payload: 'old'}], {'x-dead-letter-exchange': 'missing', 'x-max-length': 2})
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+    expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['old'], ['from mails'], ['from orders']])
+    await run('requeue_messages', 'failed')
+    expect(broker.getPayloads('orders')).toEqual(['old', 'from orders'])
   })
 
   it('moves nothing while a queue that dead-letters here is down', async () => {

@@ -225,6 +225,18 @@ describe.concurrent('requeue_messages', () => {
       expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids(10))
     },
   )
+
+  it('leaves the messages of a former origin that would drop them', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-exchange":"","dead-letter-routing-key":"dead"}')
+    await Promise.all([declare('dead'), declare('jobs')])
+    await fillQueue(broker, vhost, 'jobs', 10)
+    await rejectAll(broker, vhost, 'jobs', 10)
+    await waitForMessages(broker, vhost, 'dead', 10)
+    await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-exchange":"missing","max-length-bytes":3}')
+    expect((await rmqctl('requeue_messages', 'dead')).stdout).toBe("10 messages remained in 'dead'\n")
+    expect(await drainQueue(broker, vhost, 'dead')).toEqual(ids(10))
+  })
 })
 
 describe.concurrent('a backup', () => {

@@ -2,12 +2,13 @@
 import {describe, expect} from 'vitest'
 
 import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {ids, listJournalNames, runUntil} from './interruptions.js'
 import {it} from './isolated_vhost.js'
+import {waitForMessages} from './statistics.js'
 
 describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
   it('messages are moved and converted if all queues expire after 28 days', async ({isolatedVhost}) => {
@@ -35,6 +36,19 @@ describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
       exitCode: 2,
       stderr: expect.stringContaining("may overflow 'jobs'"),
     })
+    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids)
+  })
+
+  it('dead letters are requeued although an unrelated queue is full', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-exchange":"","dead-letter-routing-key":"dead"}')
+    await rmqctl('set_policy', 'q', '^full$', '{"max-length":2,"overflow":"reject-publish","dead-letter-exchange":"x"}')
+    await Promise.all([declare('dead'), declare('jobs'), declare('full')])
+    await fillQueue(broker, vhost, 'full', 2)
+    await fillQueue(broker, vhost, 'jobs', ids.length)
+    await rejectAll(broker, vhost, 'jobs', ids.length)
+    await waitForMessages(broker, vhost, 'dead', ids.length)
+    expect(await rmqctl('requeue_messages', 'dead')).toMatchObject({exitCode: 0})
     expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids)
   })
 

@@ -26,7 +26,6 @@ export function findDeadLetterOrigins(state: VhostState, source: string): DeadLe
   const directOrigins = origins.filter(({name}) => deadLetterTargets.get(name)?.has(source))
   const unavailableOrigin = directOrigins.find((queue) => !isAvailable(queue))
   if (unavailableOrigin) throw new QueueUnavailable({...unavailableOrigin, vhost: state.facts.vhost})
-  const availableNames = new Set(origins.filter(isAvailable).map(({name}) => name))
   const byFirstDeathQueue = origins.flatMap(({name}): [string, string][] => {
     // A queue and all queues that its dead letters can reach, transitively.
     const reachable = new Set([name])
@@ -34,9 +33,23 @@ export function findDeadLetterOrigins(state: VhostState, source: string): DeadLe
     const lastHops = [...reachable].filter((each) => deadLetterTargets.get(each)?.has(source))
     return lastHops.length > 1 ? [] : [[name, lastHops[0] ?? name]]
   })
-  return {
-    queues: [...availableNames],
+  const all = {
+    queues: origins.map(({name}) => name),
     directQueues: directOrigins.map(({name}) => name),
-    byFirstDeathQueue: new Map(byFirstDeathQueue.filter(([, target]) => availableNames.has(target))),
+    byFirstDeathQueue: new Map(byFirstDeathQueue),
+  }
+  return omitOrigins(
+    all,
+    origins.filter((queue) => !isAvailable(queue)),
+  )
+}
+
+/** Leaves queues out, so that their messages stay in the source. */
+export function omitOrigins(origins: DeadLetterOrigins, omitted: readonly {name: string}[]): DeadLetterOrigins {
+  const names = new Set(omitted.map(({name}) => name))
+  return {
+    ...origins,
+    queues: origins.queues.filter((name) => !names.has(name)),
+    byFirstDeathQueue: new Map([...origins.byFirstDeathQueue].filter(([, target]) => !names.has(target))),
   }
 }

@@ -1,6 +1,8 @@
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {pluralize} from '../../../lib/text.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
+import {isExempt} from '../../../model/risks/exemptions.js'
 import type {Risk} from '../../../model/risks/risk.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
 import {fromJson} from '../../../output/columns.js'
@@ -10,7 +12,7 @@ import {fetchDepth, fetchRejectedCount, type ResourceRef} from '../../state/coun
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks, selectRejecting} from '../../state/risks.js'
 import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
-import {findDeadLetterOrigins} from './origins.js'
+import {findDeadLetterOrigins, omitOrigins} from './origins.js'
 import {RequeueTopology} from './requeue_topology.js'
 import {withRouteCleanup} from './route.js'
 import {assertNoLoss, type MoveSource} from './source_destination.js'
@@ -44,7 +46,16 @@ export async function requeueDeadLetters(
   {isLossAllowed, ...options}: Pick<MoveOptions, 'total' | 'signal'> & {isLossAllowed: boolean},
 ): Promise<RequeueResult> {
   const state = await loadVhost(client, source.vhost, {queues: 'all'})
-  const origins = findDeadLetterOrigins(state, source.name)
+  const candidates = findDeadLetterOrigins(state, source.name)
+  const incoming = {source, messages: options.total}
+  const since = clock.now()
+  // A queue that does not dead-letter to the source probably gets nothing, so it must not hold up the others.
+  const indirectQueues = candidates.queues.filter((name) => !candidates.directQueues.includes(name))
+  const indirectRisks = await measureArrivalRisks(client, state, indirectQueues, {...incoming, ifRejected: 'dropped'})
+  const origins = omitOrigins(
+    candidates,
+    indirectRisks.filter((risk) => !isExempt('move', risk)),
+  )
   if (options.total === 0 || origins.queues.length === 0) {
     const result = {moved: options.total, rejected: 0, isStarved: false, wasDisrupted: false}
     return {result, given: new Map([[source.name, options.total]])}
@@ -54,7 +65,7 @@ export async function requeueDeadLetters(
   const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
   const lossyQueues = receivers.filter((name) => findArrivalRisks(state, name, unknownVolume).some(isLengthRisk))
   if (!isLossAllowed) {
-    const risks = await measureArrivalRisks(client, state, origins.directQueues, {source, messages: options.total})
+    const risks = await measureArrivalRisks(client, state, origins.directQueues, incoming, since)
     assertNoLoss(
       'requeue',
       risks.filter((risk) => !isLengthRisk(risk)),
@@ -87,19 +98,23 @@ export async function requeueDeadLetters(
 /**
  * Formats how many messages each queue received, as text, as an object and as rows.
  *
- * @param takenCount the number of messages taken from the source, if `--count` limited it
+ * @param total the number of messages to requeue. Those that no other queue received have remained in the source.
+ * @param isLimited whether `--count` has set that number
  */
 export function formatRequeueResult(
   source: ResourceRef,
   countsByQueue: ReadonlyMap<string, number>,
-  takenCount?: number,
+  total: number,
+  isLimited: boolean,
 ) {
-  const stayed = countsByQueue.get(source.name) ?? 0
-  const stayedText =
-    takenCount === undefined
-      ? pluralize(stayed, 'message')
-      : `${stayed} of the ${pluralize(takenCount, 'message')} processed`
   const requeuedCounts = [...countsByQueue].filter(([name, count]) => name !== source.name && count > 0)
+  const stayed = Math.max(
+    0,
+    requeuedCounts.reduce((rest, [, count]) => rest - count, total),
+  )
+  const stayedText = isLimited
+    ? `${stayed} of the ${pluralize(total, 'message')} processed`
+    : pluralize(stayed, 'message')
   const lines = requeuedCounts.map(([name, count]) => `${pluralize(count, 'message')} requeued to '${name}'\n`)
   return {
     text: `${lines.join('')}${stayedText} remained in '${source.name}'\n`,
