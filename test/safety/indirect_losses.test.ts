@@ -239,6 +239,19 @@ describe.concurrent('requeue_messages', () => {
   })
 })
 
+describe.concurrent('a shovel', () => {
+  it('is not declared from a queue with a delivery limit to one that rejects messages', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await declare('from', '--type', 'quorum', ...withArguments('delivery-limit=20'))
+    await declare('to', ...withArguments('max-length=2', 'overflow=reject-publish'))
+    await fillQueue(broker, vhost, 'from', 10)
+    expect(await rmqctl('declare_shovel', 's', '--src-queue', 'from', '--dest-queue', 'to')).toMatchObject({
+      exitCode: 2,
+    })
+    expect(await drainQueue(broker, vhost, 'from')).toEqual(ids(10))
+  })
+})
+
 describe.concurrent('a backup', () => {
   it('keeps the messages that its peeks push over the delivery limit', async ({
     isolatedVhost: {vhost, rmqctl, declare},

@@ -23,6 +23,7 @@ export const riskCauses = {
   'dead-letter-strategy': 'unconfirmed dead letters are discarded',
   'alternate-exchange': 'unroutable messages are no longer kept by an alternate exchange',
   federation: 'exchange federation links restart or stop, which may delete their buffered messages',
+  shovel: 'a shovel stops, which deletes the queue in which it buffers the messages of its source exchange',
   replacement: 'messages may be lost during the replacement',
 } as const
 
@@ -98,7 +99,7 @@ export const toRiskKey = ({kind, vhost, name, cause}: Partial<Record<keyof Risk,
 /** Describes a risk as a clause, such as `'orders' keeps at most 10 messages and would drop 5 of 15`. */
 export function describeRisk(risk: Risk): string {
   const consequence = risk.displaced?.length ? `, and its dead letters may overflow '${risk.displaced[0]}'` : ''
-  return `'${risk.name}' ${risk.detail ?? `may lose messages: ${describeCause(risk)}`}${consequence}`
+  return `${risk.kind === 'exchange' ? 'exchange ' : ''}'${risk.name}' ${risk.detail ?? `may lose messages: ${describeCause(risk)}`}${consequence}`
 }
 
 /** Describes the cause of a risk as a clause, such as `max-length changes from none to 10`. */

@@ -74,6 +74,21 @@ const decisions: [settings: Settings, refused: string, variant?: 'consumed' | 'q
   [{'dead-letter-strategy': 'at-least-once', ...rejecting, ...deadLetterTo('dead')}, 'clear drop-head', 'quorum'],
 ]
 
+it.for([
+  ['classic', 'on-confirm', 0],
+  ['classic', 'on-publish', 2],
+  ['quorum', 'on-confirm', 2],
+] as const)(
+  'a shovel from a %s queue with %s to a queue that may reject messages exits with %i',
+  async ([type, mode, exitCode]) => {
+    const broker = new FakeBroker()
+    broker.addQueue('source', [], {'x-queue-type': type, ...(type === 'quorum' && {'x-delivery-limit': 20})})
+    broker.addQueue('q', [], toArguments({'max-length': 2, ...rejecting}))
+    const ends = ['--src-queue', 'source', '--dest-queue', 'q']
+    expect(await run('declare_shovel', 's', ...ends, '--ack-mode', mode, '--dry-run')).toMatchObject({exitCode})
+  },
+)
+
 it.for(decisions)('with %j, refuses "%s" (%s)', async ([settings, expected, variant]) => {
   useFakeClock()
   const broker = new FakeBroker()

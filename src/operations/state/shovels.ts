@@ -1,0 +1,93 @@
+import {parseUri} from '../../client/api/shovels.js'
+import type {JsonObject} from '../../lib/json.js'
+import {type Messages, toBoundMessages} from '../../model/binding_match.js'
+import {findArrivalRisks} from '../../model/risks/arrivals.js'
+import {isExempt} from '../../model/risks/exemptions.js'
+import {type Risk, toRisk} from '../../model/risks/risk.js'
+import {unknownVolume, type VhostState} from '../../model/vhost_state.js'
+import type {Needs} from './load.js'
+
+/** A dynamic shovel, with the value of its runtime parameter. */
+interface Shovel {
+  vhost: string
+  value: JsonObject
+}
+
+/** Returns a virtual host as the shovel will find it. */
+type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
+
+/** The source or the destination of a shovel. */
+export interface End {
+  /** The address and virtual host of each URI. */
+  locations: string[]
+  /** Set only for a URI without a host. Any other may lead to another cluster, whose objects are unknown. */
+  localVhost: string | undefined
+  queue: string | undefined
+  exchange: string | undefined
+  key: string | undefined
+  /** An AMQP 1.0 address. */
+  address: string | undefined
+}
+
+/** Reads one end from the value of a shovel's runtime parameter. */
+export function toEnd({value}: Shovel, side: 'src' | 'dest'): End {
+  const uris = [value[`${side}-uri`]].flat().flatMap((uri) => parseUri(String(uri)) ?? [])
+  return {
+    locations: uris.map(({address, vhost}) => `${address}/${vhost}`),
+    localVhost: uris.find(({address}) => address === '')?.vhost,
+    queue: value[`${side}-queue`]?.toString(),
+    exchange: value[`${side}-exchange`]?.toString(),
+    key: value[`${side}-exchange-key`]?.toString(),
+    address: value[`${side}-address`]?.toString(),
+  }
+}
+
+/** Returns what is known about the routing keys with which a shovel publishes to its destination exchange. */
+export async function findForwardedMessages(load: Loader, shovel: Shovel): Promise<Messages> {
+  const {key: routingKey} = toEnd(shovel, 'dest')
+  const {localVhost, exchange, key = ''} = toEnd(shovel, 'src')
+  if (routingKey !== undefined || localVhost === undefined || exchange === undefined) return {routingKey}
+  const {routing} = await load(localVhost, {exchanges: [exchange]})
+  return toBoundMessages(routing.findExchange(exchange)?.type, key)
+}
+
+/**
+ * Finds the risks of a shovel's destination that need `--allow-data-loss`, and the queues that may get its messages. The
+ * broker confirms a message that is unroutable, that expires, or that pushes another out of a full queue. A destination
+ * whose URI has a host is unknown, and has neither.
+ */
+export async function findDestinationRisks(
+  load: Loader,
+  shovel: Shovel,
+): Promise<{risks: Risk[]; receivers: string[]}> {
+  const {localVhost: vhost, queue, exchange = ''} = toEnd(shovel, 'dest')
+  if (vhost === undefined) return {risks: [], receivers: []}
+  const messages = queue === undefined ? await findForwardedMessages(load, shovel) : {routingKey: queue}
+  const queues = exchange === '' && messages.routingKey ? [messages.routingKey] : []
+  const state = await load(vhost, {queues, exchanges: [exchange]})
+  const receivers = state.findReceivers(exchange, messages)
+  const routed = state.routing.reachesQueue(exchange, messages, (name) => receivers.includes(name))
+  const detail = `${routed === 'never' ? 'would drop all' : 'may drop some'} messages as unroutable (see describe_exchange)`
+  const unroutable = toRisk({kind: 'exchange', vhost, name: exchange}, {cause: 'shovel', detail})
+  const incoming = {...unknownVolume, ifRejected: (await keepsRejected(load, shovel)) ? 'retried' : 'dropped'} as const
+  const risks = receivers
+    .flatMap((name) => findArrivalRisks(state, name, incoming))
+    .filter((risk) => !isExempt('move', risk))
+  return {risks: routed === 'certainly' ? risks : [unroutable, ...risks], receivers}
+}
+
+/** With `on-confirm`, a shovel requeues a rejected message, until it exceeds any delivery limit of its source. */
+async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {
+  if ((shovel.value['ack-mode'] ?? 'on-confirm') !== 'on-confirm') return false
+  const {localVhost, queue} = toEnd(shovel, 'src')
+  if (localVhost === undefined || queue === undefined) return true
+  const state = await load(localVhost, {queues: [queue]})
+  const retentions = state.findQueue(queue) ? state.possibleRetentions(queue) : []
+  return !retentions.some((each) => Number.isFinite(each.limit('delivery-limit')))
+}
+
+/** Finds the risk of stopping a shovel: the queue that it has bound to its source exchange is exclusive to it. */
+export function findBufferRisks(shovel: Shovel): Risk[] {
+  const {localVhost: vhost = shovel.vhost, exchange: name} = toEnd(shovel, 'src')
+  return name === undefined ? [] : [toRisk({kind: 'exchange', vhost, name}, {cause: 'shovel', when: 'now'})]
+}
