@@ -240,6 +240,37 @@ describe.concurrent('requeue_messages', () => {
 })
 
 describe.concurrent('a shovel', () => {
+  const toFile = (vhost: string, ends: object, queues: object[] = []) => {
+    const uri = `amqp:///${encodeURIComponent(vhost)}`
+    const value = {'src-uri': uri, 'dest-uri': uri, ...ends}
+    return writeDefinitions({queues, parameters: [{component: 'shovel', name: 's', value}]})
+  }
+
+  it('is applied only if its destination keeps the backlog of its source', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await declare('from')
+    await fillQueue(broker, vhost, 'from', 10)
+    const queues = [{name: 'to', arguments: {'x-max-length': 2}}]
+    const file = toFile(vhost, {'src-queue': 'from', 'dest-queue': 'to'}, queues)
+    expect(await rmqctl('apply', file)).toMatchObject({exitCode: 2, stdout: expect.stringContaining('queue to')})
+    expect(await drainQueue(broker, vhost, 'from')).toEqual(ids(10))
+    expect(await rmqctl('apply', file)).toMatchObject({exitCode: 0})
+  })
+
+  it('that buffers the messages of an exchange is not stopped by apply', async ({isolatedVhost: {vhost, rmqctl}}) => {
+    const ends = {'src-exchange': 'amq.fanout', 'dest-queue': 'to'}
+    expect(await rmqctl('apply', toFile(vhost, ends, [{name: 'to'}]))).toMatchObject({exitCode: 0})
+    for (const file of [
+      toFile(vhost, {...ends, 'src-prefetch-count': 2}),
+      toFile(vhost, ends, [{name: 'to', arguments: {'x-max-priority': 2}}]),
+      writeDefinitions({rmqctl: {absent: {parameters: [{component: 'shovel', name: 's'}]}}}),
+    ])
+      expect(await rmqctl('apply', '--replace', file)).toMatchObject({
+        exitCode: 2,
+        stdout: expect.stringMatching(/a shovel stops.*\n +exchange amq.fanout/),
+      })
+  })
+
   it('is not declared from a queue with a delivery limit to one that rejects messages', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await declare('from', '--type', 'quorum', ...withArguments('delivery-limit=20'))

@@ -1,5 +1,3 @@
-import * as overview from '../../client/api/overview.js'
-import type {HttpClient} from '../../client/http/client.js'
 import {compareBehaviour} from '../../model/behaviour/compare.js'
 import {derivePreservingPolicies} from '../../model/behaviour/policies.js'
 import {listPossibleSettings} from '../../model/behaviour/settings.js'
@@ -7,14 +5,13 @@ import type {NamedPolicy} from '../../model/policy.js'
 import {findChangeRisks} from '../../model/risks/changes.js'
 import {isExempt} from '../../model/risks/exemptions.js'
 import {keyOf} from '../../model/topology.js'
-import {VhostState} from '../../model/vhost_state.js'
 import {queue} from '../definitions/kinds/index.js'
 import type {DefinitionItem} from '../definitions/kinds/kind.js'
 import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import type {MigratedQueue} from '../definitions/plan/comparison.js'
 import {predictState} from '../definitions/plan/risks.js'
 import {fetchClientFacts, fetchHasRelaxedChecks} from '../state/activity.js'
-import {loadWholeVhost} from '../state/load.js'
+import {loadWholeVhost, predictNewVhost} from '../state/load.js'
 import type {ClusterClients} from './sides.js'
 
 export interface PreservedBehaviour {
@@ -43,7 +40,7 @@ export async function preserveBehaviour(
   translated: TranslatedVhost,
 ): Promise<PreservedBehaviour> {
   const {name: vhost, items} = translated
-  const existing = await loadExisting(clusters.new, translated)
+  const existing = await (translated.exists ? loadWholeVhost : predictNewVhost)(clusters.new, vhost)
   const newQueues = items
     .flatMap(({kind, item}) => (kind === queue ? toQueueDefinition(item) : []))
     .filter(({name}) => !existing.findQueue(name))
@@ -76,12 +73,4 @@ export async function preserveBehaviour(
     queues.set(keyOf({vhost, name}), {effects: {behaviour, expectedSettings: listPossibleSettings(to)}, risks})
   }
   return {policies, queues}
-}
-
-async function loadExisting(client: HttpClient, {name: vhost, exists}: TranslatedVhost): Promise<VhostState> {
-  if (exists) return loadWholeVhost(client, vhost)
-  const rules = {policies: [], operatorPolicies: [], version: (await overview.get(client)).rabbitmq_version}
-  const types = {direct: 'direct', fanout: 'fanout', topic: 'topic', headers: 'headers', match: 'headers'}
-  const exchanges = Object.entries(types).map(([name, type]) => ({name: `amq.${name}`, type, arguments: {}}))
-  return new VhostState({vhost, rules, queues: new Map(), hasAllQueues: true, topology: {exchanges, bindings: []}})
 }

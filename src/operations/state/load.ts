@@ -3,6 +3,7 @@ import {fetchTopology} from '../../client/api/bindings/topology.js'
 import * as consumers from '../../client/api/consumers.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import * as nodes from '../../client/api/nodes/index.js'
+import * as overview from '../../client/api/overview.js'
 import * as parameters from '../../client/api/parameters.js'
 import {fetchPolicyRules} from '../../client/api/policies/rules.js'
 import * as queues from '../../client/api/queues/index.js'
@@ -169,3 +170,11 @@ export function withoutTemporaryPolicies(state: VhostState): VhostState {
 /** Like `loadVhost`, for all queues and routes, under the policies that are there to stay. */
 export const loadWholeVhost = async (client: HttpClient, vhost: string): Promise<VhostState> =>
   withoutTemporaryPolicies(await loadVhost(client, vhost, {queues: 'all', exchanges: 'all'}))
+
+/** Returns the state that a virtual host has when it is created. */
+export async function predictNewVhost(client: HttpClient, vhost: string): Promise<VhostState> {
+  const rules = {policies: [], operatorPolicies: [], version: (await overview.get(client)).rabbitmq_version}
+  const types = {direct: 'direct', fanout: 'fanout', topic: 'topic', headers: 'headers', match: 'headers'}
+  const exchanges = Object.entries(types).map(([name, type]) => ({name: `amq.${name}`, type, arguments: {}}))
+  return new VhostState({vhost, rules, queues: new Map(), hasAllQueues: true, topology: {exchanges, bindings: []}})
+}

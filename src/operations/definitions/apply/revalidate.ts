@@ -5,11 +5,12 @@ import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {type Risk, type RiskObject, toRiskKey} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {Io} from '../../../output/io.js'
-import {fetchUpstreamRisks, measureRisks} from '../../state/risks.js'
+import {measureRisks} from '../../state/risks.js'
 import {parameter, vhost} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 import {describeItem, quote} from '../load/naming.js'
+import {fetchLinkRisks} from '../plan/links.js'
 import {fetchVhostContents} from '../plan/live_state.js'
 import type {Outcomes} from '../plan/outcomes.js'
 import {type Change, isPolicyKind, isRiskOf, vhostNameOf} from '../plan/plan.js'
@@ -80,8 +81,8 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 export const checkRisks: Check = async (execution, changes) => {
   const {client, outcomes, allowsLoss} = execution
   const parameterChanges = changes.filter(({kind}) => kind === parameter)
-  const parameters = parameterChanges.map(({item}) => item)
-  const linkRisk = (await fetchUpstreamRisks(client, parameters)).find((risk) => !allowsLoss(risk))
+  const remaining = parameterChanges.length > 0 ? execution.changes.filter(outcomes.isPending) : []
+  const linkRisk = (await fetchLinkRisks(client, remaining)).find((risk) => !allowsLoss(risk))
   if (linkRisk) for (const change of parameterChanges) outcomes.fail(change, describeNewRisk(change, linkRisk))
 
   const since = clock.now()

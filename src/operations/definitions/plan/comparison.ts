@@ -13,8 +13,10 @@ import {quoteName} from '../../recreate/journal.js'
 import type {Selection} from '../../recreate/recovery.js'
 import {describeUnmanagedShovel, listShovels, mustStop, type Shovel, usesItem} from '../../recreate/shovels.js'
 import type {ResourceRef} from '../../state/counts.js'
+import {findBufferRisks} from '../../state/shovels.js'
 import {kinds, parameter, queue} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
+import {toMap} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
 import {analyseChanges, type LoadedVhost} from './effects.js'
@@ -85,7 +87,7 @@ export async function compare(
     draft.changes.filter((change) => !isExcluded(change)),
     loaded,
   )
-  const {changes, notes: shovelNotes} = await analyseShovels(client, listedItems, analysis.changes)
+  const {changes, ...shovels} = await analyseShovels(client, listedItems, analysis.changes)
   const {recoveries, notes: journalNotes} = await planRecoveries(
     client,
     listedItems,
@@ -95,12 +97,12 @@ export async function compare(
   const migrated = changes.map(({kind, item}) =>
     kind === queue ? findMigratedQueue?.(toResourceRef(item)) : undefined,
   )
-  const risks = [analysis, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
+  const risks = [analysis, shovels, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
   const complete = (change: Change, index: number) =>
     withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
   const plan = withoutSecrets({...draft, changes: changes.map(complete), recoveries, risks}, desired.secrets)
   const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
-  const notes = [...new Set([...desired.notes, ...argumentNotes, ...shovelNotes, ...journalNotes])]
+  const notes = [...new Set([...desired.notes, ...argumentNotes, ...shovels.notes, ...journalNotes])]
   return {cluster, plan, secrets: desired.secrets, notes, replan, excludedChanges: draft.changes.filter(isExcluded)}
 }
 
@@ -176,9 +178,9 @@ async function analyseShovels(
   client: HttpClient,
   listedItems: readonly DefinitionItem[],
   changes: readonly Change[],
-): Promise<{changes: readonly Change[]; notes: string[]}> {
+): Promise<{changes: readonly Change[]; notes: string[]; risks: Risk[]}> {
   const replacements = changes.filter(replacesQueue)
-  if (replacements.length === 0) return {changes, notes: []}
+  if (replacements.length === 0) return {changes, notes: [], risks: []}
   const queues = replacements.map(({item}) => toResourceRef(item))
   // The preflight check refuses a user who may not list shovels.
   const shovels = (await listShovels(client, queues).catch(ignoreStatus(401, 403))) ?? []
@@ -197,5 +199,8 @@ async function analyseShovels(
     const blocker = change.blocker ?? (unmanaged && describeUnmanagedShovel(unmanaged, item))
     return withEffects({...change, blocker}, managed.length > 0 ? {shovels: managed} : {})
   }
-  return {changes: changes.map((change) => (replacesQueue(change) ? withShovels(change) : change)), notes}
+  const risks = shovels
+    .filter((shovel) => queues.some((each) => mustStop(shovel, {kind: 'queue', ...each})))
+    .flatMap(({vhost, value}) => findBufferRisks({vhost, value: toMap(value)}))
+  return {changes: changes.map((change) => (replacesQueue(change) ? withShovels(change) : change)), notes, risks}
 }

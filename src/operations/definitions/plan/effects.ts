@@ -19,9 +19,10 @@ import {listJournals} from '../../recreate/journal.js'
 import {findStaleReplicaRisk, listDownNodes} from '../../recreate/queues/members.js'
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
 import {listDefaultExchangePublishers} from '../../state/clients.js'
-import {fetchUpstreamRisks, measureRisks} from '../../state/risks.js'
-import {binding, byKindAndName, exchange, operatorPolicy, parameter, policy, queue, vhost} from '../kinds/index.js'
+import {measureRisks} from '../../state/risks.js'
+import {binding, byKindAndName, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
+import {fetchLinkRisks} from './links.js'
 import {fetchVhostContents, toResourceRef} from './live_state.js'
 import {
   type Change,
@@ -61,10 +62,9 @@ export async function analyseChanges(
       risks: analysis?.risks ?? [],
     })
   }
-  const parameters = changes.flatMap(({kind, item}) => (kind === parameter ? [item] : []))
   return {
     changes: analyses.flatMap((each) => each.changes).sort(byKindAndName),
-    risks: [...analyses.flatMap((each) => each.risks), ...(await fetchUpstreamRisks(client, parameters))],
+    risks: [...analyses.flatMap((each) => each.risks), ...(await fetchLinkRisks(client, changes))],
   }
 }
 

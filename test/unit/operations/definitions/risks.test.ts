@@ -3,7 +3,7 @@ import {useFakeClock} from '../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()
 
@@ -253,4 +253,30 @@ it('converts a queue whose temporary queue has the same TTL of a day', async () 
   broker.addQueue('stays')
   setOperatorPolicy({'message-ttl': 86_400_000})
   expect(await run('convert_queues', 'a')).toMatchObject({exitCode: 0})
+})
+
+describe('a new shovel', () => {
+  const toFile = (destination: string) =>
+    `${firstChange}parameters: [{component: shovel, name: s, value: {src-uri: 'amqp://', src-queue: a, dest-uri: 'amqp://', dest-queue: '${destination}'}}]`
+  beforeEach(() => setPolicy({'max-length': 2}, '^b'))
+
+  it('is not created if messages that its destination would drop arrive after the plan', async () => {
+    broker.addQueue('a')
+    broker.addQueue('b')
+    afterPlan(() => broker.addQueue('a', createMessages(3)))
+    expect(await apply(toFile('b'))).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringContaining('the queue "b" would now lose messages'),
+    })
+    expect(broker.writes).toEqual(['POST /definitions'])
+  })
+
+  it('has the risks of the queue that it would declare, whose name may be a secret', async () => {
+    broker.addQueue('a', createMessages(3))
+    const reference = ['$', '{env:DESTINATION}'].join('')
+    const file = writeDefinitionsFile(toFile(reference))
+    const {exitCode, stdout} = await runAs('rmqctl', {DESTINATION: 'b-hunter2'}, 'apply', '-p', '/', file)
+    expect({exitCode, stdout}).toEqual({exitCode: 2, stdout: expect.stringContaining(`queue ${reference}`)})
+    expect(stdout).not.toContain('hunter2')
+  })
 })
