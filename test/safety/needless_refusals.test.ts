@@ -52,6 +52,16 @@ describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
     expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids)
   })
 
+  it('a lower limit dead-letters the excess of a queue whose route stays', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-exchange":"","dead-letter-routing-key":"dead"}')
+    await Promise.all([declare('dead'), declare('jobs')])
+    await fillQueue(broker, vhost, 'jobs', ids.length)
+    expect(await rmqctl('update_policy', 'p', 'max-length=10')).toMatchObject({exitCode: 0})
+    await waitForMessages(broker, vhost, 'dead', ids.length - 10)
+    expect([...(await drainQueue(broker, vhost, 'dead')), ...(await drainQueue(broker, vhost, 'jobs'))]).toEqual(ids)
+  })
+
   it('a quorum queue gets only limits that it has not reached, right after a publish', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await rmqctl('set_policy', 'p', '^jobs$', '{"max-length":5000}')

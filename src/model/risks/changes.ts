@@ -100,9 +100,11 @@ function findLengthHazards(transition: Transition): Hazard[] {
     const fields = toFields(transition, cause, 'overflow')
     const hazard = {...excess, cause, fields, detail: undefined, isBelowLimit: !findExcess(withNextMessage(volume))}
     if (hazard.isBelowLimit) return hazard
-    // The backlog must stay even if it would be dead-lettered, since its route may be changing at the same moment.
     const remaining = followDeadLetters(after, name, to, hazard)
-    return excess ? {...(remaining[0] ?? {...hazard, messages: 'unknown'}), delayMs: 0} : remaining
+    if (!excess || remaining[0]) return remaining.map((each) => (excess ? {...each, delayMs: 0} : each))
+    // The excess leaves at once, so its route must not be changing at the same moment.
+    const detail = 'dead-letters its excess while its dead-letter route or queue is changing'
+    return hasStableTargets(transition) ? [] : {...hazard, messages: 'unknown', delayMs: 0, detail}
   })
 }
 
@@ -201,6 +203,16 @@ const keepsRoute = ({before, after, from, to}: Transition): boolean =>
   after.hasRoutesOf(before) &&
   from.deadLetterExchange === to.deadLetterExchange &&
   from.deadLetterKey === to.deadLetterKey
+
+/** Whether dead letters end in the same queues throughout a change. One with a limit could pass them on. */
+function hasStableTargets(transition: Transition): boolean {
+  const {name, before, after, to} = transition
+  const isUnlimited = (target: string) =>
+    [before, after]
+      .flatMap((state) => state.possibleRetentions(target))
+      .every((each) => !each.mayReject && each.listDroppingLimits().length === 0)
+  return keepsRoute(transition) && listTargets(after, name, to).every(isUnlimited)
+}
 
 function findRouteHazards(transition: Transition): Hazard[] {
   if (keepsRoute(transition)) return []

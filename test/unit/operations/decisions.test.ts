@@ -50,6 +50,7 @@ const decisions: [settings: Settings, refused: string, variant?: 'consumed' | 'q
   [{'max-length': 2, ...rejecting}, 'set drop-head'],
   [{'max-length': 100, overflow: 'reject-publish-dlx', ...deadLetterTo('dead')}, 'shovel convert clear'],
   [{'max-length': 2, ...deadLetterTo('dead')}, 'set replace clear'],
+  [{'max-length': 2, ...rejecting, ...deadLetterTo('dead')}, 'set clear'],
   [{'max-length': 2, ...deadLetterTo('limited')}, 'shovel set replace clear'],
   [{'max-length': 2, ...deadLetterTo('full')}, 'move restore shovel set replace clear'],
   [{'message-ttl': 1000, ...deadLetterTo('limited')}, 'shovel replace clear'],
