@@ -1,5 +1,6 @@
 import {groupValues} from '../../lib/collections.js'
 import {type Json, toCanonicalJson} from '../../lib/json.js'
+import {formatDuration} from '../../lib/numbers.js'
 import {supports} from '../capabilities.js'
 import {retentionLimits} from '../retention.js'
 import {riskCauses} from '../risks/risk.js'
@@ -104,7 +105,8 @@ function compareTypes(before: QueueState, after: QueueState): BehaviourChange[] 
   const changes: BehaviourChange[] = []
   const add = (feature: string, message: string) => changes.push({feature, impact: 'notice', message})
 
-  if (becomesQuorum && 'expires' in to) add('expiry-renewal', riskCauses['expiry-renewal'])
+  if (becomesQuorum && 'expires' in to)
+    add('expiry-renewal', `${riskCauses['expiry-renewal']} after ${formatDuration(Number(to.expires))} without use`)
   if (becomesQuorum && to.overflow === 'reject-publish')
     add('length-overshoot', 'some messages beyond the length limit are accepted before publishes are rejected')
   if (!requeuesAtBack(before, from) && requeuesAtBack(after, to))

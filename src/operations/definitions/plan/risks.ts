@@ -185,7 +185,7 @@ function findReplacementRisks(before: VhostState, after: VhostState, changes: re
       ...whileBlocked
         .filter(({when}) => when === 'now')
         .map(prefix('gets the unacknowledged messages of its disconnected consumers back, but')),
-      ...whileMoved.map(prefix('is moved through a temporary queue, which because of an operator policy')),
+      ...whileMoved.map(prefix('needs a temporary queue, and under an operator policy that queue')),
       ...(atLimit && keepsMessages(change) && countOf(live) !== 0 ? [atLimit] : []),
     ]
       .filter((risk) => !isExempt('hold', risk, {previousTtlMs: emptied.retention(name).limit('message-ttl')}))

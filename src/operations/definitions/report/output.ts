@@ -63,10 +63,10 @@ const formatLines = (stdout: Output, lines: readonly report.PlanLine[]): string[
 
 function toSectionLines({isHarmful, causes}: PlanSection): report.PlanLine[] {
   const tone = isHarmful ? 'delete' : 'update'
-  const toLine = (text: string, indent: number) => ({tone, indent, text: `${' '.repeat(indent)}${text}`}) as const
-  return causes.flatMap(({cause, lines}) => [
-    toLine(cause, 0),
-    ...lines.map((line) => toLine(line, report.detailIndent)),
+  const indent = report.detailIndent
+  return causes.flatMap(({cause, lines}): report.PlanLine[] => [
+    {tone, indent: indent / 2, text: cause},
+    ...lines.map((line) => ({tone, indent, text: `${' '.repeat(indent)}${line}`}) as const),
   ])
 }
 

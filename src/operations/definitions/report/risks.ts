@@ -36,7 +36,7 @@ function describeCounts({cause, when, messages, backlog, outage}: Risk): string 
   if (backlog === undefined) return ''
   if (messages === 'unknown')
     return cause === 'deletion' && backlog === 0 ? 'may hold messages' : `holds ${describeMessages(backlog)}`
-  return `loses ${backlog !== 'unknown' && messages < backlog ? `${messages} of ${describeMessages(backlog)}` : describeMessages(messages)}`
+  return `loses ${backlog !== 'unknown' && messages < backlog ? `${messages} of ${backlog}` : describeMessages(messages)}`
 }
 
 /** Groups the changes of behaviour and the risks of a plan by cause. The most serious come last, next to the summary. */

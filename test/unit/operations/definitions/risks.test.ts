@@ -52,7 +52,7 @@ Symbols: + create, ~ change, ± replace (delete and declare again), - delete
 
 Risk of message loss:
   a full queue drops its oldest messages (max-length: none → 5)
-      queue ${a}: loses 15 of 20 messages
+      queue ${a}: loses 15 of 20
       queue ${b}: holds 5 messages
 
 2 to replace.
@@ -225,7 +225,7 @@ it('finds a loss between the change of a policy and that of an operator policy',
   setPolicy({overflow: 'reject-publish'})
   setOperatorPolicy({'max-length': 1})
   const yaml = 'rmqctl: {absent: {policies: [{name: p}], parameters: [{component: operator_policy, name: p}]}}'
-  expect(await apply(yaml)).toMatchObject({exitCode: 2, stdout: expect.stringContaining('loses 2 of 3 messages')})
+  expect(await apply(yaml)).toMatchObject({exitCode: 2, stdout: expect.stringContaining('loses 2 of 3\n')})
 })
 
 it('moves a limit from a policy to an argument without the option', async () => {
