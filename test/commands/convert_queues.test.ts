@@ -117,7 +117,10 @@ describe('convert_queues', () => {
   it('lists the changes of behaviour in JSON, and changes nothing if one loses messages', async () => {
     broker({version: '3.13.7', queues: [createClassicQueue('delay', {arguments: {'x-expires': 9000}})]})
     const {exitCode, stdout, stderr} = await run('convert_queues', '--formatter', 'json')
-    expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('it needs --allow-data-loss')})
+    expect({exitCode, stderr}).toEqual({
+      exitCode: 2,
+      stderr: expect.stringContaining('the plan needs --allow-data-loss'),
+    })
     expect(JSON.parse(stdout).losses).toMatchObject([{name: 'delay', cause: 'expiry-renewal', when: 'later'}])
     expect(JSON.parse(stdout).changes.find(({kind}: {kind: string}) => kind === 'queue').behaviour).toContainEqual({
       feature: 'expiry-renewal',

@@ -272,7 +272,7 @@ const updatesPolicy =
     const fields = {pattern: '^updated$', priority: 7, 'apply-to': 'queues'}
     const path = await create(`/${kind}/${v}/updated`, {...fields, definition: {'max-length': 5, expires: 600_000}})
     const update = (...args: string[]) => run(...inVhost, 'updated', ...args)
-    await expect(update('max-length=1')).rejects.toThrow('it needs --allow-data-loss')
+    await expect(update('max-length=1')).rejects.toThrow('the plan needs --allow-data-loss')
     await update('max-length=9007199254740993')
     await update('message-ttl=600000', '--unset', 'expires')
     await update('message-ttl=600000', '--unset', 'expires')

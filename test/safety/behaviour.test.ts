@@ -186,7 +186,7 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
     const file = writeQuorumQueue('jobs')
     expect(await isolatedVhost.rmqctl('apply', file, '--replace', '--disconnect', '--allow-data-loss')).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('it needs --ignore-clients'),
+      stderr: expect.stringContaining('the plan needs --ignore-clients'),
     })
     expect(await isolatedVhost.typeOf('jobs')).toBe('classic')
   })

@@ -92,7 +92,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     if (version !== '4.3') expect(checked.stdout).toMatch(/^blocker +queues "transient", /m)
     const first = await convert(vhost)
     expect(first.stderr).toContain('stay classic, because they are not durable.')
-    expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('it needs --disconnect.')})
+    expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('the plan needs --disconnect.')})
     expect(first.stdout).toContain('temporarily blocks clients of worker')
     if (isOld)
       expect(first.stderr).toMatch(/"jobs" stays classic: declarations without x-queue-type: quorum fail .* worker \(/)
@@ -138,7 +138,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     expect(stdout).toContain('clients of guest that cannot be blocked and may lose messages')
     expect(stdout).toContain('use another user')
     expect(stdout).not.toContain('temporarily blocks')
-    expect(stderr).toContain('it needs --disconnect and --allow-data-loss')
+    expect(stderr).toContain('the plan needs --disconnect and --allow-data-loss')
   })
 
   it('keeps what a client that is not blocked publishes to empty queues through an exchange', async () => {

@@ -365,7 +365,10 @@ describe('apply --replace', {timeout: 600_000}, () => {
       JSON.stringify({rmqctl: {vhost}, queues: [{name: 'jobs', arguments: {'x-max-length': 99_999}}]}),
     )
     const refused = await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)
-    expect([refused.exitCode, refused.stderr]).toEqual([2, 'Error: nothing was changed: it needs --disconnect.\n'])
+    expect([refused.exitCode, refused.stderr]).toEqual([
+      2,
+      'Error: nothing was changed: the plan needs --disconnect.\n',
+    ])
     const done = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--disconnect', file], asRmqctl)
     expect([done.exitCode, done.stderr]).toEqual([0, ''])
     const targetCount = client.confirmed.length + 100

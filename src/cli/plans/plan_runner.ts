@@ -5,6 +5,7 @@ import * as session from '../../client/api/session/index.js'
 import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {shellJoin} from '../../lib/shell_quote.js'
+import {formatList} from '../../lib/text.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan} from '../../operations/definitions/apply/expected_plan.js'
 import {applyRecovery, continuePlan, withRecoveries} from '../../operations/definitions/apply/recovery.js'
@@ -13,7 +14,7 @@ import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
 import {Outcomes} from '../../operations/definitions/plan/outcomes.js'
-import {type Change, hasWrites, type RequiredFlag} from '../../operations/definitions/plan/plan.js'
+import {type Change, hasWrites, type RequiredFlag, requiredFlags} from '../../operations/definitions/plan/plan.js'
 import {predictFailure, preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags, type PlanReport} from '../../operations/definitions/report/report.js'
@@ -113,7 +114,8 @@ export class PlanRunner {
     for (const note of this.#comparison.notes) if (!printedNotes.has(note)) this.#command.io.warn(`Note: ${note}.`)
     const {risks} = this.#comparison.plan
     for (const name of this.#steps.getFlags()['allow-data-loss-for'] ?? [])
-      if (!risks.some((risk) => hasName(risk, name))) this.#command.io.warn(`Note: the plan has no risk for '${name}'.`)
+      if (!risks.some((risk) => hasName(risk, name)))
+        this.#command.io.warn(`Note: --allow-data-loss-for '${name}' matches no name under "Risk of message loss".`)
     return this.#comparison
   }
 
@@ -179,7 +181,7 @@ export class PlanRunner {
       if (flag !== 'allow-data-loss' || !flags['allow-data-loss-for']) return flags[flag] ? [] : flag
       const isAccepted = resolveConsent(flags, plan.risks)
       const refused = redactRisks({...plan, risks: plan.risks.filter((risk) => !isAccepted(risk))})
-      return [...new Set(refused.map(({name}) => `${flag}-for ${escapeLineForTerminal(shellJoin([name]))}`))]
+      return [...new Set(refused.map(({name}) => `${flag}-for=${escapeLineForTerminal(shellJoin([name]))}`))]
     })
   }
 
@@ -238,7 +240,7 @@ export class PlanRunner {
     this.#assertTrusted(comparison)
     // No flag would help if the broker cannot do it.
     await preflightPlan(this.#command.client, comparison.plan)
-    const reason = blocker ?? `it needs ${missingFlags.join(' and ')}`
+    const reason = blocker ?? `the plan needs ${formatList(missingFlags, requiredFlags.length)}`
     const advice = formatOutageAdvice(comparison)
     throw new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
   }

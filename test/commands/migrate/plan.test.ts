@@ -98,7 +98,7 @@ describe('migrate plan', () => {
     )
     expect(await runMigrate('start', '--queue-type', 'quorum', '--create-user')).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('it needs --ignore-clients'),
+      stderr: expect.stringContaining('the plan needs --ignore-clients'),
     })
   })
 

@@ -198,7 +198,11 @@ export function formatSummary({plan, missingFlags, outcomes}: PlanReport): strin
   if (builtIn > 0) lines.push(`${pluralize(builtIn, 'object')} in the files ignored (managed by RabbitMQ or rmqctl).`)
   if (dangling > 0) lines.push(`${pluralize(dangling, 'binding')} in the export ignored (queue or exchange missing).`)
   lines.push(...formatOverrides(plan.overrides))
-  if (missingFlags.length > 0) lines.push(`To apply this, add ${missingFlags.map((flag) => `--${flag}`).join(' ')}.`)
+  const options = missingFlags.map((flag) => `--${flag}`)
+  // A full stop after a name could be taken for a part of it.
+  if (options.some((option) => option.includes('=')))
+    lines.push('To apply this, add:', ...options.map((each) => `  ${each}`))
+  else if (options.length > 0) lines.push(`To apply this, add ${options.join(' ')}.`)
   if (missingFlags.includes('allow-data-loss') && new Set(plan.risks.map(({name}) => name)).size > 1)
     lines.push('To accept the risks of one queue or exchange, use --allow-data-loss-for <name>.')
   return lines.map(escapeLineForTerminal)

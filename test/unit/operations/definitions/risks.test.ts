@@ -72,7 +72,7 @@ describe('--allow-data-loss-for', () => {
     broker.addQueue('b', createMessages(3))
     expect(await apply(limit, '--allow-data-loss-for', 'a')).toMatchObject({
       exitCode: 2,
-      stderr: 'Error: nothing was changed: it needs --allow-data-loss-for b.\n',
+      stderr: 'Error: nothing was changed: the plan needs --allow-data-loss-for=b.\n',
     })
     expect(broker.writes).toEqual([])
     expect(await apply(limit, '--allow-data-loss-for', 'a', '--allow-data-loss-for', 'b')).toMatchObject({exitCode: 0})
@@ -90,8 +90,8 @@ describe('--allow-data-loss-for', () => {
   it('notes a name without a risk, and escapes the names that are missing', async () => {
     broker.addQueue('\x1b[2J', createMessages(3))
     const {stdout, stderr} = await apply(limit, '--allow-data-loss-for', 'typo')
-    expect(stdout).toContain('To apply this, add --allow-data-loss-for a --allow-data-loss-for ')
-    expect(stderr).toContain("Note: the plan has no risk for 'typo'.")
+    expect(stdout).toContain('To apply this, add:\n  --allow-data-loss-for=a\n  --allow-data-loss-for=')
+    expect(stderr).toContain("Note: --allow-data-loss-for 'typo' matches no name")
     expect(stdout + stderr).not.toContain('\x1b')
   })
 
@@ -100,7 +100,7 @@ describe('--allow-data-loss-for', () => {
     setPolicy({'dead-letter-exchange': '', 'dead-letter-routing-key': 'b'}, '^a')
     expect(await run('update_policy', 'p', 'max-length=1', '--allow-data-loss-for', 'a')).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('it needs --allow-data-loss-for b.'),
+      stderr: expect.stringContaining('the plan needs --allow-data-loss-for=b.'),
     })
   })
 
@@ -109,7 +109,7 @@ describe('--allow-data-loss-for', () => {
     setPolicy({'max-length': 1, 'dead-letter-exchange': '', 'dead-letter-routing-key': 'b'}, '^a')
     broker.policies.set('keep', {...toPolicy({'max-length': 100}, '^a'), name: 'keep', priority: 1})
     const yaml = 'rmqctl: {absent: {policies: [{name: keep}], queues: [{name: a}]}}'
-    expect((await apply(yaml, '--allow-data-loss-for', 'a')).stderr).toContain('needs --allow-data-loss-for b.')
+    expect((await apply(yaml, '--allow-data-loss-for', 'a')).stderr).toContain('needs --allow-data-loss-for=b.')
   })
 
   it.each([
@@ -124,7 +124,7 @@ describe('--allow-data-loss-for', () => {
     broker.addQueue('b', createMessages(2), {'x-max-length': 2})
     broker.bind('new', 'b', 'a')
     const {stderr} = await run('update_policy', 'p', `${key}=new`, '--allow-data-loss-for', name)
-    expect(stderr).toContain('needs --allow-data-loss-for b.')
+    expect(stderr).toContain('needs --allow-data-loss-for=b.')
   })
 
   it('refuses a name that stands for several objects, and accepts their qualified names', async () => {

@@ -325,7 +325,7 @@ describe('with an interrupted run', () => {
 
     it('does not delete a stream that has replaced the queue', async () => {
       broker.addQueue('orders', createMessages(3), {'x-queue-type': 'stream'})
-      expect((await rerun()).stderr).toMatch(/nothing was changed: it needs --allow-data-loss/)
+      expect((await rerun()).stderr).toMatch(/nothing was changed: the plan needs --allow-data-loss/)
       expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual(['stream', payloads])
     })
 
@@ -399,7 +399,7 @@ describe('with an interrupted run', () => {
     interrupt(classic)
     expect(await applyQueue('arguments: {x-max-length: 2}', '--replace', '--disconnect')).toMatchObject({
       exitCode: 3,
-      stderr: expect.stringContaining('stopped after it had made changes: it needs --allow-data-loss'),
+      stderr: expect.stringContaining('stopped after it had made changes: the plan needs --allow-data-loss'),
     })
     expect(broker.getPayloads('orders')).toEqual(payloads)
   })
@@ -410,7 +410,7 @@ describe('with an interrupted run', () => {
       const {exitCode, stdout, stderr} = await applyQueue('type: quorum')
       expect(stdout).toContain(`moves the messages and bindings of '${temporary}' to queue 'orders'`)
       expect(stdout).toContain("unblocks user 'web' (max-connections: 0 → 5)")
-      expect(stderr).toBe('Error: nothing was changed: it needs --replace and --disconnect.\n')
+      expect(stderr).toBe('Error: nothing was changed: the plan needs --replace and --disconnect.\n')
       expect([exitCode, broker.writes]).toEqual([2, []])
     })
 
@@ -436,7 +436,7 @@ describe('with an interrupted run', () => {
       const to = {durable: true, auto_delete: false, arguments: args}
       storeJournal({...createJournal(), items: [createItem('orders', {to, allowsLoss: true})]})
       interrupt(args)
-      expect((await applyQueue('arguments: {x-message-ttl: 0}')).stderr).toContain('it needs --allow-data-loss')
+      expect((await applyQueue('arguments: {x-message-ttl: 0}')).stderr).toContain('the plan needs --allow-data-loss')
       expect(await run('apply', '--abort')).toMatchObject({exitCode: 3})
       expect(broker.getPayloads(temporary)).toEqual(payloads)
     })
