@@ -424,7 +424,7 @@ describe('a restored message', {timeout: 60_000}, () => {
       exitCode: 3,
       stdout: '',
       stderr:
-        "Error: 2 messages were published, up to line 3, then: 'short' keeps at most 5 messages and would drop 1 of 6. To publish the message anyway, add --allow-data-loss.\n",
+        "Error: 2 messages were published, up to line 3, then: 'short' keeps at most 5 messages and would drop 1 of 6. To publish anyway, add --allow-data-loss.\n",
     })
     expect(await drainQueue(broker, vhost, 'short')).toEqual(['0', '1', '2', '0', '1'])
     await fillQueue(broker, vhost, 'short', 5)

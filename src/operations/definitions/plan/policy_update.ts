@@ -36,7 +36,7 @@ export async function planPolicyUpdate(client: HttpClient, kind: Kind, update: P
   const definition = {...omitFields(liveDefinition, unset), ...set}
   if (Object.keys(definition).length === 0)
     throw new ToolError(
-      `${kind.name} '${name}' would have no keys left: delete it with clear_${kind.name.replace(' ', '_')}.`,
+      `${kind.name} '${name}' would have no keys left: delete it with clear_${kind.name.replace(' ', '_')}, which does not check for message loss, or with apply.`,
       'dataError',
     )
   const absentKeys = unset.filter((key) => !Object.hasOwn(liveDefinition, key))

@@ -80,7 +80,7 @@ export class MessageRestorer {
     receiver.bytes += Buffer.byteLength(payload, encoding === 'base64' ? 'base64' : 'utf8')
     const elsewhere = sumVolumes([...this.#receivers.values()].filter((each) => each !== receiver))
     const reason = findRefusal('move', findRisks(receiver.state, {...receiver, elsewhere}))
-    if (reason) throw new ToolError(`${reason}. To publish the message anyway, add --allow-data-loss.`, 'differs')
+    if (reason) throw new ToolError(`${reason}. To publish anyway, add --allow-data-loss.`, 'differs')
   }
 
   /** @returns whether the message was routed to a queue; `false` if the exchange does not exist */
