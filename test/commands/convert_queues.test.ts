@@ -199,9 +199,9 @@ describe('convert_queues', () => {
   })
 })
 
-it('does not count other virtual hosts as unmanaged objects', async () => {
-  broker({queues: [createClassicQueue('orders')]})
-  const {stdout} = await run('convert_queues', '--dry-run')
+it('does not count other queues and virtual hosts as unmanaged objects', async () => {
+  broker({queues: [createClassicQueue('orders'), createClassicQueue('mails')]})
+  const {stdout} = await run('convert_queues', '--dry-run', 'orders')
   expect(stdout).toContain('1 to replace')
   expect(stdout).not.toContain('unmanaged')
 })
