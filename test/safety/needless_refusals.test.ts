@@ -1,5 +1,5 @@
 // A needless refusal teaches users to pass --allow-data-loss every time.
-import {describe, expect} from 'vitest'
+import {describe, expect, vi} from 'vitest'
 
 import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
@@ -8,6 +8,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {ids, listJournalNames, runUntil} from './interruptions.js'
 import {it} from './isolated_vhost.js'
+import {clusterPollOptions} from './nodes.js'
 import {waitForMessages} from './statistics.js'
 
 describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
@@ -17,7 +18,8 @@ describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
     await Promise.all([declare('from'), declare('to')])
     await fillQueue(broker, vhost, 'from', ids.length)
     expect(await rmqctl('move_messages', 'from', 'to')).toMatchObject({exitCode: 0})
-    await expect.poll(async () => (await rmqctl('convert_queues', '--dry-run')).stdout).not.toContain('clients of')
+    const dryRun = () => rmqctl('convert_queues', '--dry-run')
+    await vi.waitFor(async () => expect((await dryRun()).stdout).not.toContain('clients of'), clusterPollOptions)
     expect(await rmqctl('convert_queues')).toMatchObject({exitCode: 0})
     expect(await drainQueue(broker, vhost, 'to')).toEqual(ids)
   })
