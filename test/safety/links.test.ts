@@ -112,7 +112,10 @@ it('declare_federation_upstream makes an upstream from which every message arriv
     ['declare_federation_upstream', '-p', far, 'links-eu', '--uri', 'amqp://'],
     asRmqctl,
   )
-  expect(namesake).toMatchObject({exitCode: 2, stderr: expect.stringContaining(`same name in vhost '${near}'`)})
+  expect(namesake).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining(`same name in vhost '${near}' is in use, and exchange 'news' may lose messages`),
+  })
   expect(await rmqctl('update_policy federate --priority 1')).toMatchObject({
     exitCode: 2,
     stdout: expect.stringContaining('links restart'),

@@ -12,6 +12,6 @@ export const upstream: LinkKind = {
   async check(client, {vhost, name}) {
     const [risk] = await fetchUpstreamRisks(client, [{vhost, name, component: upstream.component}])
     const owner = risk?.vhost === vhost ? 'the upstream' : `the upstream of the same name in vhost '${risk?.vhost}'`
-    return risk && `${owner} is in use, and exchange ${describeRisk(risk)}`
+    return risk && `${owner} is in use, and ${describeRisk(risk)}`
   },
 }
