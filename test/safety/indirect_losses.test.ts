@@ -308,6 +308,8 @@ describe.concurrent('a backup', () => {
     await fillQueue(broker, vhost, 'full', 2)
     const message = {exchange: '', routing_key: 'jobs', properties: {headers: {[header]: ['full']}}, payload: 'new'}
     expect(await rmqctl('publish_message', '--from', writeDefinitions(message))).toMatchObject({exitCode: 2})
+    const restored = await rmqctl('publish_message', '--from', writeDefinitions({...message, queue: 'jobs'}))
+    expect([restored.exitCode, await drainQueue(broker, vhost, 'jobs')]).toEqual([0, ['new']])
     expect(await drainQueue(broker, vhost, 'full')).toEqual(ids(2))
   })
 

@@ -43,8 +43,8 @@ export class MessageRestorer {
    */
   async publish(queue: string, message: messages.Message): Promise<void> {
     if (!this.#isLossAllowed) await this.#assertKept(queue, message)
-    const {exchange, routing_key: key} = message
-    const isSentToQueue = exchange === '' && key === queue && !('CC' in (getProperties(message).headers ?? {}))
+    const {exchange} = message
+    const isSentToQueue = exchange === '' && listKeys(message).every((key) => key === queue)
     if (await this.#send(message, isSentToQueue ? '' : await this.#resolveExchange(exchange, queue))) return
     // Unroutable: the exchange, the binding or the queue has been deleted.
     const temporaryExchange = this.#openTemporaryRoute(queue)
@@ -53,19 +53,18 @@ export class MessageRestorer {
   }
 
   /**
-   * Checks the queues that a message may reach if it is published with its own exchange and routing keys, which
-   * include those in its `CC` and `BCC` headers.
+   * Checks the queues that a message may reach if it is published with its own exchange and routing keys.
    *
    * @throws ToolError (2) if one of them would lose messages
    */
   async assertReceiversKeep(message: messages.Message): Promise<void> {
     if (this.#isLossAllowed) return
     const exchange = message.exchange === 'amq.default' ? '' : message.exchange
-    const {CC = [], BCC = []} = getProperties(message).headers ?? {}
-    const keys = [message.routing_key, CC, BCC].flat().map(String)
     const load = () => loadVhost(this.#client, this.#vhost, {exchanges: [exchange]})
     const state = exchange === '' ? undefined : await getOrCompute(this.#statesByExchange, exchange, load)
-    const receivers = keys.flatMap((routingKey) => state?.findReceivers(exchange, {routingKey}) ?? routingKey)
+    const receivers = listKeys(message).flatMap(
+      (routingKey) => state?.findReceivers(exchange, {routingKey}) ?? routingKey,
+    )
     for (const queue of new Set(receivers.filter(Boolean))) await this.#assertKept(queue, message)
   }
 
@@ -141,6 +140,12 @@ export class MessageRestorer {
       })
     }
   }
+}
+
+/** Lists the routing keys of a message, including those in its `CC` and `BCC` headers. */
+function listKeys(message: messages.Message): string[] {
+  const {CC = [], BCC = []} = getProperties(message).headers ?? {}
+  return [message.routing_key, CC, BCC].flat().map(String)
 }
 
 const waitForExit = () => new Promise<never>(() => {})
