@@ -1,5 +1,4 @@
 import {CheckCommand} from '../cli/base/check.js'
-import {timeout} from '../cli/parser/flags.js'
 import * as features from '../client/api/features.js'
 import {compareBytes} from '../lib/byte_order.js'
 import {atoms} from '../lib/erlang/term.js'
@@ -13,7 +12,6 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet']
   static override guides = ['feature-flags', 'monitoring']
   static override access = 'the management tag'
-  static override flags = timeout
 
   protected override banner() {
     return 'Checking if any deprecated features are used ...'

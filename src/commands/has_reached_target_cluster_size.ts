@@ -1,5 +1,4 @@
 import {CheckCommand} from '../cli/base/check.js'
-import {timeout} from '../cli/parser/flags.js'
 import * as health from '../client/api/health.js'
 import type {CheckResult} from '../output/check_result.js'
 
@@ -10,7 +9,6 @@ export default class HasReachedTargetClusterSize extends CheckCommand<typeof Has
   static override section = 'Upgrade'
   static override guides = ['upgrade', 'cluster-formation']
   static override access = 'the management tag'
-  static override flags = timeout
 
   protected override banner() {
     return `Checking if target cluster size has been reached on node ${this.flags.node} ...`

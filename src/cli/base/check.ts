@@ -1,12 +1,15 @@
 import type {Command} from '@oclif/core/command'
+import type {FlagInput} from '@oclif/core/interfaces'
 import type {CheckResult} from '../../output/check_result.js'
 import type {Effect} from '../parser/command_class.js'
+import {timeout} from '../parser/flags.js'
 import {ApiCommand} from './api.js'
 
 /** A health check, which reports its result through the exit code. With -s it prints no output. */
 export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override section = 'Monitoring, observability and health checks'
+  static override flags: FlagInput = timeout
   static override supportsNagios = true
   static override actsOnNode = true
   static override exits: typeof ApiCommand.exits = {unavailable: 'The check failed, or the broker did not respond'}

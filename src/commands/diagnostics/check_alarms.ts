@@ -1,5 +1,4 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import type {CheckResult} from '../../output/check_result.js'
@@ -9,7 +8,6 @@ export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override guides = ['alarms', 'monitoring']
   static override access = 'the management tag; the monitoring tag to see which node has an alarm'
-  static override flags = timeout
 
   protected override banner() {
     return `Asking node ${this.flags.node} to report any local resource alarms ...`

@@ -1,6 +1,5 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
-import {timeout} from '../../cli/parser/flags.js'
 import * as policies from '../../client/api/policies/index.js'
 import {termMap} from '../../lib/erlang/term.js'
 import type {NamedPolicy} from '../../model/policy.js'
@@ -15,7 +14,6 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckC
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override guides = ['ha']
   static override access = 'the administrator tag'
-  static override flags = timeout
 
   protected override banner() {
     return 'Checking if cluster has any classic queue mirroring policy ...'

@@ -1,5 +1,4 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {createMetadataStoreResult} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import type {CheckResult} from '../../output/check_result.js'
@@ -9,7 +8,6 @@ export default class CheckIfMetadataStoreIsInitialized extends CheckCommand<type
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override guides = ['monitoring', 'metadata-store']
   static override access = 'the management tag'
-  static override flags = timeout
 
   protected override banner() {
     return `Checking if metadata store on node ${this.flags.node} has finished initializing ...`

@@ -1,5 +1,4 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as quorumStatus from '../../client/api/queues/quorum_status.js'
 import type {CheckResult} from '../../output/check_result.js'
@@ -12,7 +11,6 @@ export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extend
   static override guides = ['monitoring', 'quorum-queues']
   static override limitation = 'the check fails if the API does not report the state of a replica, as before 4.0.3'
   static override access = 'the administrator tag'
-  static override flags = timeout
 
   protected override banner() {
     return `Checking if node ${this.flags.node} runs promotable replicas of any queues ...`

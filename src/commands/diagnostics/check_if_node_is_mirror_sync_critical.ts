@@ -1,5 +1,4 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {nodeSupports} from '../../client/api/versions.js'
@@ -14,7 +13,6 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
   static override section = 'Deprecated'
   static override guides = ['upgrade']
   static override access = 'the management tag'
-  static override flags = timeout
 
   protected override async banner() {
     if (!(await nodeSupports(this.client, 'mirroring')))

@@ -1,5 +1,4 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {nodeSupports} from '../../client/api/versions.js'
@@ -12,7 +11,6 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   static override guides = ['quorum-queues', 'upgrade']
   static override limitation = 'the check fails for a node in maintenance mode, because such a node does not respond'
   static override access = 'the management tag'
-  static override flags = timeout
 
   protected override async banner() {
     const subject = (await nodeSupports(this.client, 'cliChecksStreams')) ? 'queues/streams' : 'quorum queues'

@@ -1,5 +1,4 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {nodeSupports} from '../../client/api/versions.js'
@@ -13,7 +12,6 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
   static override section = 'Deprecated'
   static override guides = ['alarms', 'monitoring']
   static override access = 'the management tag'
-  static override flags = timeout
 
   /** A monitoring system must not get an OK that nothing has checked. */
   async #isNoOp() {

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
 import {CheckCommand} from '../../cli/base/check.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {formatPorts, sortListeners, toListenerMap} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {UsageError} from '../../lib/errors.js'
@@ -12,7 +11,6 @@ export default class CheckPortListener extends CheckCommand<typeof CheckPortList
   static override guides = ['monitoring', 'networking']
   static override access = 'the monitoring tag'
   static override args = {port: Args.string({required: true, description: 'Port to check'})}
-  static override flags = timeout
 
   /** rabbitmqctl accepts a number with any text after it, and then searches for the whole argument. */
   protected override validate() {

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {CheckCommand} from '../../cli/base/check.js'
 import {normalizeProtocol} from '../../cli/flags/protocols.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {sortListeners, toListenerMap} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {compareBytes} from '../../lib/byte_order.js'
@@ -15,7 +14,6 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
   static override args = {
     protocol: Args.string({required: true, description: 'Protocol to check, such as amqp, amqps, mqtt or http'}),
   }
-  static override flags = timeout
 
   protected override banner() {
     return `Asking node ${this.flags.node} if there's an active listener for protocol ${this.args.protocol} ...`

@@ -1,5 +1,4 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {timeout} from '../../cli/parser/flags.js'
 import * as health from '../../client/api/health.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {CheckResult} from '../../output/check_result.js'
@@ -9,7 +8,6 @@ export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualH
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override guides = ['monitoring', 'vhosts']
   static override access = 'the management tag; the monitoring tag to check a node other than the serving node'
-  static override flags = timeout
 
   protected override banner() {
     return `Checking if all vhosts are running on node ${this.flags.node} ...`
