@@ -40,10 +40,7 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
     legacy: {without: 'cliNativeAmqp10', all: ['pid', ...commonColumns], defaults: ['pid']},
     current: {all: ['conn_name', ...commonColumns], defaults: ['conn_name', 'user']},
   }
-
-  protected override listing() {
-    return {subject: 'AMQP 1.0 connections'}
-  }
+  protected readonly listing = {subject: 'AMQP 1.0 connections'}
 
   protected override items(requiredFields: string[]) {
     return connections.listAmqp10(this.client, requiredFields)

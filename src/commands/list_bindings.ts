@@ -27,7 +27,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
   } satisfies Columns<Binding>
   static override key = ['source', 'destination', 'destination_type', 'routing_key', 'properties_key']
 
-  protected override listing() {
+  protected get listing() {
     return {subject: 'bindings', vhost: this.flags.vhost}
   }
 

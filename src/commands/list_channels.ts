@@ -54,9 +54,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     'messages_unacknowledged',
   ]
 
-  protected override listing() {
-    return {subject: 'channels'}
-  }
+  protected readonly listing = {subject: 'channels'}
 
   protected override async items(requiredFields: string[]) {
     if (!requiredFields.includes('user_provided_name')) return channels.list(this.client, requiredFields)

@@ -23,9 +23,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   static override columns = amqpConnectionColumns
   static override defaultColumns = ['user', 'peer_host', 'peer_port', 'state']
 
-  protected override listing() {
-    return {subject: 'connections'}
-  }
+  protected readonly listing = {subject: 'connections'}
 
   protected override items(requiredFields: string[]) {
     return connections.list(this.client, requiredFields)

@@ -45,7 +45,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   static override interactiveColumns = 'queue_name consumer_tag active client_address user_provided_name'.split(' ')
   static override key = ['queue.name', 'consumer_tag', 'channel_details.name']
 
-  protected override listing() {
+  protected get listing() {
     return {subject: 'consumers', vhost: this.flags.vhost}
   }
 

@@ -21,7 +21,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
   } satisfies Columns<Feature>
   static override defaultColumns = ['name', 'deprecation_phase', 'state']
 
-  protected override listing() {
+  protected get listing() {
     return {subject: this.flags.used ? 'deprecated features in use' : 'deprecated features'}
   }
 

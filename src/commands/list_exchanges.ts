@@ -17,7 +17,7 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges, Exc
   static override columns = exchangeColumns
   static override defaultColumns = ['name', 'type']
 
-  protected override listing() {
+  protected get listing() {
     return {subject: 'exchanges', vhost: this.flags.vhost}
   }
 

@@ -20,9 +20,7 @@ export default class ListFeatureFlags extends ListCommand<typeof ListFeatureFlag
   } satisfies Columns<FeatureFlag>
   static override defaultColumns = ['name', 'state']
 
-  protected override listing() {
-    return {subject: 'feature flags'}
-  }
+  protected readonly listing = {subject: 'feature flags'}
 
   protected override items() {
     return features.listFlags(this.client)

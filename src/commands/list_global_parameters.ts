@@ -20,9 +20,7 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
     ...fields<Parameter>()('value'),
   } satisfies Columns<Parameter>
 
-  protected override listing() {
-    return {subject: 'global runtime parameters'}
-  }
+  protected readonly listing = {subject: 'global runtime parameters'}
 
   protected override async items() {
     return stringifyField(await parameters.listGlobal(this.client), 'value')

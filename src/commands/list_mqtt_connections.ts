@@ -30,10 +30,7 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
     legacy: {without: 'nativeMqtt', all: legacyColumns, defaults: ['client_id', 'conn_name']},
     current: nativeMqttColumnSet,
   }
-
-  protected override listing() {
-    return {subject: 'MQTT connections'}
-  }
+  protected readonly listing = {subject: 'MQTT connections'}
 
   protected override items(requiredFields: string[]) {
     return connections.listByProtocol(this.client, /^MQTT /, requiredFields)

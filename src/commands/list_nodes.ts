@@ -27,9 +27,7 @@ export default class ListNodes extends ListCommand<typeof ListNodes, Node> {
     ...displayAs('duration', fields<Node>()('uptime')),
   } satisfies Columns<Node>
 
-  protected override listing() {
-    return {subject: 'nodes'}
-  }
+  protected readonly listing = {subject: 'nodes'}
 
   protected override items() {
     return nodeSummaries.list(this.client)

@@ -14,7 +14,7 @@ export default class ListOperatorPolicies extends ListCommand<typeof ListOperato
   static override flags = {...vhost, ...timeout}
   static override columns = policyColumns
 
-  protected override listing() {
+  protected get listing() {
     return {subject: 'operator policy overrides', vhost: `"${this.flags.vhost}"`}
   }
 

@@ -18,7 +18,7 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
   static override columns = fields<Parameter>()('component', 'name', 'value')
   static override key = ['component', 'name']
 
-  protected override listing() {
+  protected get listing() {
     return {subject: 'runtime parameters', vhost: `"${this.flags.vhost}"`}
   }
 

@@ -15,7 +15,7 @@ export default class ListPermissions extends ListCommand<typeof ListPermissions,
   static override columns = fields<permissions.Grant>()('user', 'configure', 'write', 'read')
   static override key = 'user'
 
-  protected override listing() {
+  protected get listing() {
     return {subject: 'permissions', vhost: `"${this.flags.vhost}"`}
   }
 

@@ -14,7 +14,7 @@ export default class ListPolicies extends ListCommand<typeof ListPolicies, Liste
   static override flags = {...vhost, ...timeout}
   static override columns = policyColumns
 
-  protected override listing() {
+  protected get listing() {
     return {subject: 'policies', vhost: `"${this.flags.vhost}"`}
   }
 

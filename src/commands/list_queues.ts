@@ -33,7 +33,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
 
   #printsEmptyPolicyAsList = false
 
-  protected override listing() {
+  protected get listing() {
     return {subject: 'queues', vhost: this.flags.vhost}
   }
 

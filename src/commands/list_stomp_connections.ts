@@ -38,10 +38,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   static override toSortKey = toNaturalSortKey
 
   protected override readonly columnSets: PluginColumnSets = {current: {all, defaults: ['session_id', 'conn_name']}}
-
-  protected override listing() {
-    return {subject: 'STOMP connections'}
-  }
+  protected readonly listing = {subject: 'STOMP connections'}
 
   protected override items(requiredFields: string[]) {
     return connections.listByProtocol(this.client, /^STOMP /, requiredFields)

@@ -52,9 +52,7 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
     return names.toSpliced(names.indexOf('peer_cert_subject') + 1, 0, 'peer_cert_serial_number')
   }
 
-  protected override listing() {
-    return {subject: 'stream connections'}
-  }
+  protected readonly listing = {subject: 'stream connections'}
 
   protected override async items(requiredFields: string[]) {
     const connections = await streams.listConnections(this.client, requiredFields)

@@ -37,10 +37,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
     legacy: {without: 'cliStreamNodeColumn', all: legacyColumns, defaults: legacyColumns},
     current: {all: ['connection_pid', 'node', ...current], defaults: current},
   }
-
-  protected override listing() {
-    return {subject: 'stream consumers'}
-  }
+  protected readonly listing = {subject: 'stream consumers'}
 
   protected override items(requiredFields: string[]) {
     return streams.listConsumers(this.client, this.flags.vhost, requiredFields)

@@ -44,10 +44,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
     legacy: {without: 'cliStreamNodeColumn', all: legacyColumns, defaults: legacyColumns},
     current: {all: ['connection_pid', 'node', ...commonColumns], defaults: commonColumns},
   }
-
-  protected override listing() {
-    return {subject: 'stream publishers'}
-  }
+  protected readonly listing = {subject: 'stream publishers'}
 
   protected override items(requiredFields: string[]) {
     return streams.listPublishers(this.client, this.flags.vhost, requiredFields)

@@ -15,7 +15,7 @@ export default class ListTopicPermissions extends ListCommand<typeof ListTopicPe
   static override columns = fields<permissions.TopicGrant>()('user', 'exchange', 'write', 'read')
   static override key = ['user', 'exchange']
 
-  protected override listing() {
+  protected get listing() {
     return {subject: 'topic permissions', vhost: `"${this.flags.vhost}"`}
   }
 

@@ -29,7 +29,7 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
   static override columns = fields<Item>()('user', 'limits')
   static override key = 'user'
 
-  protected override listing() {
+  protected get listing() {
     return this.flags.global
       ? {subject: 'limits for all users', emptySubject: 'limits for any user'}
       : {subject: `limits for user "${this.flags.user}"`}

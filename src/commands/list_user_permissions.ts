@@ -17,7 +17,7 @@ export default class ListUserPermissions extends ListCommand<typeof ListUserPerm
   static override columns = fields<permissions.Grant>()('vhost', 'configure', 'write', 'read')
   static override key = 'vhost'
 
-  protected override listing() {
+  protected get listing() {
     return {subject: `permissions for user "${this.args.username}"`}
   }
 

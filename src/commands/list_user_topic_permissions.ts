@@ -26,7 +26,7 @@ export default class ListUserTopicPermissions extends ListCommand<typeof ListUse
   static override columns = fields<Grant>()('vhost', 'exchange', 'write', 'read')
   static override key = ['vhost', 'exchange']
 
-  protected override listing() {
+  protected get listing() {
     return {subject: `topic permissions for user "${this.args.username}"`}
   }
 

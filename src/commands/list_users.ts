@@ -15,9 +15,7 @@ export default class ListUsers extends ListCommand<typeof ListUsers, users.User>
   static override columns = userColumns
   static override nameColumn = 'user'
 
-  protected override listing() {
-    return {subject: 'users'}
-  }
+  protected readonly listing = {subject: 'users'}
 
   protected override items(requiredFields: string[]) {
     return users.list(this.client, requiredFields)

@@ -23,7 +23,7 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   static override columns = fields<Item>()('vhost', 'limits')
   static override key = 'vhost'
 
-  protected override listing() {
+  protected get listing() {
     return this.flags.global
       ? {subject: 'limits for all vhosts', emptySubject: 'limits for any vhost'}
       : {subject: 'limits', vhost: `"${this.flags.vhost}"`}

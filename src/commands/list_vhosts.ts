@@ -18,9 +18,7 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
   static override columns = vhostColumns
   static override defaultColumns = ['name']
 
-  protected override listing() {
-    return {subject: 'vhosts'}
-  }
+  protected readonly listing = {subject: 'vhosts'}
 
   protected override items(requiredFields: string[]) {
     return vhosts.list(this.client, requiredFields)

@@ -19,10 +19,7 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   static override toSortKey = toNaturalSortKey
 
   protected override readonly columnSets: PluginColumnSets = {current: nativeMqttColumnSet}
-
-  protected override listing() {
-    return {subject: 'Web MQTT connections'}
-  }
+  protected readonly listing = {subject: 'Web MQTT connections'}
 
   protected override items(requiredFields: string[]) {
     return connections.listByProtocol(this.client, /^Web MQTT /, requiredFields)

@@ -88,12 +88,10 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   }
 
   /** Describes the list for the banner, and for the sentence that replaces an empty table. */
-  protected listing(): Listing | undefined {
-    return undefined
-  }
+  protected abstract readonly listing: Listing | undefined
 
   protected override banner(): Promise<string> | string | undefined {
-    const listing = this.listing()
+    const {listing} = this
     if (!listing) return undefined
     const {subject, vhost} = listing
     if (vhost === undefined) return `Listing ${subject} ...`
@@ -102,7 +100,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
 
   protected override emptyText(): string | undefined {
     if (this.flags.limit === 0) return undefined
-    const listing = this.listing()
+    const {listing} = this
     if (!listing) return super.emptyText()
     const {subject, emptySubject = subject, vhost = this.query.vhostFilter} = listing
     const clause = `No ${this.query.selection ? 'matching ' : ''}${emptySubject}`

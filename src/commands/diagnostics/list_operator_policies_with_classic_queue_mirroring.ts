@@ -18,9 +18,7 @@ export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListC
   static override columns = mirroringPolicyColumns
   static override key = ['vhost', 'name']
 
-  protected override listing() {
-    return {subject: 'operator policies with classic queue mirroring'}
-  }
+  protected readonly listing = {subject: 'operator policies with classic queue mirroring'}
 
   protected override items() {
     return policies.listMirroring(this.client, 'operator-policies')

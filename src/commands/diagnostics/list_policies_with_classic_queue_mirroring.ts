@@ -18,9 +18,7 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   static override columns = mirroringPolicyColumns
   static override key = ['vhost', 'name']
 
-  protected override listing() {
-    return {subject: 'policies with classic queue mirroring'}
-  }
+  protected readonly listing = {subject: 'policies with classic queue mirroring'}
 
   protected override items() {
     return policies.listMirroring(this.client, 'policies')

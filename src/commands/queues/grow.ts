@@ -24,6 +24,8 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   static override key = ['vhost', 'name']
   static override effect = 'write' as const
 
+  protected readonly listing = undefined
+
   protected override validate() {
     super.validate()
     assertStrategy(this.args.strategy)

@@ -25,6 +25,8 @@ export default class GrowToCount extends ListCommand<typeof GrowToCount, replica
   static override key = ['vhost', 'name']
   static override effect = 'write' as const
 
+  protected readonly listing = undefined
+
   protected override validate() {
     super.validate()
     const {node_count: count} = this.args

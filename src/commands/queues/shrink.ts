@@ -23,6 +23,8 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
   static override key = ['vhost', 'name']
   static override effect = 'write' as const
 
+  protected readonly listing = undefined
+
   /** Up to 4.2 the banner of rabbitmq-queues says "quorum queues". */
   #supportsAllRaftTypes = true
 
