@@ -26,20 +26,14 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
   protected readonly listing = undefined
 
   /** Up to 4.2 the banner of rabbitmq-queues says "quorum queues". */
-  #supportsAllRaftTypes = true
-
-  protected override async prepare() {
-    await super.prepare()
-    this.#supportsAllRaftTypes = await replicas.supportsAllRaftTypes(this.client)
-  }
-
-  protected override banner() {
-    return `Shrinking ${this.#supportsAllRaftTypes ? 'queues' : 'quorum queues'} on ${this.args.node}...`
+  protected override async banner() {
+    const queues = (await replicas.supportsAllRaftTypes(this.client)) ? 'queues' : 'quorum queues'
+    return `Shrinking ${queues} on ${this.args.node}...`
   }
 
   protected override async items() {
     const {node} = this.args
-    if (this.#supportsAllRaftTypes && !(await replicas.isRunning(this.client, node)))
+    if ((await replicas.supportsAllRaftTypes(this.client)) && !(await replicas.isRunning(this.client, node)))
       throw ToolError.block(`{:node_not_running, ${inspect(atom(node))}}`, 'unavailable')
     const changes = await replicas.shrink(this.client, node)
     return this.flags['errors-only'] ? filterFailedChanges(changes) : changes
