@@ -1,6 +1,5 @@
 import {CipherCommand, cipherArgs, createDecryption} from '../cli/base/cipher.js'
 import {extractCiphertext} from '../cli/encryption/ciphers.js'
-import {printLocalResult} from '../cli/views/local_result.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
 
 export default class Decode extends CipherCommand {
@@ -14,9 +13,5 @@ export default class Decode extends CipherCommand {
 
   protected override banner() {
     return 'Decrypting an advanced.config (Erlang term) value...'
-  }
-
-  protected override async work() {
-    await printLocalResult(this, await this.convert())
   }
 }

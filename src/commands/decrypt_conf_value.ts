@@ -1,6 +1,5 @@
 import {CipherCommand, cipherArgs, createDecryption} from '../cli/base/cipher.js'
 import {extractCiphertext} from '../cli/encryption/ciphers.js'
-import {printLocalResult} from '../cli/views/local_result.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
 
 const prefix = 'encrypted:'
@@ -21,9 +20,5 @@ export default class DecryptConfValue extends CipherCommand {
 
   protected override banner() {
     return 'Decrypting a rabbitmq.conf string value...'
-  }
-
-  protected override async work() {
-    await printLocalResult(this, await this.convert())
   }
 }

@@ -15,6 +15,7 @@ import {
   isHash,
 } from '../encryption/ciphers.js'
 import {secret} from '../parser/redact_argv.js'
+import {printLocalResult} from '../views/local_result.js'
 import {BaseCommand} from './base.js'
 
 const encryptionFlags = {
@@ -103,6 +104,10 @@ export abstract class CipherCommand extends BaseCommand<typeof CipherCommand> {
     if (!isCipher(this.flags.cipher)) throw UsageError.badArgument(messages.cipher)
     if (!isHash(this.flags.hash)) throw UsageError.badArgument(messages.hash)
     if (this.flags.iterations <= 0) throw UsageError.badArgument(messages.iterations)
+  }
+
+  protected override async work(): Promise<void> {
+    await printLocalResult(this, await this.convert())
   }
 
   /** Missing arguments are read from standard input. @throws ToolError (69) */
