@@ -5,8 +5,6 @@ import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/pa
 import {createQueueTargets} from '../cli/removal/queue_targets.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
-import {nodeSupports} from '../client/api/versions.js'
-import {objectNotFoundError, QueueNotFound} from '../client/broker_errors.js'
 import {ToolError} from '../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../model/queue_counts.js'
 
@@ -33,9 +31,6 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   static override columns = queueColumns
   static override defaultColumns = ['name', 'messages']
   static override wording = {one: 'queue', many: 'queues', verb: 'purge', done: 'purged'}
-  static override errorTexts = {
-    QueueNotFound: () => ({text: 'not_found', exit: 'unavailable' as const}),
-  }
 
   protected override banner() {
     return `Purging queue '${this.args.queue}' in vhost '${this.flags.vhost}' ...`
@@ -56,9 +51,6 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   }
 
   protected override async perform() {
-    await queues.purge(this.client, this.flags.vhost, this.args.queue).catch(async (error) => {
-      if (!(error instanceof QueueNotFound) || !(await nodeSupports(this.client, 'cliObjectNotFound'))) throw error
-      throw objectNotFoundError()
-    })
+    await queues.purge(this.client, this.flags.vhost, this.args.queue).catch(queues.translateNotFound(this.client))
   }
 }

@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
 import {vhost} from '../../cli/parser/flags.js'
+import {translateNotFound} from '../../client/api/queues/index.js'
 import {parseMaxAgeMs} from '../../client/api/streams/arguments.js'
 import * as streams from '../../client/api/streams/index.js'
-import {nodeSupports} from '../../client/api/versions.js'
-import {objectNotFoundError, QueueNotFound} from '../../client/broker_errors.js'
 import {ToolError} from '../../lib/errors.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import {toExactPattern} from '../../model/byte_pattern.js'
@@ -26,9 +25,6 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     }),
   }
   static override flags = vhost
-  static override errorTexts = {
-    QueueNotFound: () => ({text: 'not_found', exit: 'unavailable' as const}),
-  }
 
   protected override banner() {
     return `Setting retention policy of stream queue ${this.args.name} to ${this.args.policy} ...`
@@ -37,7 +33,8 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
   protected override async perform() {
     const desiredMs = parseMaxAgeMs(this.args.policy)
     if (desiredMs === undefined) throw ToolError.block('invalid_max_age', 'unavailable')
-    const {ageMs, policy} = await this.#fetchRetention()
+    const {client, flags, args} = this
+    const {ageMs, policy} = await streams.getRetention(client, flags.vhost, args.name).catch(translateNotFound(client))
     if (ageMs === desiredMs) return
     await this.via.prefer('can set the retention of a stream only through a policy')
     const reason = 'the management API can set the retention of a stream only with a policy'
@@ -50,14 +47,5 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     if (policy) return `set "max-age" to ${JSON.stringify(age)} in the policy '${policy}', which applies to it.`
     const args = [this.flags.vhost, `${name}-retention`, toExactPattern(name), JSON.stringify({'max-age': age})]
     return `set_policy --apply-to queues -p ${args.map(shellQuote).join(' ')}`
-  }
-
-  async #fetchRetention() {
-    try {
-      return await streams.getRetention(this.client, this.flags.vhost, this.args.name)
-    } catch (error) {
-      if (!(error instanceof QueueNotFound) || !(await nodeSupports(this.client, 'cliObjectNotFound'))) throw error
-      throw objectNotFoundError()
-    }
   }
 }

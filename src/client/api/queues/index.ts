@@ -1,4 +1,4 @@
-import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
+import {HttpError, ignoreStatus, NoSuchObject, ToolError} from '../../../lib/errors.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import type {Queue} from '../../../model/queue.js'
 import {
@@ -14,6 +14,7 @@ import {
   AmqpError,
   DeleteConditionFailed,
   DeleteConditionIgnored,
+  objectNotFoundError,
   QueueNotFound,
   rejectionError,
 } from '../../broker_errors.js'
@@ -150,6 +151,13 @@ export async function assertNodeRunning(client: HttpClient, vhost: string, name:
 export async function explainNotFound(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
   const [queue] = await list(client, vhost, ['vhost', 'name', ...totalFields], {name, source: 'queue'})
   return queue && !isAvailable(queue) ? new QueueUnavailable(queue) : new QueueNotFound(name)
+}
+
+/** For `catch`: replaces QueueNotFound with the error that the CLI tools of the node's version print. */
+export const translateNotFound = (client: HttpClient) => async (error: unknown) => {
+  if (!(error instanceof QueueNotFound)) throw error
+  if (await nodeSupports(client, 'cliObjectNotFound')) throw objectNotFoundError()
+  throw new NoSuchObject('not_found', 'unavailable', {layout: 'block'})
 }
 
 /** Creates the error (65) that extension commands report for a queue that does not exist. */
