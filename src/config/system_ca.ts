@@ -1,6 +1,7 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
 import tls from 'node:tls'
+import {getOrCompute} from '../lib/collections.js'
 
 /** The CA bundles of Debian and Alpine, Fedora and RHEL (two), SUSE, and macOS and the BSDs. */
 const bundleFiles = [
@@ -25,9 +26,7 @@ const cache = new Map<string, string[]>()
  */
 export function readSystemCa(env: NodeJS.ProcessEnv): string[] {
   const key = JSON.stringify([env.SSL_CERT_FILE, env.SSL_CERT_DIR, env.NODE_EXTRA_CA_CERTS])
-  const certificates = cache.get(key) ?? [...new Set([...readStore(env), ...readCertificates(env.NODE_EXTRA_CA_CERTS)])]
-  cache.set(key, certificates)
-  return certificates
+  return getOrCompute(cache, key, () => [...new Set([...readStore(env), ...readCertificates(env.NODE_EXTRA_CA_CERTS)])])
 }
 
 function readStore({SSL_CERT_FILE: file, SSL_CERT_DIR: directories}: NodeJS.ProcessEnv): readonly string[] {

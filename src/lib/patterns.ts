@@ -1,6 +1,7 @@
 /** Matches untrusted regular expressions in bounded time. Every pattern from a broker or a file is matched here. */
 
 import {createContext, Script} from 'node:vm'
+import {getOrCompute} from './collections.js'
 import {ToolError} from './errors.js'
 
 /** The processor time that the patterns of one author may use together: a second, and a millisecond per name. */
@@ -49,8 +50,7 @@ export class PatternSet {
 
   /** Returns a function that tells whether the pattern at an index matches a name, or `undefined` if that is unknown. */
   match(name: string): (index: number) => boolean | undefined {
-    const results = this.#results.get(name) ?? this.#evaluate(name)
-    this.#results.set(name, results)
+    const results = getOrCompute(this.#results, name, () => this.#evaluate(name))
     return (index) => outcomes[results[index] ?? 0]
   }
 
@@ -76,11 +76,8 @@ export class PatternSet {
 
   #needsTimeout(name: string): boolean {
     const length = Math.ceil(name.length / 16) * 16
-    const steps =
-      this.#stepsByLength.get(length) ??
-      this.#patterns.reduce((sum, pattern) => sum + (pattern ? countSteps(pattern, length) : 0), 0)
-    this.#stepsByLength.set(length, steps)
-    return steps > maxStepsWithoutTimeout
+    const sumSteps = () => this.#patterns.reduce((sum, pattern) => sum + (pattern ? countSteps(pattern, length) : 0), 0)
+    return getOrCompute(this.#stepsByLength, length, sumSteps) > maxStepsWithoutTimeout
   }
 }
 

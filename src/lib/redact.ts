@@ -1,3 +1,4 @@
+import {getOrCompute} from './collections.js'
 import {posixQuote} from './shell_quote.js'
 
 /** Whether an argument looks like a flag. `-`, `- x` and negative numbers do not. */
@@ -102,7 +103,9 @@ interface JsonField {
 /** Preserves whitespace and number formatting. Accepts invalid JSON, because error messages show that too. */
 function redactJson(json: string, replacer: SecretReplacer): string {
   const isJwk = /\bkty\b/.test(json)
-  const isSecret = memoize((name) => isSecretName(name) || (isJwk && /^(?:k|d|p|q|dp|dq|qi)$/.test(name)))
+  const cache = new Map<string, boolean>()
+  const isSecret = (name: string) =>
+    getOrCompute(cache, name, () => isSecretName(name) || (isJwk && /^(?:k|d|p|q|dp|dq|qi)$/.test(name)))
   const ancestors: JsonField[] = []
   let field: JsonField = {name: '', secretName: undefined}
   let isValue = false
@@ -123,15 +126,6 @@ function redactJson(json: string, replacer: SecretReplacer): string {
     }
   }
   return parts.join('') + json.slice(end)
-}
-
-function memoize(predicate: (name: string) => boolean): typeof predicate {
-  const cache = new Map<string, boolean>()
-  return (name) => {
-    const result = cache.get(name) ?? predicate(name)
-    cache.set(name, result)
-    return result
-  }
 }
 
 function redactJsonValue(token: string, {name, secretName}: JsonField, replacer: SecretReplacer): string {

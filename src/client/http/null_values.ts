@@ -1,3 +1,4 @@
+import {getOrCompute} from '../../lib/collections.js'
 import {decodeTerm} from '../../lib/erlang/external_term.js'
 import {Atom, atomName, Float, getPairs, isList, type Term, Tuple} from '../../lib/erlang/term.js'
 import {ignoreError} from '../../lib/errors.js'
@@ -27,9 +28,7 @@ const toKey = (table: Json, owner: JsonObject) =>
 export function restoreNulls(body: Json, bert: Buffer, warn: (warning: string) => void): Json {
   const exactTables = new Map<string, Json[]>()
   mapTables(decode(bert), (table, owner) => {
-    const key = toKey(table, owner)
-    if (!exactTables.has(key)) exactTables.set(key, [])
-    exactTables.get(key)?.push(table)
+    getOrCompute(exactTables, toKey(table, owner), () => []).push(table)
     return table
   })
   return mapTables(body, (table, owner) => {
