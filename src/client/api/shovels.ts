@@ -142,7 +142,7 @@ export async function start(
 ): Promise<void> {
   const parameterPath = path`/parameters/shovel/${vhost}/${name}`
   // The shovel may have finished and deleted itself, and a retry would run it again.
-  const outcomeIfLost = async () => ((await parameterExists(client, parameterPath)) ? 'done' : 'unknown')
+  const outcomeIfLost = async () => ((await isDefined(client, vhost, name)) ? 'done' : 'unknown')
   try {
     if (!hasPermissions && session.isAdministrator(await session.whoami(client)))
       await client.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {outcomeIfLost})
@@ -177,8 +177,11 @@ function explainRejection(reason: string): string {
  * Whether a dynamic shovel exists: `GET /api/parameters/shovel/{vhost}/{name}`. A shovel with a message limit deletes
  * itself when it finishes.
  */
-export const isDefined = (client: HttpClient, vhost: string, name: string) =>
-  parameterExists(client, path`/parameters/shovel/${vhost}/${name}`)
+export async function isDefined(client: HttpClient, vhost: string, name: string): Promise<boolean> {
+  const find = () => ignoreNotFound(client.get(path`/parameters/shovel/${vhost}/${name}`))
+  // The broker looks a parameter up twice, and responds with 500 if a shovel deletes itself in between (3.10.8, 4.2.5).
+  return (await find().catch(onStatus([500], find))) !== undefined
+}
 
 /**
  * Stops and deletes a dynamic shovel: `DELETE /api/parameters/shovel/{vhost}/{name}`.
@@ -186,15 +189,14 @@ export const isDefined = (client: HttpClient, vhost: string, name: string) =>
  * @throws ShovelNotFound (69)
  */
 export async function remove(client: HttpClient, vhost: string, name: string): Promise<void> {
-  const parameterPath = path`/parameters/shovel/${vhost}/${name}`
   // On 4.x `/shovels/vhost/{vhost}/{name}` responds with 204 to an unknown name, and restarts a shovel whose name
   // contains `/restart`.
-  if (!(await parameterExists(client, parameterPath))) throw new ShovelNotFound(name)
+  if (!(await isDefined(client, vhost, name))) throw new ShovelNotFound(name)
   try {
-    await client.delete(parameterPath)
+    await client.delete(path`/parameters/shovel/${vhost}/${name}`)
   } catch (error) {
     // 3.10.8 responds with 500 if the shovel deletes itself at the same time.
-    if (HttpError.is(error, 404, 500) && !(await parameterExists(client, parameterPath))) throw new ShovelNotFound(name)
+    if (HttpError.is(error, 404, 500) && !(await isDefined(client, vhost, name))) throw new ShovelNotFound(name)
     throw error
   }
 }
@@ -217,10 +219,4 @@ export async function restart(client: HttpClient, vhost: string, name: string): 
       'unavailable',
     )
   }
-}
-
-/** The broker looks a parameter up twice, and responds with 500 if a shovel deletes itself in between (3.10.8, 4.2.5). */
-async function parameterExists(client: HttpClient, parameterPath: string): Promise<boolean> {
-  const find = () => ignoreNotFound(client.get(parameterPath))
-  return (await find().catch(onStatus([500], find))) !== undefined
 }
