@@ -58,7 +58,6 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   async #printNames(names: string[]) {
     if (machineReadableFormatters.has(this.printer.formatterName))
       return this.printer.printRows(names.map((name) => [['message', name]]))
-    if (this.printer.formatterName === 'erlang') return this.printer.printValue(names)
-    for (const name of names) await this.printer.printValue(name)
+    await this.printer.printGroups(names)
   }
 }

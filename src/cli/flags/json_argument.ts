@@ -1,5 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {nodeSupports} from '../../client/api/versions.js'
+import {rejectionError} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {prettyPrintAfter} from '../../lib/erlang/print.js'
 import {atom, Tuple} from '../../lib/erlang/term.js'
@@ -17,8 +18,7 @@ export const jsonArg = (description: string) =>
     isJson: true,
   })
 
-const createJsonError = (message: string) => ToolError.block(message, 'unavailable')
-const createDecodingError = () => createJsonError('JSON decoding error. Reason: badarg')
+const createDecodingError = () => rejectionError('JSON decoding error. Reason: badarg')
 
 /**
  * Parses a JSON argument. In compatibility mode the error is that of rabbitmqctl 3.10.8, which does not quote the
@@ -49,7 +49,7 @@ export async function parseObjectArgument(
     throw (await nodeSupports(client, 'cliQuotesInvalidJson')) ? createQuotingError(source.text) : createDecodingError()
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
-  throw createJsonError(`${subject} must be a JSON object`)
+  throw rejectionError(`${subject} must be a JSON object`)
 }
 
 /** An error that gives the position of the syntax error and advice on quoting. */
@@ -64,5 +64,5 @@ async function createDetailedError(text: string): Promise<ToolError> {
 function createQuotingError(text: string): ToolError {
   const prefix = 'Could not parse JSON document: '
   const reason = new Tuple([atom('error'), new Tuple([atom('failed_to_decode_json'), text])])
-  return createJsonError(prefix + prettyPrintAfter(prefix, reason))
+  return rejectionError(prefix + prettyPrintAfter(prefix, reason))
 }

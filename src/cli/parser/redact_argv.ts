@@ -1,6 +1,6 @@
 import type {ArgInput} from '@oclif/core/interfaces'
 import {isFlag, isSecretName, redactArgv, redactSecrets} from '../../lib/redact.js'
-import {globalFlags} from './flags.js'
+import {getFlagDefinitions, globalFlags} from './flags.js'
 import type {Invocation} from './invocation.js'
 
 /** Redacts the name of an unknown command: it may be the password that follows a misspelt flag. */
@@ -26,13 +26,9 @@ export function redactCommandLine(invocation: Invocation, form: 'argv' | 'rawArg
   const {[form]: argv, command, nameIndexes, aliasArgCount} = invocation
   const nameLength = nameIndexes.length - (form === 'rawArgv' ? aliasArgCount : 0)
   const flags = new Map<string, {name: string; type: string}>([['--', {name: '', type: 'boolean'}]])
-  for (const [name, {char, type}] of Object.entries({
-    ...globalFlags,
-    ...command?.Class.baseFlags,
-    ...command?.Class.flags,
-  })) {
+  const definitions = command ? getFlagDefinitions(command.Class, false) : globalFlags
+  for (const [name, {char, type}] of Object.entries(definitions))
     for (const flag of [`--${name}`, `-${char}`]) flags.set(flag, {name, type})
-  }
   const {index: secretIndex, part} = findSecretArg(command?.Class.args)
   // Arguments after a secret may belong to it.
   const firstSecretPosition = secretIndex === -1 ? Number.POSITIVE_INFINITY : nameLength + secretIndex

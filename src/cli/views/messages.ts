@@ -1,8 +1,8 @@
 import type {ReceivedMessage} from '../../client/api/messages/index.js'
+import {getProperties} from '../../client/api/messages/losses.js'
 import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Row} from '../../lib/erlang/term.js'
-import type {JsonObject} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
 import {supports} from '../../model/capabilities.js'
 import type {Queue} from '../../model/queue.js'
@@ -19,10 +19,8 @@ export function toMessageRow(message: ReceivedMessage): Row {
 
 /** Formats a message in human-readable form: its exchange and routing key, its properties, and its payload. */
 export function formatMessage(message: ReceivedMessage): string {
-  const {exchange, routing_key: key, redelivered, properties} = message
-  const {headers = {}, ...otherProperties} = (Array.isArray(properties) ? {} : properties) as JsonObject & {
-    headers?: JsonObject
-  }
+  const {exchange, routing_key: key, redelivered} = message
+  const {headers = {}, ...otherProperties} = getProperties(message)
   const lines = [
     ['exchange', exchange === '' ? '(default)' : exchange],
     ['routing key', key],
@@ -63,8 +61,6 @@ export async function countRemainingRequeues(
   if (counted.length === 0) return undefined
   const limit = Math.min(...new Set(await fetchPossibleDeliveryLimits(client, queue)))
   if (!Number.isFinite(limit)) return undefined
-  const deliveryCounts = counted.map(({properties}) =>
-    Number((properties as {headers?: JsonObject}).headers?.['x-delivery-count'] ?? 0),
-  )
+  const deliveryCounts = counted.map((message) => Number(getProperties(message).headers?.['x-delivery-count'] ?? 0))
   return limit - maxOf(deliveryCounts) - 1
 }
