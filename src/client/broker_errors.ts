@@ -145,8 +145,6 @@ export class StreamUnavailable extends BrokerError {
 
 /** The information is unavailable because the plugin that provides it is disabled. */
 export class PluginDisabled extends ToolError {
-  override name = 'PluginDisabled'
-
   /** @param resource a plural noun, such as `shovels` */
   constructor(resource: string, plugin: string) {
     super({summary: `the broker does not list ${resource}`, detail: `enable its plugin ${plugin}.`}, 'unavailable')

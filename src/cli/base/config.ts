@@ -2,7 +2,6 @@ import type {Command} from '@oclif/core/command'
 import {rewriteFile} from '../../config/file/writing.js'
 import {Profiles, readProfiles} from '../../config/profiles.js'
 import {parseToml} from '../../config/toml.js'
-import {compareBytes} from '../../lib/byte_order.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 import type {FormatterName} from '../../output/formatters/index.js'
@@ -57,6 +56,3 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
     if (this.printer.isObjectFormat) await this.printer.printValue(termMap({result: 'ok', profile, file}))
   }
 }
-
-export const sortByProfile = <R extends {profile: string}>(rows: readonly R[]): R[] =>
-  rows.toSorted((a, b) => compareBytes(a.profile, b.profile))

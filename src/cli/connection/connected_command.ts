@@ -2,13 +2,11 @@ import type {HttpClient} from '../../client/http/client.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import type {Printer} from '../../output/printer.js'
-import type {Invocation} from '../parser/invocation.js'
 import type {Connection} from './connection.js'
 
 /** What the helpers of an `ApiCommand` use of it. Read each member when it is needed, since --watch replaces some. */
 export interface ConnectedCommand {
   readonly id: string | undefined
-  readonly invocation: Invocation
   readonly context: Context
   readonly io: Io
   readonly printer: Printer

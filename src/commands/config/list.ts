@@ -1,6 +1,7 @@
-import {ConfigCommand, sortByProfile} from '../../cli/base/config.js'
+import {ConfigCommand} from '../../cli/base/config.js'
 import {readProfiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {stripUserinfo} from '../../lib/redact.js'
 
 export default class List extends ConfigCommand<typeof List> {
@@ -33,7 +34,7 @@ export default class List extends ConfigCommand<typeof List> {
     })
     if (rows.length === 0)
       this.io.warn('There are no profiles yet. Add one: rmqctl config add prod url=https://mq.example:15671')
-    await this.printTable(sortByProfile(rows))
+    await this.printTable(rows.sort((a, b) => compareBytes(a.profile, b.profile)))
   }
 }
 

@@ -242,8 +242,6 @@ const reasonMessages: Record<string, string> = {
 
 /** The change was rejected by the queue rather than by the API. */
 class ReplicaChangeError extends ToolError {
-  override name = 'Refused'
-
   constructor(
     readonly reason: string,
     text = reason,
