@@ -8,13 +8,7 @@ import {ToolError, UsageError} from '../lib/errors.js'
 import {readPassword} from '../output/prompt.js'
 
 /** The names that rabbitmqctl 4.3.6 accepts. */
-const algorithms = new Map([
-  ['sha256', 'sha256'],
-  ['sha-256', 'sha256'],
-  ['sha512', 'sha512'],
-  ['sha-512', 'sha512'],
-  ['md5', 'md5'],
-])
+const algorithms = new Set(['sha256', 'sha-256', 'sha512', 'sha-512', 'md5'])
 
 export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override summary = 'Print the salted hash of a password'
@@ -54,7 +48,7 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
       this.args.cleartext_password ?? (await readPassword(this.context, 'Password: ', this.printer.isQuiet))
     if (password === undefined) throw ToolError.block('not_enough_args', 'unavailable')
     const salt = randomBytes(4)
-    const algorithm = algorithms.get(this.flags['hashing-algorithm'].toLowerCase()) ?? 'sha256'
+    const algorithm = this.flags['hashing-algorithm'].toLowerCase().replace('-', '')
     const hash = createHash(algorithm).update(salt).update(password).digest()
     await this.printer.printValue(Buffer.concat([salt, hash]).toString('base64'))
   }
