@@ -1,5 +1,4 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {timeout} from '../cli/parser/flags.js'
 import {amqpConnectionColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
@@ -17,7 +16,6 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
     'a pid is the connection name without spaces, which close_connection accepts; the command waits until a new connection has statistics'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
-  static override flags = timeout
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
   static override columns = amqpConnectionColumns

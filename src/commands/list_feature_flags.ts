@@ -1,5 +1,4 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {timeout} from '../cli/parser/flags.js'
 import * as features from '../client/api/features.js'
 import {type Columns, fields, fromAtoms} from '../output/columns.js'
 
@@ -13,7 +12,6 @@ export default class ListFeatureFlags extends ListCommand<typeof ListFeatureFlag
   static override guides = ['feature-flags']
   static override access = 'the management tag; on 3.10 the administrator tag'
   static override args = columnArgs
-  static override flags = timeout
   static override columns = {
     ...fields<FeatureFlag>(fromAtoms)('name', 'state', 'stability', 'provided_by'),
     ...fields<FeatureFlag>()('desc', 'doc_url'),

@@ -1,5 +1,4 @@
 import {ListCommand} from '../cli/base/list.js'
-import {timeout} from '../cli/parser/flags.js'
 import {type Stringified, stringifyField} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
 import {type Columns, fields, fromAtoms} from '../output/columns.js'
@@ -14,7 +13,6 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   static override section = 'Parameters'
   static override guides = ['parameters']
   static override access = 'the policymaker tag'
-  static override flags = timeout
   static override columns = {
     ...fields<Parameter>(fromAtoms)('name'),
     ...fields<Parameter>()('value'),

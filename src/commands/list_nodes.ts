@@ -1,5 +1,4 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {timeout} from '../cli/parser/flags.js'
 import * as nodeSummaries from '../client/api/nodes/summaries.js'
 import {type Columns, displayAs, fields, fromAtoms, fromJson} from '../output/columns.js'
 
@@ -19,7 +18,6 @@ export default class ListNodes extends ListCommand<typeof ListNodes, Node> {
   static override guides = ['clustering']
   static override access = 'the monitoring tag'
   static override args = columnArgs
-  static override flags = timeout
   // An empty cell would look like a node without alarms.
   static override columns = {
     ...fields<Node>((value) => fromJson(value ?? 'unknown'))('name', 'version', 'state', 'maintenance'),

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
 import {ListCommand} from '../cli/base/list.js'
-import {timeout} from '../cli/parser/flags.js'
 import * as permissions from '../client/api/permissions/index.js'
 import {fields} from '../output/columns.js'
 
@@ -13,7 +12,6 @@ export default class ListUserPermissions extends ListCommand<typeof ListUserPerm
   static override guides = ['access-control']
   static override access = 'the administrator tag'
   static override args = {username: Args.string({required: true, description: 'User whose permissions to list'})}
-  static override flags = timeout
   static override columns = fields<permissions.Grant>()('vhost', 'configure', 'write', 'read')
   static override key = 'vhost'
 

@@ -1,5 +1,4 @@
 import {ListCommand} from '../cli/base/list.js'
-import {timeout} from '../cli/parser/flags.js'
 import {userColumns} from '../cli/views/users.js'
 import * as users from '../client/api/users/index.js'
 
@@ -11,7 +10,6 @@ export default class ListUsers extends ListCommand<typeof ListUsers, users.User>
   static override section = 'Users'
   static override guides = ['access-control']
   static override access = 'the administrator tag'
-  static override flags = timeout
   static override columns = userColumns
   static override nameColumn = 'user'
 

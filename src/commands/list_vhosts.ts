@@ -1,5 +1,4 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {timeout} from '../cli/parser/flags.js'
 import {vhostColumns} from '../cli/views/vhosts.js'
 import * as vhosts from '../client/api/vhosts.js'
 
@@ -14,7 +13,6 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
   static override guides = ['vhosts', 'access-control']
   static override access = 'the management tag; the monitoring tag to see virtual hosts that the user has no access to'
   static override args = columnArgs
-  static override flags = timeout
   static override columns = vhostColumns
   static override defaultColumns = ['name']
 

@@ -1,5 +1,4 @@
 import {StatusCommand} from '../cli/base/status.js'
-import {timeout} from '../cli/parser/flags.js'
 import * as health from '../client/api/health.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {termMap} from '../lib/erlang/term.js'
@@ -14,7 +13,6 @@ export default class NodeHealthCheck extends StatusCommand<typeof NodeHealthChec
   static override guides = ['monitoring']
   static override limitation = 'the API has this check up to 3.12; from 3.13 on it does nothing, as in rabbitmqctl'
   static override access = 'the management tag'
-  static override flags = timeout
   static override defaultTimeout = 70
 
   protected override async banner() {

@@ -1,5 +1,4 @@
 import {StatusCommand} from '../cli/base/status.js'
-import {timeout} from '../cli/parser/flags.js'
 import * as nodes from '../client/api/nodes/index.js'
 import {NodeNotRunning} from '../client/broker_errors.js'
 import {AlreadyReported, isTransient, ToolError} from '../lib/errors.js'
@@ -13,7 +12,6 @@ export default class Ping extends StatusCommand<typeof Ping> {
   static override guides = ['monitoring']
   static override limitation = 'checks the management API, not the operating system process of the node'
   static override access = 'the management tag'
-  static override flags = timeout
   static override defaultTimeout = 60
   static override supportsNagios = true
 

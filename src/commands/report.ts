@@ -15,6 +15,8 @@ export default class Report extends StatusCommand<typeof Report> {
   static override limitation =
     "the report omits the node's command-line arguments and environment variables, and has the limitations of the included commands; errors in individual sections go to stderr"
   static override access = 'the monitoring tag; the administrator tag to see all parts'
+  // Its usage does not list --timeout.
+  static override flags = {}
   static override exits = {partial: 'Some parts of the report are missing'}
 
   #failedCount = 0

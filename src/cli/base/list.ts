@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
+import type {FlagInput} from '@oclif/core/interfaces'
 import {nodeSupports} from '../../client/api/versions.js'
 import {groupValues} from '../../lib/collections.js'
 import {type Row, rowToTerm} from '../../lib/erlang/term.js'
@@ -11,7 +12,7 @@ import type {Context} from '../../output/context.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
 import {type ListFlags, ListQuery} from '../lists/list_query.js'
 import type {Effect} from '../parser/command_class.js'
-import {listFlags} from '../parser/flags.js'
+import {listFlags, timeout} from '../parser/flags.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 
 /** For the lists of plugins: connections, publishers and consumers of other protocols. */
@@ -45,6 +46,7 @@ interface Listing {
 export abstract class ListCommand<T extends typeof Command, R> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override defaultFormatter: FormatterName = 'table'
+  static override flags: FlagInput = timeout
   static override baseFlags = listFlags
   static columns: Columns<never> = {}
   /** By default, all columns. */

@@ -1,10 +1,13 @@
 import type {Command} from '@oclif/core/command'
+import type {FlagInput} from '@oclif/core/interfaces'
+import {timeout} from '../parser/flags.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 
 /** A command that reports on one node: that of -n, or else the one that serves its requests. */
 export abstract class StatusCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect = 'read' as const
   static override section = 'Monitoring, observability and health checks'
+  static override flags: FlagInput = timeout
   static override actsOnNode = true
 
   /** `node` is known after `prepare`. */

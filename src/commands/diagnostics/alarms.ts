@@ -1,5 +1,4 @@
 import {StatusCommand} from '../../cli/base/status.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 
@@ -8,7 +7,6 @@ export default class Alarms extends StatusCommand<typeof Alarms> {
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
   static override guides = ['alarms', 'monitoring']
   static override access = 'the management tag; the monitoring tag to see which node has an alarm'
-  static override flags = timeout
 
   protected override banner() {
     return `Asking node ${this.flags.node} to report any known resource alarms ...`

@@ -1,5 +1,4 @@
 import {StatusCommand} from '../../cli/base/status.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {formatRunningState} from '../../cli/views/checks.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes/index.js'
@@ -10,7 +9,6 @@ export default class IsRunning extends StatusCommand<typeof IsRunning> {
   static override guides = ['monitoring']
   static override limitation = 'a node that is down looks the same as a node on which only RabbitMQ was stopped'
   static override access = 'the monitoring tag'
-  static override flags = timeout
 
   protected override assertNode(node: string) {
     return nodes.assertMember(this.client, node)

@@ -1,6 +1,5 @@
 import {ListCommand} from '../../cli/base/list.js'
 import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
-import {timeout} from '../../cli/parser/flags.js'
 import * as policies from '../../client/api/policies/index.js'
 import type {NamedPolicy} from '../../model/policy.js'
 
@@ -14,7 +13,6 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['ha']
   static override access = 'the administrator tag'
-  static override flags = timeout
   static override columns = mirroringPolicyColumns
   static override key = ['vhost', 'name']
 

@@ -1,5 +1,4 @@
 import {StatusCommand} from '../../cli/base/status.js'
-import {timeout} from '../../cli/parser/flags.js'
 import {formatListenerLine, sortListeners, toListenerMap, toListenerRow} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {termMap} from '../../lib/erlang/term.js'
@@ -9,7 +8,6 @@ export default class Listeners extends StatusCommand<typeof Listeners> {
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter csv']
   static override guides = ['networking', 'monitoring']
   static override access = 'the monitoring tag'
-  static override flags = timeout
 
   protected override banner() {
     return `Asking node ${this.flags.node} to report its protocol listeners ...`

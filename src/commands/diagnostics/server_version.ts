@@ -1,5 +1,4 @@
 import {StatusCommand} from '../../cli/base/status.js'
-import {timeout} from '../../cli/parser/flags.js'
 import * as overview from '../../client/api/overview.js'
 
 export default class ServerVersion extends StatusCommand<typeof ServerVersion> {
@@ -7,7 +6,6 @@ export default class ServerVersion extends StatusCommand<typeof ServerVersion> {
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet']
   static override guides = ['monitoring']
   static override access = 'the management tag'
-  static override flags = timeout
 
   protected override banner() {
     return `Asking node ${this.flags.node} for its RabbitMQ version...`
