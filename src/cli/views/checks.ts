@@ -18,6 +18,12 @@ export const toCriticalQueuesObject = (queues: readonly CriticalQueue[], message
   queues: queues.map((queue) => termMap(mapValues({...queue}, fromJson))),
 })
 
+/** A failed check of a node, with one line for each queue: its name, then `problem`. */
+export function createQueuesResult(queues: readonly CriticalQueue[], problem: string, message: string): CheckResult {
+  const summary = queues.map((queue) => `${queue.readable_name} ${problem}`).join('\n')
+  return {status: 'CRITICAL', summary, object: toCriticalQueuesObject(queues, message)}
+}
+
 const alarmLabels = {
   memory: 'Memory alarm',
   disk: 'Free disk space alarm',

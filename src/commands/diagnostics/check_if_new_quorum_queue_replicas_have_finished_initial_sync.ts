@@ -1,5 +1,5 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {toCriticalQueuesObject} from '../../cli/views/checks.js'
+import {createQueuesResult} from '../../cli/views/checks.js'
 import * as quorumStatus from '../../client/api/queues/quorum_status.js'
 import type {CheckResult} from '../../output/check_result.js'
 
@@ -27,8 +27,7 @@ export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extend
     const metrics = [{label: 'promotable_replicas', value: queues.length}]
     if (queues.length === 0)
       return {status: 'OK', summary: `Node ${node} reported no queues with promotable replicas`, metrics}
-    const lines = queues.map((queue) => `${queue.readable_name} hasn't finished synchronization with ${node}.`)
-    const object = toCriticalQueuesObject(queues, `Node ${node} reported local queues promotable replicas`)
-    return {status: 'CRITICAL', summary: lines.join('\n'), object, metrics}
+    const message = `Node ${node} reported local queues promotable replicas`
+    return {...createQueuesResult(queues, `hasn't finished synchronization with ${node}.`, message), metrics}
   }
 }

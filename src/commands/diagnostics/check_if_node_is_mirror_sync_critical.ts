@@ -1,5 +1,5 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
+import {createQueuesResult, createSingleNodeResult} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import type {CheckResult} from '../../output/check_result.js'
@@ -29,13 +29,8 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
     if (passed && reason) return {...createSingleNodeResult(node), metrics}
     const subject = 'classic mirrored queues without online synchronised mirrors'
     if (passed) return {status: 'OK', summary: `Node ${node} reported no ${subject}`, metrics}
-    const object = toCriticalQueuesObject(queues, `Node ${node} reported local ${subject}`)
+    const message = `Node ${node} reported local ${subject}`
     const consequence = `would lose its only synchronised replica (master) if node ${node} is stopped`
-    return {
-      status: 'CRITICAL',
-      summary: queues.map((queue) => `${queue.readable_name} ${consequence}`).join('\n'),
-      object,
-      metrics,
-    }
+    return {...createQueuesResult(queues, consequence, message), metrics}
   }
 }

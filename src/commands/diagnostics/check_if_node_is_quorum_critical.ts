@@ -1,5 +1,5 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
+import {createQueuesResult, createSingleNodeResult} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import type {CheckResult} from '../../output/check_result.js'
@@ -29,12 +29,7 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
     const consequence = hasStreams
       ? `will become unavailable if node ${node} stops`
       : `would lose quorum if node ${node} is stopped`
-    const object = toCriticalQueuesObject(queues, `Node ${node} reported local queues with minimum online quorum`)
-    return {
-      status: 'CRITICAL',
-      summary: queues.map((queue) => `${queue.readable_name} ${consequence}`).join('\n'),
-      object,
-      metrics,
-    }
+    const message = `Node ${node} reported local queues with minimum online quorum`
+    return {...createQueuesResult(queues, consequence, message), metrics}
   }
 }
