@@ -2,8 +2,8 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {type ErrorTexts, missingPasswordError} from '../cli/errors/error_texts.js'
+import {passwordArg} from '../cli/flags/password.js'
 import {extensionFlags} from '../cli/parser/flags.js'
-import {secret} from '../cli/parser/redact_argv.js'
 import * as users from '../client/api/users/index.js'
 import {UserExists} from '../client/broker_errors.js'
 import {termMap} from '../lib/erlang/term.js'
@@ -26,9 +26,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
   static override verifyWith = 'list_users'
   static override args = {
     username: Args.string({required: true, description: 'Name of the user'}),
-    password: secret(
-      Args.string({description: 'Password or its hash; if omitted, it is read from standard input or prompted for'}),
-    ),
+    password: passwordArg('Password or its hash'),
   }
   static override flags = {
     'pre-hashed-password': Flags.boolean({summary: 'The password is a Base64 hash, as hash_password prints it'}),

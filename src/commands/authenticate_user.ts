@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {missingPasswordError} from '../cli/errors/error_texts.js'
-import {secret} from '../cli/parser/redact_argv.js'
+import {passwordArg} from '../cli/flags/password.js'
 import * as users from '../client/api/users/index.js'
 import {ToolError} from '../lib/errors.js'
 import {readPassword} from '../output/prompt.js'
@@ -19,9 +19,7 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
   static override guides = ['access-control']
   static override args = {
     username: Args.string({required: true, description: 'User to authenticate'}),
-    password: secret(
-      Args.string({description: 'Password; if omitted, it is read from standard input or prompted for'}),
-    ),
+    password: passwordArg('Password'),
   }
   static override effect = 'read' as const
 

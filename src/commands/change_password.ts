@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {missingPasswordError, userErrorTexts} from '../cli/errors/error_texts.js'
-import {secret} from '../cli/parser/redact_argv.js'
+import {passwordArg} from '../cli/flags/password.js'
 import * as users from '../client/api/users/index.js'
 import {readPassword} from '../output/prompt.js'
 
@@ -15,9 +15,7 @@ export default class ChangePassword extends ActionCommand<typeof ChangePassword>
   static override verifyWith = 'authenticate_user'
   static override args = {
     username: Args.string({required: true, description: 'User whose password to change'}),
-    password: secret(
-      Args.string({description: 'New password; if omitted, it is read from standard input or prompted for'}),
-    ),
+    password: passwordArg('New password'),
   }
   static override errorTexts = userErrorTexts
 

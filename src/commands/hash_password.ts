@@ -1,9 +1,7 @@
 import {createHash, randomBytes} from 'node:crypto'
-
-import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
-import {secret} from '../cli/parser/redact_argv.js'
+import {passwordArg} from '../cli/flags/password.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {readPassword} from '../output/prompt.js'
 
@@ -18,9 +16,7 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet < password.txt']
   static override guides = ['passwords']
   static override args = {
-    cleartext_password: secret(
-      Args.string({description: 'Password; if omitted, it is read from standard input or prompted for'}),
-    ),
+    cleartext_password: passwordArg('Password'),
   }
   static override flags = {
     'hashing-algorithm': Flags.string({
