@@ -83,7 +83,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   async #compare() {
     const {client, flags} = this
     const selection = this.#selection
-    const vhostNames = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
+    const vhostNames = flags['all-vhosts'] ? await vhosts.listNames(client) : [flags.vhost]
     const {definitions, notes, loaded} = await planQuorumConversion(client, {
       vhosts: vhostNames,
       names: this.args.queue ?? [],

@@ -37,7 +37,7 @@ export default class Report extends StatusCommand<typeof Report> {
     // Nor need each of them wait for the statistics.
     await this.client.awaitStatistics()
     this.connection.settings = {...this.connection.settings, waitsForStatistics: false}
-    const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(compareBytes)
+    const names = (await vhosts.listNames(this.client)).sort(compareBytes)
     for (const part of nodeToolParts) this.io.warn(formatOmissionWarning(part, "it requires the node's CLI tools."))
     for (const part of listNodeParts(version)) await this.#runPart(part)
     for (const vhost of names) for (const part of listVhostParts(version)) await this.#runPart(part, vhost)

@@ -19,8 +19,8 @@ export async function listInAllVhosts<R>(
 ): Promise<R[]> {
   const all: R[] = []
   const hidden: string[] = []
-  const listed = await vhosts.list(client, ['name'])
-  for (const {name: vhost} of listed) {
+  const listed = await vhosts.listNames(client)
+  for (const vhost of listed) {
     try {
       for (const item of await list(vhost)) all.push({...item, vhost})
     } catch (error) {

@@ -41,8 +41,8 @@ export async function explainEmptyList({client, io, printer}: ConnectedCommand, 
 async function findHint(client: HttpClient, {vhost, explicitVhost, listIn}: EmptyList): Promise<string | undefined> {
   const missingAccess = await describeMissingAccess(client, vhost)
   if (missingAccess !== undefined || vhost === undefined || explicitVhost !== undefined) return missingAccess
-  const others = (await vhosts.list(client, ['name'])).filter(({name}) => name !== vhost)
-  for (const {name} of others.slice(0, maxVhostsToSearch))
+  const others = (await vhosts.listNames(client)).filter((name) => name !== vhost)
+  for (const name of others.slice(0, maxVhostsToSearch))
     if ((await listIn(name).catch(() => [])).length > 0) return 'To include other virtual hosts, add --all-vhosts.'
   return undefined
 }

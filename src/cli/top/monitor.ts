@@ -19,7 +19,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
     listUsage(client).then((usage) => withAlarms(client, usage)),
     listFirstPage(client, selection),
     view === 'connections' ? listBusiest(client, rows) : [],
-    view === 'vhosts' ? vhosts.list(client, ['name']) : [],
+    view === 'vhosts' ? vhosts.listNames(client) : [],
   ])
   const downQueues = nodes.every(({running}) => running) ? [] : await listDownQueues(client, selection)
   const downKeys = new Set(downQueues.map(({vhost, name}) => `${vhost}\0${name}`))
@@ -35,7 +35,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
     queueCount: Math.max(total, queues.length),
     hint,
     connections,
-    vhosts: vhostList.map(({name}) => name).sort(),
+    vhosts: vhostList.sort(),
     tookMs: performance.now() - startMs,
     fetchedAt: new Date(),
   }

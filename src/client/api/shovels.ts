@@ -72,8 +72,7 @@ export async function list(client: HttpClient): Promise<Shovel[]> {
 export async function listInaccessibleVhosts(client: HttpClient): Promise<string[] | undefined> {
   const grants = await permissions.findOwn(client)
   if (!grants) return undefined
-  const allVhosts = await vhosts.list(client, ['name'])
-  return allVhosts.map((vhost) => vhost.name).filter((vhost) => !grants.some((grant) => grant.vhost === vhost))
+  return (await vhosts.listNames(client)).filter((vhost) => !grants.some((grant) => grant.vhost === vhost))
 }
 
 /**

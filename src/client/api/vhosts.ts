@@ -49,6 +49,9 @@ export function list(client: HttpClient, fields: string[]): Promise<Vhost[]> {
   return client.list<Vhost>('/vhosts', {columns, ...noStatistics}, {name: 'string'}, isDeleted)
 }
 
+/** Lists the names of the virtual hosts that `list` returns: `GET /api/vhosts`. */
+export const listNames = async (client: HttpClient) => (await list(client, ['name'])).map(({name}) => name)
+
 /**
  * A virtual host that is deleted during the request is still listed, but without any fields (3.10.8) or with only the
  * node's default queue type (4.2.5).
@@ -95,8 +98,7 @@ export async function assertExists(client: HttpClient, name: string): Promise<vo
 const isAdministratorRequired = (error: unknown) =>
   HttpError.is(error, 401) && error.reason.startsWith('Not administrator')
 
-const isListed = async (client: HttpClient, name: string) =>
-  (await list(client, ['name'])).some((vhost) => vhost.name === name)
+const isListed = async (client: HttpClient, name: string) => (await listNames(client)).includes(name)
 
 /**
  * Creates a virtual host, unless it exists: `POST /api/definitions`, which the broker completes even if the client is
@@ -302,9 +304,7 @@ export async function listContentsOrEmpty<T>(...args: Parameters<typeof listCont
  */
 export async function withNameSuggestion(client: HttpClient, name: string, error: ToolError): Promise<ToolError> {
   const {findClosestMatch} = await import('../../lib/suggestion.js')
-  const vhosts = await list(client, ['name']).catch(() => [])
-  const names = vhosts.map((vhost) => vhost.name)
-  const similarName = findClosestMatch(name, names)
+  const similarName = findClosestMatch(name, await listNames(client).catch(() => []))
   if (similarName === undefined) return error
   const {message, exit, layout} = error
   return new ToolError(`${message}\nDid you mean '${similarName}'?`, exit, {cause: error, layout})

@@ -138,9 +138,8 @@ export default class Start extends MigrationCommand<typeof Start> {
 
   async #listQueues(): Promise<QueuePair[]> {
     const {old, client, explicitVhost} = this
-    const oldVhosts =
-      explicitVhost === undefined ? (await vhosts.list(old.client, ['name'])).map(({name}) => name) : [explicitVhost]
-    const newVhosts = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
+    const oldVhosts = explicitVhost === undefined ? await vhosts.listNames(old.client) : [explicitVhost]
+    const newVhosts = new Set(await vhosts.listNames(client))
     const shared = oldVhosts.filter((name) => newVhosts.has(name))
     return (await Promise.all(shared.map((name) => listQueuePairs(this.clients, name)))).flat()
   }

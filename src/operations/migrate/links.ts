@@ -208,7 +208,7 @@ export async function removeLinks(
   await removeShovelUsers(clusters.old, vhost)
   // These may be migrating from another cluster.
   const otherVhosts = new Set(ignored.map((shovel) => shovel.vhost))
-  for (const {name} of await vhosts.list(clusters.old, ['name'])) otherVhosts.delete(name)
+  for (const name of await vhosts.listNames(clusters.old)) otherVhosts.delete(name)
   const isSelected = (resource: {vhost: string}) =>
     (vhost ?? resource.vhost) === resource.vhost && !otherVhosts.has(resource.vhost)
   const isMigrationObject = (resource: ResourceRef) => resource.name.startsWith(migrationPrefix) && isSelected(resource)

@@ -70,15 +70,10 @@ export async function fetchLinks(old: OldCluster, newClient: HttpClient, onlyVho
       component === 'shovel' && name.startsWith(migrationPrefix) && (onlyVhost ?? vhost) === vhost,
   )
   if (candidates.length === 0) return {links: [], ignored: []}
-  const [oldVhosts, isCorroborated] = await Promise.all([
-    vhosts.list(old.client, ['name']),
-    fetchLinkPredicate(old.client),
-  ])
+  const [oldVhosts, isCorroborated] = await Promise.all([vhosts.listNames(old.client), fetchLinkPredicate(old.client)])
   const parsedLinks = candidates.flatMap((candidate) => parseLink(candidate) ?? [])
   const linkedVhosts = new Set(parsedLinks.filter(isCorroborated).map(({vhost}) => vhost))
-  const foreignLink = parsedLinks.find(
-    ({vhost}) => !linkedVhosts.has(vhost) && oldVhosts.some(({name}) => name === vhost),
-  )
+  const foreignLink = parsedLinks.find(({vhost}) => !linkedVhosts.has(vhost) && oldVhosts.includes(vhost))
   if (foreignLink) {
     const {vhost, shovel, oldUri} = foreignLink
     throw new ToolError(

@@ -133,7 +133,7 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
  */
 export async function importAll(client: HttpClient, file: JsonObject): Promise<void> {
   const definitions = mapItems(file, {vhosts: withoutUndefinedDefaultType, queues: withoutUndefinedQueueType})
-  const existing = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
+  const existing = new Set(await vhosts.listNames(client))
   const newVhosts = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
   await assertImportable(client, definitions, newVhosts)
   const body = {...mapItems(definitions, {parameters: repairOperatorPolicy})}

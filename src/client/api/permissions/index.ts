@@ -191,7 +191,7 @@ const createPatternFormatter = (formatCharlist: (text: string) => string) => (te
  * @throws ToolError (3) if only some were set; the error of `set` if none were
  */
 export async function setGlobally(client: HttpClient, username: string, permissions: Permissions): Promise<void> {
-  const names = (await vhosts.list(client, ['name'])).map(({name}) => name).sort(compareBytes)
+  const names = (await vhosts.listNames(client)).sort(compareBytes)
   client.changes.expectedCount = names.length
   const updatedVhosts: string[] = []
   const remainingVhosts: string[] = []
