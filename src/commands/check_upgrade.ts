@@ -2,7 +2,6 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {accessFlags, toAccessOptions} from '../cli/flags/definitions.js'
-import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as overview from '../client/api/overview.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -88,7 +87,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     const {from} = state
     const to = this.args.version ?? findNextVersion(from) ?? from
     const upgrade = {...state, to, path: findUpgradePath(from, to)}
-    const findings = prependCommandFlags(runUpgradeRules(upgrade), toConnectionArgs(this.invocation.options))
+    const findings = prependCommandFlags(runUpgradeRules(upgrade), this.connectionArgs)
     const blockerCount = findings.filter(isError).length
     const text = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
     const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : ''
@@ -107,7 +106,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     const isFullPath = this.args.version !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
     if (isFullPath) return ''
     const {file} = this.flags
-    const argv = [...toConnectionArgs(this.invocation.options), 'check_upgrade', newest]
+    const argv = [...this.connectionArgs, 'check_upgrade', newest]
     return `To check the full upgrade path: ${formatCommand(file === undefined ? argv : [...argv, '--file', file])}\n`
   }
 }

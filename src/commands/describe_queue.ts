@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../cli/base/api.js'
-import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {notFoundErrorWithHint} from '../client/api/queues/index.js'
 import {hasRates} from '../client/api/statistics.js'
@@ -36,8 +35,7 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
       hasRates(this.client),
     ])
     const description = describeQueue(snapshot, details, collectsRates)
-    const connectionArgs = toConnectionArgs(this.invocation.options)
-    const report = {...description, findings: prependCommandFlags(description.findings, connectionArgs)}
+    const report = {...description, findings: prependCommandFlags(description.findings, this.connectionArgs)}
     const object = queueDescriptionToJson(report)
     await this.printer.printResult({
       text: formatQueueDescription(report, {...createFindingStyle(this.io.stdout, true), bold: bold(this.io.stdout)}),

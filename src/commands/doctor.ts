@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../cli/base/config.js'
-import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {toDoctorStatus} from '../cli/views/doctor_status.js'
 import {checkFilePermissions} from '../config/check.js'
 import {connect} from '../config/connect.js'
@@ -130,7 +129,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
       const all = [...(await findInterrupted(client, snapshot, vhost)), ...persistent]
       return {
-        findings: prependCommandFlags(all, toConnectionArgs(this.invocation.options)),
+        findings: prependCommandFlags(all, this.connectionArgs),
         hidden: [...snapshot.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
       }
     } finally {

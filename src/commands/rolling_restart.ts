@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {trustJournalFlag} from '../cli/flags/trust_journal.js'
-import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {parseExecFlag, resolveNodeCommands} from '../cli/via/node_commands.js'
 import {AlreadyReported, NothingChanged, TimedOut, ToolError, UsageError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
@@ -142,7 +141,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       if (error instanceof TimedOut) throw new NothingChanged(`a node may be frozen, because ${error.message}`)
       throw error
     })
-    plan.upgradeBlockers = prependCommandFlags(plan.upgradeBlockers, toConnectionArgs(this.invocation.options))
+    plan.upgradeBlockers = prependCommandFlags(plan.upgradeBlockers, this.connectionArgs)
     const refusals = listRefusals(plan, this.#options)
     if (refusals.length === 0) return plan
     await this.#printReport('refused', plan)
@@ -165,12 +164,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
 
   async #conclude(plan: RestartPlan, result: RestartResult): Promise<void> {
     if (result.failure === undefined) {
-      await this.#printReport(
-        'completed',
-        plan,
-        result,
-        formatCompletion(plan, result, toConnectionArgs(this.invocation.options)),
-      )
+      await this.#printReport('completed', plan, result, formatCompletion(plan, result, this.connectionArgs))
       return this.context.shutdown.reraise()
     }
     await this.#printReport(result.hasBegun ? 'failed' : 'refused', plan, result, '')
@@ -191,7 +185,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   ) {
     return this.printer.printResult({
       text,
-      object: fromJson(reportToJson(status, plan, this.#options, result, toConnectionArgs(this.invocation.options))),
+      object: fromJson(reportToJson(status, plan, this.#options, result, this.connectionArgs)),
       rows: plan.nodes
         .map(nodeToJson)
         .map(({seconds = '', reason = '', ...node}) => Object.entries({...node, seconds, reason})),

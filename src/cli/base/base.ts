@@ -7,6 +7,7 @@ import type {Io} from '../../output/io.js'
 import {Printer} from '../../output/printer.js'
 import {enterScope, type Scope} from '../oclif/scope.js'
 import type {Effect} from '../parser/command_class.js'
+import {toConnectionArgs} from '../parser/connection_args.js'
 import {
   getArgDefinitions,
   getFlagDefinitions,
@@ -74,6 +75,11 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** The static members of the command's class. */
   protected get statics() {
     return this.ctor as typeof BaseCommand
+  }
+
+  /** The flags that a suggested command needs to reach the same broker. */
+  protected get connectionArgs(): string[] {
+    return toConnectionArgs(this.invocation.options)
   }
 
   protected get isDryRun(): boolean {
