@@ -193,12 +193,11 @@ function translateQueue(item: JsonObject, target: MigrationTarget): ItemTranslat
 }
 
 function translatePolicy(item: JsonObject, {version}: MigrationTarget): ItemTranslation {
-  const isRejected = (setting: string) => isRejectedKey(setting, version)
-  const entries = Object.entries(item.definition as JsonObject)
-  const acceptedEntries = entries.filter(([setting]) => !isRejected(setting))
-  if (acceptedEntries.length === entries.length) return {item}
-  const rejectionText = `${formatList(entries.map(([setting]) => setting).filter(isRejected))}, which RabbitMQ ${version} rejects`
-  return acceptedEntries.length > 0
-    ? {item: {...item, definition: Object.fromEntries(acceptedEntries)}, note: `loses ${rejectionText}`}
+  const settings = item.definition as JsonObject
+  const rejectedKeys = Object.keys(settings).filter((key) => isRejectedKey(key, version))
+  if (rejectedKeys.length === 0) return {item}
+  const rejectionText = `${formatList(rejectedKeys)}, which RabbitMQ ${version} rejects`
+  return rejectedKeys.length < Object.keys(settings).length
+    ? {item: {...item, definition: omitFields(settings, rejectedKeys)}, note: `loses ${rejectionText}`}
     : {note: `is skipped: it has only ${rejectionText}`}
 }

@@ -8,8 +8,6 @@ import * as nodes from './index.js'
 /** Both fields are absent for users without the administrator or monitoring tag. */
 type Overview = Partial<Pick<ClusterStatus, 'node' | 'listeners'>>
 
-const describeBooting = (node = 'The node') => `${node} is still booting`
-
 /**
  * Returns why a node has not started yet, or `undefined` once it has. The management API responds shortly before the
  * node accepts clients, so this uses `GET /api/health/checks/ready-to-serve-clients` (since 4.1.1), or else the client
@@ -25,7 +23,7 @@ export async function findBlocker(client: HttpClient, name: string | undefined):
     const overview = await client.get<Overview>('/overview', {columns}, {listeners: 'list?'})
     const isOtherNode = node !== undefined && overview.node !== node
     const isUp = isOtherNode ? await isRunning(client, node, overview.node) : await isReady(client, overview)
-    return isUp ? undefined : describeBooting(node)
+    return isUp ? undefined : `${node ?? 'The node'} is still booting`
   } catch (error) {
     if (!(error instanceof ToolError) || !isTemporary(error)) throw error
     return error.summary
