@@ -14,7 +14,8 @@ import {type QueueRecord, sumVolumes, type VhostState} from '../../model/vhost_s
 import {fetchFreshDepth, fetchMessageBytes, fetchVolume, type ResourceRef} from './counts.js'
 import {loadVhost} from './load.js'
 
-const volumeCauses: readonly Risk['cause'][] = ['max-length', 'max-length-bytes', 'displacement', 'rejection']
+/** The causes that any length limit of the queue may have. */
+const fullQueueCauses: readonly Risk['cause'][] = ['displacement', 'rejection', 'flooding']
 
 /**
  * Finds risks, and if one of them depends on a volume that is unknown, measures it and finds them again. That takes
@@ -31,7 +32,7 @@ export async function measureRisks(
   const risks = findRisks(state)
   const open = risks.flatMap((risk) => {
     const {cause, name, displaced = []} = risk
-    if (!volumeCauses.includes(cause) && displaced.length === 0) return []
+    if (!cause.startsWith('max-length') && !fullQueueCauses.includes(cause) && displaced.length === 0) return []
     const field = dependsOnSize(state, risk) ? 'bytes' : 'messages'
     return [name, ...displaced]
       .filter((each) => isMeasurable(state.findQueue(each)) && state.volume(each)[field] === 'unknown')
@@ -50,7 +51,7 @@ export async function measureRisks(
 const isMeasurable = (queue: QueueRecord | undefined) => queue && queue.type !== 'stream' && isAvailable(queue)
 
 function dependsOnSize(state: VhostState, {cause, name, displaced = []}: Risk): boolean {
-  const limited = cause === 'displacement' || cause === 'rejection' ? [name] : displaced
+  const limited = fullQueueCauses.includes(cause) ? [name] : displaced
   const retentions = limited.flatMap((each) => (state.findQueue(each) ? state.possibleRetentions(each) : []))
   return cause === 'max-length-bytes' || retentions.some((each) => Number.isFinite(each.limit('max-length-bytes')))
 }

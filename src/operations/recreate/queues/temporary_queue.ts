@@ -3,6 +3,7 @@ import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
+import {unknownVolume} from '../../../model/vhost_state.js'
 import {fetchDepth} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
@@ -30,7 +31,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   await group.forEach(members, async (member) => {
     const {item, tempQueue, movedAt} = member
     if (item.allowsLoss) return
-    const incoming = {source: item, messages: counts.get(member) ?? 'unknown', mustFit: true} as const
+    const incoming = {source: item, messages: counts.get(member) as number, mustFit: true, elsewhere: unknownVolume}
     const risks = await measureArrivalRisks(client, state, [tempQueue.name], incoming, movedAt)
     const reason = findRefusal('hold', risks, {previousTtlMs: oldState.retention(item.name).limit('message-ttl')})
     if (reason !== undefined)
