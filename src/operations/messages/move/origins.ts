@@ -16,9 +16,10 @@ export interface DeadLetterOrigins {
 /**
  * Finds the available, non-exclusive queues that have a dead-letter exchange, other than the source queue.
  *
+ * @param omitted the queues whose messages are to stay in the source
  * @throws QueueUnavailable (69) if a queue that dead-letters to the source is unavailable
  */
-export function findDeadLetterOrigins(state: VhostState, source: string): DeadLetterOrigins {
+export function findDeadLetterOrigins(state: VhostState, source: string, omitted: string[] = []): DeadLetterOrigins {
   const origins = state.queues.filter(
     ({name, exclusive}) => name !== source && !exclusive && state.deadLetterRoute(name),
   )
@@ -26,6 +27,8 @@ export function findDeadLetterOrigins(state: VhostState, source: string): DeadLe
   const directOrigins = origins.filter(({name}) => deadLetterTargets.get(name)?.has(source))
   const unavailableOrigin = directOrigins.find((queue) => !isAvailable(queue))
   if (unavailableOrigin) throw new QueueUnavailable({...unavailableOrigin, vhost: state.facts.vhost})
+  const usableNames = new Set(origins.filter(isAvailable).map(({name}) => name))
+  for (const name of omitted) usableNames.delete(name)
   const byFirstDeathQueue = origins.flatMap(({name}): [string, string][] => {
     // A queue and all queues that its dead letters can reach, transitively.
     const reachable = new Set([name])
@@ -33,23 +36,9 @@ export function findDeadLetterOrigins(state: VhostState, source: string): DeadLe
     const lastHops = [...reachable].filter((each) => deadLetterTargets.get(each)?.has(source))
     return lastHops.length > 1 ? [] : [[name, lastHops[0] ?? name]]
   })
-  const all = {
-    queues: origins.map(({name}) => name),
-    directQueues: directOrigins.map(({name}) => name),
-    byFirstDeathQueue: new Map(byFirstDeathQueue),
-  }
-  return omitOrigins(
-    all,
-    origins.filter((queue) => !isAvailable(queue)),
-  )
-}
-
-/** Leaves queues out, so that their messages stay in the source. */
-export function omitOrigins(origins: DeadLetterOrigins, omitted: readonly {name: string}[]): DeadLetterOrigins {
-  const names = new Set(omitted.map(({name}) => name))
   return {
-    ...origins,
-    queues: origins.queues.filter((name) => !names.has(name)),
-    byFirstDeathQueue: new Map([...origins.byFirstDeathQueue].filter(([, target]) => !names.has(target))),
+    queues: [...usableNames],
+    directQueues: directOrigins.map(({name}) => name),
+    byFirstDeathQueue: new Map(byFirstDeathQueue.filter(([, target]) => usableNames.has(target))),
   }
 }

@@ -12,7 +12,7 @@ import {fetchDepth, fetchRejectedCount, type ResourceRef} from '../../state/coun
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks, selectRejecting} from '../../state/risks.js'
 import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
-import {findDeadLetterOrigins, omitOrigins} from './origins.js'
+import {findDeadLetterOrigins} from './origins.js'
 import {RequeueTopology} from './requeue_topology.js'
 import {withRouteCleanup} from './route.js'
 import {assertNoLoss, type MoveSource} from './source_destination.js'
@@ -52,10 +52,8 @@ export async function requeueDeadLetters(
   // A queue that does not dead-letter to the source probably gets nothing, so it must not hold up the others.
   const indirectQueues = candidates.queues.filter((name) => !candidates.directQueues.includes(name))
   const indirectRisks = await measureArrivalRisks(client, state, indirectQueues, {...incoming, ifRejected: 'dropped'})
-  const origins = omitOrigins(
-    candidates,
-    indirectRisks.filter((risk) => !isExempt('move', risk)),
-  )
+  const omitted = indirectRisks.filter((risk) => !isExempt('move', risk)).map(({name}) => name)
+  const origins = findDeadLetterOrigins(state, source.name, omitted)
   if (options.total === 0 || origins.queues.length === 0) {
     const result = {moved: options.total, rejected: 0, isStarved: false, wasDisrupted: false}
     return {result, given: new Map([[source.name, options.total]])}
