@@ -58,7 +58,7 @@ export async function inspectRun(
   const verified = await findVerified(client, listed)
   const stored = verified ?? listed
   const {journal} = stored
-  const vhostNames = (await vhosts.list(client, ['name'])).map(({name}) => name)
+  const vhostNames = await vhosts.listNames(client)
   const hasVhost = vhostNames.includes(journal.vhost)
   const caller = await session.whoami(client)
   const isAdministrator = session.isAdministrator(caller)

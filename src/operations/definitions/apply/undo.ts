@@ -3,7 +3,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {binding, exchange, permission, topicPermission, user, vhost} from '../kinds/index.js'
 import {type Category, categories, type DefinitionItem, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
-import {fetchVhostContents, listVhostNames} from '../plan/live_state.js'
+import {fetchUserDefinedItems, fetchVhostContents} from '../plan/live_state.js'
 import type {Change} from '../plan/plan.js'
 
 /**
@@ -25,7 +25,7 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
       for (const dependent of await topicPermission.list(client, [String(live.vhost)]))
         if (dependent.exchange === live.name) remember(topicPermission, dependent)
     if (kind === user)
-      for (const entry of await fetchPermissions(client))
+      for (const entry of await fetchUserDefinedItems(client, undefined, [permission, topicPermission]))
         if (entry.item.user === live.name) remember(entry.kind, entry.item)
   }
   const creations = changes.filter(({action}) => action === 'create')
@@ -35,12 +35,6 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
     rmqctl: {absent: groupByCategory(creations.map(({kind, item}) => [kind.category, pickIdentityFields(kind, item)]))},
     ...groupByCategory([...previousItems.values()].map(({kind, item}) => [kind.category, toDefinition(kind, item)])),
   }
-}
-
-async function fetchPermissions(client: HttpClient): Promise<DefinitionItem[]> {
-  const vhosts = await listVhostNames(client)
-  const listItems = async (kind: Kind) => (await kind.list(client, vhosts)).map((item) => ({kind, item}))
-  return (await Promise.all([permission, topicPermission].map(listItems))).flat()
 }
 
 /** An item that is listed as a parameter also needs its component. */

@@ -1,6 +1,7 @@
 import {createHash, randomUUID} from 'node:crypto'
 import {assertAllBindingsListed} from '../../../client/api/queues/unavailable.js'
 import {nodeSupports} from '../../../client/api/versions.js'
+import {listNames} from '../../../client/api/vhosts.js'
 import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
@@ -10,7 +11,7 @@ import {binding, byKindAndName, exchange, kinds, queue, topicPermission, user, v
 import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {mapScalars} from '../kinds/values.js'
 import {mayContainSecrets} from '../load/secrets.js'
-import {fetchLiveState, type LiveState, listVhostNames} from '../plan/live_state.js'
+import {fetchLiveState, type LiveState} from '../plan/live_state.js'
 import {escapeReferences, InterpolatedString, type Template} from './serialize.js'
 
 export interface DumpResult {
@@ -29,7 +30,7 @@ export interface DumpResult {
  * @throws VhostNotFound (65)
  */
 export async function dump(client: HttpClient, onlyVhost?: string): Promise<DumpResult> {
-  const vhosts = onlyVhost === undefined ? await listVhostNames(client) : [onlyVhost]
+  const vhosts = onlyVhost === undefined ? await listNames(client) : [onlyVhost]
   const live = await fetchLiveState(client, kinds, vhosts)
   if (onlyVhost !== undefined && !live.find(vhost, {name: onlyVhost})) throw new VhostNotFound(onlyVhost)
   await assertAllBindingsListed(client, vhosts)

@@ -1,3 +1,4 @@
+import {listNames} from '../../../client/api/vhosts.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -73,7 +74,7 @@ export async function fetchUserDefinedItems(
   onlyVhost?: string,
   selectedKinds: readonly Kind[] = kinds,
 ): Promise<DefinitionItem[]> {
-  const vhostNames = onlyVhost === undefined ? await listVhostNames(client) : [onlyVhost]
+  const vhostNames = onlyVhost === undefined ? await listNames(client) : [onlyVhost]
   const isSelected = ({kind, item}: DefinitionItem) => kind !== vhost || vhostNames.includes(String(item.name))
   const live = await fetchLiveState(client, selectedKinds, vhostNames)
   return live
@@ -85,10 +86,6 @@ export async function fetchUserDefinedItems(
 /** Fetches all objects in a virtual host except built-in ones, exclusive queues and rmqctl's internal objects. */
 export const fetchVhostContents = async (client: HttpClient, name: string): Promise<DefinitionItem[]> =>
   (await fetchUserDefinedItems(client, name, kinds.filter(isInVhost))).filter(({kind}) => isInVhost(kind))
-
-/** Lists the names of all virtual hosts: `GET /api/vhosts`. */
-export const listVhostNames = async (client: HttpClient): Promise<string[]> =>
-  (await vhost.list(client, [])).map(({name}) => String(name))
 
 /** Objects that rmqctl is using, or needs in order to finish an interrupted run, are not part of the live state. */
 export const isInternalItem = (item: JsonObject) =>
