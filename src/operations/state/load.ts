@@ -158,13 +158,10 @@ async function withOutages(client: HttpClient, state: VhostState): Promise<Vhost
 
 /** Omits the policies and operator policies that exist only during a move, a replacement or a migration. */
 export function withoutTemporaryPolicies(state: VhostState): VhostState {
-  const {policies, operatorPolicies, version} = state.facts.rules
-  const rules = {
-    policies: policies.filter(({name}) => !isPolicyOverride(name)),
-    operatorPolicies: operatorPolicies.filter(({name}) => !name.startsWith(migrationPrefix)),
-    version,
-  }
-  return state.withFacts({rules})
+  const {rules} = state.facts
+  const policies = rules.policies.filter(({name}) => !isPolicyOverride(name))
+  const operatorPolicies = rules.operatorPolicies.filter(({name}) => !name.startsWith(migrationPrefix))
+  return state.withFacts({rules: {...rules, policies, operatorPolicies}})
 }
 
 /** Like `loadVhost`, for all queues and routes, under the policies that are there to stay. */

@@ -104,11 +104,9 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
       ),
     )
     const circumstances = {isEmpty: before.volume(name).messages === 0, isTtlExplicit}
-    return found.flatMap(({risk, isUpdate}) =>
+    const isAllowed = ({risk, isUpdate}: (typeof found)[number]) =>
       isExempt(isUpdate ? 'update' : toOperation(risk), risk, risk.displaced?.some(isFull) ? {} : circumstances)
-        ? []
-        : risk,
-    )
+    return found.filter((each) => !isAllowed(each)).map(({risk}) => risk)
   }
   const exchangeRisks = (before.facts.topology?.exchanges ?? [])
     .flatMap(({name}) =>
@@ -121,13 +119,9 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
   const replacementRisks = findReplacementRisks(before, after, changes)
   // Accepting the risk of one queue does not allow it to push messages out of another.
   const displaced = [...new Set([...changeRisks, ...replacementRisks].flatMap((risk) => risk.displaced ?? []))]
-  return [
-    ...groupValues(changeRisks, toRiskKey).map(([first]) => first),
-    ...replacementRisks,
-    ...displaced.flatMap((name) =>
-      before.findQueue(name) ? toQueueRisks(before, name, [{cause: 'displacement'}]) : [],
-    ),
-  ]
+    .filter((name) => before.findQueue(name))
+    .flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))
+  return [...groupValues(changeRisks, toRiskKey).map(([first]) => first), ...replacementRisks, ...displaced]
 }
 
 /** Lists what has been applied after each stage that may remove something which a later one restores. */
