@@ -40,7 +40,7 @@ export const shovel: LinkKind = {
     await assertNoLoop(client, link)
     const {risks, receivers} = await findDestinationRisks(toLoader(client), link)
     await assertAvailable(client, toEnd(link, 'dest').localVhost ?? link.vhost, receivers)
-    const [risk] = [...risks, ...findBufferRisks({...link, value: liveValue ?? {}})]
+    const [risk] = [...risks, ...findBufferRisks({...link, value: liveValue ?? null})]
     return risk && describeRisk(risk)
   },
 }

@@ -1,5 +1,5 @@
 import {parseUri} from '../../client/api/shovels.js'
-import type {JsonObject} from '../../lib/json.js'
+import {isObject, type Json} from '../../lib/json.js'
 import {type Messages, toBoundMessages} from '../../model/binding_match.js'
 import {findArrivalRisks} from '../../model/risks/arrivals.js'
 import {isExempt} from '../../model/risks/exemptions.js'
@@ -7,11 +7,8 @@ import {type Risk, toRisk} from '../../model/risks/risk.js'
 import {unknownVolume, type VhostState} from '../../model/vhost_state.js'
 import type {Needs} from './load.js'
 
-/** A dynamic shovel, with the value of its runtime parameter. */
-interface Shovel {
-  vhost: string
-  value: JsonObject
-}
+/** The runtime parameter of a dynamic shovel. */
+type Shovel = {vhost?: Json; value?: Json}
 
 /** Returns a virtual host as the shovel will find it. */
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
@@ -30,7 +27,8 @@ export interface End {
 }
 
 /** Reads one end from the value of a shovel's runtime parameter. */
-export function toEnd({value}: Shovel, side: 'src' | 'dest'): End {
+export function toEnd(shovel: Shovel, side: 'src' | 'dest'): End {
+  const value = isObject(shovel.value) ? shovel.value : {}
   const uris = [value[`${side}-uri`]].flat().flatMap((uri) => parseUri(String(uri)) ?? [])
   return {
     locations: uris.map(({address, vhost}) => `${address}/${vhost}`),
@@ -64,7 +62,10 @@ export async function findDestinationRisks(
   if (vhost === undefined) return {risks: [], receivers: []}
   const messages = queue === undefined ? await findForwardedMessages(load, shovel) : {routingKey: queue}
   const queues = exchange === '' && messages.routingKey ? [messages.routingKey] : []
-  const state = await load(vhost, {queues, exchanges: [exchange]})
+  const loaded = await load(vhost, {queues, exchanges: [exchange]})
+  // The shovel declares a queue that is missing.
+  const declaration = {name: queue ?? '', type: 'classic', durable: true, auto_delete: false, arguments: {}}
+  const state = queue && !loaded.findQueue(queue) ? loaded.withChanges({declaredQueues: [declaration]}) : loaded
   const receivers = state.findReceivers(exchange, messages)
   const routed = state.routing.reachesQueue(exchange, messages, (name) => receivers.includes(name))
   const detail = `${routed === 'never' ? 'would drop all' : 'may drop some'} messages as unroutable (see describe_exchange)`
@@ -78,7 +79,7 @@ export async function findDestinationRisks(
 
 /** With `on-confirm`, a shovel requeues a rejected message, until it exceeds any delivery limit of its source. */
 async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {
-  if ((shovel.value['ack-mode'] ?? 'on-confirm') !== 'on-confirm') return false
+  if (isObject(shovel.value) && (shovel.value['ack-mode'] ?? 'on-confirm') !== 'on-confirm') return false
   const {localVhost, queue} = toEnd(shovel, 'src')
   if (localVhost === undefined || queue === undefined) return true
   const state = await load(localVhost, {queues: [queue]})
@@ -88,6 +89,6 @@ async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {
 
 /** Finds the risk of stopping a shovel: the queue that it has bound to its source exchange is exclusive to it. */
 export function findBufferRisks(shovel: Shovel): Risk[] {
-  const {localVhost: vhost = shovel.vhost, exchange: name} = toEnd(shovel, 'src')
+  const {localVhost: vhost = String(shovel.vhost), exchange: name} = toEnd(shovel, 'src')
   return name === undefined ? [] : [toRisk({kind: 'exchange', vhost, name}, {cause: 'shovel', when: 'now'})]
 }

@@ -16,7 +16,6 @@ import type {ResourceRef} from '../../state/counts.js'
 import {findBufferRisks} from '../../state/shovels.js'
 import {kinds, parameter, queue} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
-import {toMap} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
 import {analyseChanges, type LoadedVhost} from './effects.js'
@@ -201,6 +200,6 @@ async function analyseShovels(
   }
   const risks = shovels
     .filter((shovel) => queues.some((each) => mustStop(shovel, {kind: 'queue', ...each})))
-    .flatMap(({vhost, value}) => findBufferRisks({vhost, value: toMap(value)}))
+    .flatMap(findBufferRisks)
   return {changes: changes.map((change) => (replacesQueue(change) ? withShovels(change) : change)), notes, risks}
 }

@@ -2,7 +2,6 @@ import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {ignoreError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
 import type {Risk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {fetchCountIfKnown} from '../../state/counts.js'
@@ -10,12 +9,8 @@ import {loadWholeVhost, predictNewVhost} from '../../state/load.js'
 import {fetchUpstreamRisks} from '../../state/risks.js'
 import {findBufferRisks, findDestinationRisks, toEnd} from '../../state/shovels.js'
 import {parameter} from '../kinds/index.js'
-import {toQueueDefinition} from '../kinds/queues.js'
-import {toMap} from '../kinds/values.js'
 import {type Change, vhostNameOf} from './plan.js'
 import {predictState} from './risks.js'
-
-const toShovel = ({vhost, value}: JsonObject) => ({vhost: String(vhost), value: toMap(value)})
 
 type Loader = (vhost: string) => Promise<VhostState>
 
@@ -29,7 +24,7 @@ export async function fetchLinkRisks(client: HttpClient, changes: readonly Chang
   const items = parameters.map(({item}) => item)
   const risks = await fetchUpstreamRisks(client, items)
   for (const change of parameters.filter(({item}) => item.component === 'shovel')) {
-    if (change.live) risks.push(...findBufferRisks(toShovel(change.live)))
+    if (change.live) risks.push(...findBufferRisks(change.live))
     if (change.action !== 'delete') risks.push(...(await fetchBacklogRisks(client, load, change, changes)))
   }
   return risks
@@ -37,7 +32,7 @@ export async function fetchLinkRisks(client: HttpClient, changes: readonly Chang
 
 /** The destination of a shovel counts only if its source may have a backlog: future messages go where the files say. */
 async function fetchBacklogRisks(client: HttpClient, load: Loader, change: Change, changes: readonly Change[]) {
-  const shovel = toShovel(change.item)
+  const {item: shovel, redactedItem = shovel} = change
   const {localVhost: sourceVhost, queue: source} = toEnd(shovel, 'src')
   const {localVhost: vhost, queue, exchange} = toEnd(shovel, 'dest')
   if (source === undefined || vhost === undefined) return []
@@ -47,16 +42,13 @@ async function fetchBacklogRisks(client: HttpClient, load: Loader, change: Chang
     return predictState(await load(name), planned)
   }
   const state = await predict(vhost)
-  // A shovel fails without its exchange, but declares its queue.
+  // A shovel cannot publish to a missing exchange.
   if (exchange && !state.routing.findExchange(exchange)) return []
-  const missing = queue === undefined || state.findQueue(queue) ? undefined : queue
-  const declaredQueues = missing ? [toQueueDefinition({name: missing, type: 'classic', arguments: {}})] : []
-  const loadStarted: Loader = async (name) => (name === vhost ? state.withChanges({declaredQueues}) : predict(name))
-  const {risks} = await findDestinationRisks(loadStarted, shovel)
+  const {risks} = await findDestinationRisks(predict, shovel)
   if (risks.length === 0) return []
   if (sourceVhost !== undefined && (await fetchCountIfKnown(client, {vhost: sourceVhost, name: source})) === 0)
     return []
   // The name of a queue that exists only in the shovel may come from a secret.
-  const redactedName = String(toMap((change.redactedItem ?? change.item).value)['dest-queue'])
-  return risks.map((risk) => (risk.name === missing ? {...risk, name: redactedName} : risk))
+  const isUndeclared = ({name}: Risk) => name === queue && !state.findQueue(name)
+  return risks.map((risk) => (isUndeclared(risk) ? {...risk, name: String(toEnd(redactedItem, 'dest').queue)} : risk))
 }
