@@ -16,79 +16,69 @@ import {temporaryObjectName} from './item.js'
 import {describeJournal, isEmpty, isVerified, type Journal, readJournals, type UnusableJournal} from './journal.js'
 import {isLeaseHeld} from './lease.js'
 
-const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
-  name: 'interrupted-replacement',
-  category: 'stuck',
-  find: (journals) =>
-    journals.map(({vhost, items, blockedUsers}) => {
-      const names = items.map(({name}) => JSON.stringify(name))
-      const users = blockedUsers.filter(({limit}) => limit !== undefined).map(({user}) => user)
-      const blockedClause = users.length > 0 ? `, and ${formatList(users, 3)} cannot connect` : ''
-      return {
-        objects: [vhostSubject(vhost)],
-        message: `is partially changed, because apply or convert_queues was interrupted while replacing ${formatList(names, 3)}. Until you run that command again or abort it, messages may wait in temporary queues${blockedClause}`,
-        command: ['apply', '--abort', '-p', vhost],
-      }
-    }),
-}
-
-/** Any policymaker can cause these findings, so they do not fail the command. */
-const unverifiedJournalRule: DiagnosticRule<readonly UnusableJournal[]> = {
-  name: 'unverified-journal',
-  category: 'unknown',
-  find: (journals) => journals.map(({problem, command}) => ({objects: [], message: problem, command})),
-}
-
 /** A replaced queue and the temporary queue that still holds some of its messages. */
 interface LeftoverMessages {
   queue: QueueSnapshot
   tempQueue: QueueSnapshot
 }
 
-const leftoverMessagesRule: DiagnosticRule<readonly LeftoverMessages[]> = {
-  name: 'messages-in-temporary-queue',
-  category: 'stuck',
-  find: (leftovers) =>
-    leftovers.map(({queue: {vhost, name}, tempQueue}) => ({
-      objects: [{kind: 'queue', vhost, name}],
-      message: `was full when it was replaced, or its journal was lost, so "${tempQueue.name}" still holds ${describeMessages(countOf(tempQueue))} for it`,
-      command: ['move_messages', '-p', vhost, '--', tempQueue.name, name],
-    })),
-}
-
-const interruptedDeletionRule: DiagnosticRule<readonly deletionMarks.DeletionMark[]> = {
-  name: 'interrupted-deletion',
-  category: 'stuck',
-  find: (marks) =>
-    marks.map(({vhost, name}) => ({
-      objects: [{kind: 'exchange', vhost, name}],
-      message: 'cannot be created again, because its deletion was interrupted: the broker ignores declarations of it',
-      command: deletionMarks.toClearCommandArgs({vhost, name}),
-    })),
-}
-
-/** A warning, because a backup has no shovel, and neither has a move between two chunks. */
-const temporaryPolicyRule: DiagnosticRule<Snapshot> = {
-  name: 'temporary-policy',
-  category: 'leak',
-  find: ({policies, shovels}) =>
-    policies
-      .filter((policy) => isUnusedMovePolicy(policy, shovels ?? []))
-      .map(({vhost, name, pattern}) => ({
-        objects: [{kind: 'policy', vhost, name}],
-        message: `overrides the policy and the delivery limit of the queue that matches ${JSON.stringify(pattern)}. Unless rmqctl is moving or fetching its messages now, an interrupted command left it behind`,
-        command: ['clear_policy', '-p', vhost, name],
-      })),
-}
-
 /** The rules that `findInterrupted` runs. */
-export const interruptionRules = [
-  interruptedReplacementRule,
-  unverifiedJournalRule,
-  leftoverMessagesRule,
-  interruptedDeletionRule,
-  temporaryPolicyRule,
-]
+export const interruptionRules = {
+  replacement: {
+    name: 'interrupted-replacement',
+    category: 'stuck',
+    find: (journals) =>
+      journals.map(({vhost, items, blockedUsers}) => {
+        const names = items.map(({name}) => JSON.stringify(name))
+        const users = blockedUsers.filter(({limit}) => limit !== undefined).map(({user}) => user)
+        const blockedClause = users.length > 0 ? `, and ${formatList(users, 3)} cannot connect` : ''
+        return {
+          objects: [vhostSubject(vhost)],
+          message: `is partially changed, because apply or convert_queues was interrupted while replacing ${formatList(names, 3)}. Until you run that command again or abort it, messages may wait in temporary queues${blockedClause}`,
+          command: ['apply', '--abort', '-p', vhost],
+        }
+      }),
+  } satisfies DiagnosticRule<readonly Journal[]>,
+  /** Any policymaker can cause these findings, so they do not fail the command. */
+  unverifiedJournal: {
+    name: 'unverified-journal',
+    category: 'unknown',
+    find: (journals) => journals.map(({problem, command}) => ({objects: [], message: problem, command})),
+  } satisfies DiagnosticRule<readonly UnusableJournal[]>,
+  leftoverMessages: {
+    name: 'messages-in-temporary-queue',
+    category: 'stuck',
+    find: (leftovers) =>
+      leftovers.map(({queue: {vhost, name}, tempQueue}) => ({
+        objects: [{kind: 'queue', vhost, name}],
+        message: `was full when it was replaced, or its journal was lost, so "${tempQueue.name}" still holds ${describeMessages(countOf(tempQueue))} for it`,
+        command: ['move_messages', '-p', vhost, '--', tempQueue.name, name],
+      })),
+  } satisfies DiagnosticRule<readonly LeftoverMessages[]>,
+  deletion: {
+    name: 'interrupted-deletion',
+    category: 'stuck',
+    find: (marks) =>
+      marks.map(({vhost, name}) => ({
+        objects: [{kind: 'exchange', vhost, name}],
+        message: 'cannot be created again, because its deletion was interrupted: the broker ignores declarations of it',
+        command: deletionMarks.toClearCommandArgs({vhost, name}),
+      })),
+  } satisfies DiagnosticRule<readonly deletionMarks.DeletionMark[]>,
+  /** A warning, because a backup has no shovel, and neither has a move between two chunks. */
+  temporaryPolicy: {
+    name: 'temporary-policy',
+    category: 'leak',
+    find: ({policies, shovels}) =>
+      policies
+        .filter((policy) => isUnusedMovePolicy(policy, shovels ?? []))
+        .map(({vhost, name, pattern}) => ({
+          objects: [{kind: 'policy', vhost, name}],
+          message: `overrides the policy and the delivery limit of the queue that matches ${JSON.stringify(pattern)}. Unless rmqctl is moving or fetching its messages now, an interrupted command left it behind`,
+          command: ['clear_policy', '-p', vhost, name],
+        })),
+  } satisfies DiagnosticRule<Snapshot>,
+}
 
 /**
  * Returns `doctor` findings for interrupted replacements that no run is finishing, messages left in temporary queues,
@@ -115,11 +105,11 @@ export async function findInterrupted(client: HttpClient, snapshot: Snapshot, vh
   const journaledKeys = new Set([...abandonedJournals, ...runningJournals].flatMap(({items}) => items.map(keyOf)))
   const leftovers = (await listLeftoverMessages(client, snapshot)).filter(({queue}) => !journaledKeys.has(keyOf(queue)))
   return [
-    ...runRules([interruptedReplacementRule], abandonedJournals),
-    ...runRules([unverifiedJournalRule], unusable),
-    ...runRules([leftoverMessagesRule], leftovers),
-    ...runRules([interruptedDeletionRule], await listStaleDeletionMarks(client, vhost)),
-    ...runRules([temporaryPolicyRule], snapshot),
+    ...runRules([interruptionRules.replacement], abandonedJournals),
+    ...runRules([interruptionRules.unverifiedJournal], unusable),
+    ...runRules([interruptionRules.leftoverMessages], leftovers),
+    ...runRules([interruptionRules.deletion], await listStaleDeletionMarks(client, vhost)),
+    ...runRules([interruptionRules.temporaryPolicy], snapshot),
   ]
 }
 

@@ -7,7 +7,7 @@ import {pages} from '../../helpers/pages.js'
 
 // Scripts rely on these names: changing a row of the page is a breaking change.
 it.each([
-  ['Health rules', [...healthRules, ...interruptionRules]],
+  ['Health rules', [...healthRules, ...Object.values(interruptionRules)]],
   ['Upgrade rules', upgradeRules],
 ])('docs/reference/findings.md has the names and categories of all %s', (heading, rules) => {
   const section = pages['docs/reference/findings.md']?.split('\n## ').find((text) => text.startsWith(heading)) ?? ''

@@ -28,7 +28,7 @@ const exemptions: Record<string, string> = {
 }
 
 it('every rule of doctor has a test that runs its command on a broker, or a reason why not', () => {
-  const rules = [...healthRules, ...interruptionRules].map(({name}) => name)
+  const rules = [...healthRules, ...Object.values(interruptionRules)].map(({name}) => name)
   const covered = [
     ...failureScenarios.map(({rule}) => rule),
     ...[unstagedFindings, testFiles, exemptions].flatMap(Object.keys),
