@@ -1,3 +1,4 @@
+import {isDeepStrictEqual} from 'node:util'
 import {fetchRouting} from '../../client/api/bindings/topology.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import * as parameters from '../../client/api/parameters.js'
@@ -9,7 +10,7 @@ import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {describeRisk} from '../../model/risks/risk.js'
 import {toMap} from '../definitions/kinds/values.js'
-import {loadVhost, type Needs} from '../state/load.js'
+import {loadVhost} from '../state/load.js'
 import {type End, findBufferRisks, findDestinationRisks, findForwardedMessages, toEnd} from '../state/shovels.js'
 import type {Link, LinkKind} from './declare.js'
 
@@ -38,14 +39,12 @@ export const shovel: LinkKind = {
   async check(client, link, liveValue) {
     for (const side of ['src', 'dest'] as const) await assertUsable(client, toEnd(link, side), side)
     await assertNoLoop(client, link)
-    const {risks, receivers} = await findDestinationRisks(toLoader(client), link)
+    const {risks, receivers} = await findDestinationRisks(loadVhost.bind(null, client), link)
     await assertAvailable(client, toEnd(link, 'dest').localVhost ?? link.vhost, receivers)
     const [risk] = [...risks, ...findBufferRisks({...link, value: liveValue ?? null})]
     return risk && describeRisk(risk)
   },
 }
-
-const toLoader = (client: HttpClient) => (vhost: string, needs: Needs) => loadVhost(client, vhost, needs)
 
 /** Renames the keys of a shovel for RabbitMQ 3.6, if a node runs it: `GET /api/overview` and `GET /api/nodes`. */
 export async function withSupportedKeys(client: HttpClient, value: JsonObject): Promise<JsonObject> {
@@ -92,7 +91,7 @@ async function findSuccessors(client: HttpClient, link: Link, candidates: readon
   const select = (isFed: (source: End) => boolean) =>
     candidates.filter((candidate) => {
       const source = toEnd(candidate, 'src')
-      return source.locations.some((location) => locations.includes(location)) && isFed(source)
+      return source.locations.some((a) => locations.some((b) => isDeepStrictEqual(a, b))) && isFed(source)
     })
   if (queue !== undefined) return select((source) => source.queue === queue)
   if (address !== undefined) return select((source) => source.address === address)
@@ -101,7 +100,7 @@ async function findSuccessors(client: HttpClient, link: Link, candidates: readon
     return select((source) => source.exchange === exchange && source.key === (key ?? toEnd(link, 'src').key))
   const [routing, messages] = await Promise.all([
     fetchRouting(client, localVhost),
-    findForwardedMessages(toLoader(client), link),
+    findForwardedMessages(loadVhost.bind(null, client), link),
   ])
   const receivers = routing.findReachableQueues(exchange, messages)
   return select((source) =>

@@ -3,12 +3,13 @@ import * as parameters from '../../client/api/parameters.js'
 import * as shovels from '../../client/api/shovels.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ToolError, UnknownOutcome} from '../../lib/errors.js'
-import {isObject, type JsonObject} from '../../lib/json.js'
+import type {JsonObject} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {removeShovel, waitForShovel} from '../messages/move/shovel.js'
 import {fetchDepth, type ResourceRef} from '../state/counts.js'
+import {toEnd} from '../state/shovels.js'
 import {generateMoveName, isTemporary, toMoveNamePattern} from '../temporary.js'
 import {type ItemRef, temporaryObjectName} from './item.js'
 import {quoteName} from './journal.js'
@@ -33,14 +34,11 @@ const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost
  *
  * @param location `local` for an end whose URI has no host, and so is in this cluster; `remote` for the others
  */
-export function usesItem({value}: Pick<Shovel, 'value'>, item: ItemRef, location: 'local' | 'remote'): boolean {
-  if (item.kind !== 'queue' || !isObject(value)) return false
-  const names: unknown[] = [item.name, temporaryObjectName(item)]
-  const sides = ['src', 'dest'].filter((side) => names.includes(value[`${side}-queue`]))
-  return sides
-    .flatMap((side) => value[`${side}-uri`])
-    .flatMap((uri) => (typeof uri === 'string' && shovels.parseUri(uri)) || [])
-    .some(({address, vhost}) => (vhost || '/') === item.vhost && (address === '') === (location === 'local'))
+export function usesItem(shovel: Pick<Shovel, 'value'>, item: ItemRef, location: 'local' | 'remote'): boolean {
+  const names: unknown[] = item.kind === 'queue' ? [item.name, temporaryObjectName(item)] : []
+  return [toEnd(shovel, 'src'), toEnd(shovel, 'dest')]
+    .flatMap(({queue, locations}) => (names.includes(queue) ? locations : []))
+    .some(({address, vhost}) => vhost === item.vhost && (address === '') === (location === 'local'))
 }
 
 /** Whether a shovel is one with which rmqctl moves messages in an item's virtual host. */

@@ -16,7 +16,7 @@ type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 /** The source or the destination of a shovel. */
 export interface End {
   /** The address and virtual host of each URI. */
-  locations: string[]
+  locations: {address: string; vhost: string}[]
   /** Set only for a URI without a host. Any other may lead to another cluster, whose objects are unknown. */
   localVhost: string | undefined
   queue: string | undefined
@@ -30,9 +30,10 @@ export interface End {
 export function toEnd(shovel: Shovel, side: 'src' | 'dest'): End {
   const value = isObject(shovel.value) ? shovel.value : {}
   const uris = [value[`${side}-uri`]].flat().flatMap((uri) => parseUri(String(uri)) ?? [])
+  const locations = uris.map(({address, vhost}) => ({address, vhost: vhost || '/'}))
   return {
-    locations: uris.map(({address, vhost}) => `${address}/${vhost}`),
-    localVhost: uris.find(({address}) => address === '')?.vhost,
+    locations,
+    localVhost: locations.find(({address}) => address === '')?.vhost,
     queue: value[`${side}-queue`]?.toString(),
     exchange: value[`${side}-exchange`]?.toString(),
     key: value[`${side}-exchange-key`]?.toString(),
