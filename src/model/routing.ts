@@ -191,11 +191,6 @@ export class Routing {
     return [...this.#follow(exchange, {}).keys()]
   }
 
-  /** Whether every message published to an exchange is routed to at least one queue. */
-  routesEveryMessage(exchange: string): boolean {
-    return this.reachesQueue(exchange) === 'certainly'
-  }
-
   /**
    * Returns the messages that each binding of a queue lets in, not counting the default exchange. Exchanges further
    * upstream may let in fewer.

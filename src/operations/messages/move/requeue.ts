@@ -106,10 +106,8 @@ export function formatRequeueResult(
   isLimited: boolean,
 ) {
   const requeuedCounts = [...countsByQueue].filter(([name, count]) => name !== source.name && count > 0)
-  const stayed = Math.max(
-    0,
-    requeuedCounts.reduce((rest, [, count]) => rest - count, total),
-  )
+  const requeuedCount = requeuedCounts.reduce((sum, [, count]) => sum + count, 0)
+  const stayed = Math.max(0, total - requeuedCount)
   const stayedText = isLimited
     ? `${stayed} of the ${pluralize(total, 'message')} processed`
     : pluralize(stayed, 'message')

@@ -160,11 +160,11 @@ export async function openExchangeDestination(
   const route = new TemporaryRoute(client, source, vhost)
 
   const destination = {name, route, ...describeReceivers(client, state, receivers)}
+  const routesAll = (each: string) => routing.reachesQueue(each) === 'certainly'
   const doDownstreamExchangesRouteAll = outgoingBindings.every(
-    ({destination: target, destination_type: type}) => type === 'queue' || routing.routesEveryMessage(target),
+    ({destination: target, destination_type: type}) => type === 'queue' || routesAll(target),
   )
-  const isCaughtByAlternate =
-    alternate !== undefined && routing.routesEveryMessage(alternate) && doDownstreamExchangesRouteAll
+  const isCaughtByAlternate = alternate !== undefined && routesAll(alternate) && doDownstreamExchangesRouteAll
   const isAlwaysRouted = routing.reachesQueue(name, {}, state.isLongLived) === 'certainly'
   if (isCaughtByAlternate || isAlwaysRouted || isLossAllowed) {
     if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receivers)
