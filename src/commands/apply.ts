@@ -53,8 +53,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
   #desired: DesiredState | undefined
   readonly #planRunner = new PlanRunner(this, {
     compare: () => this.#compare(),
-    getFlags: () => this.flags,
-    getTrustedChecksums: () => this.flags['trust-journal'] ?? [],
+    getFlags: () => ({...this.flags, 'trust-journal': this.flags['trust-journal'] ?? []}),
   })
 
   protected override validate() {

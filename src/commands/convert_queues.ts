@@ -51,8 +51,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
 
   readonly #planRunner = new PlanRunner(this, {
     compare: () => this.#compare(),
-    getFlags: () => ({...this.flags, replace: true}),
-    getTrustedChecksums: () => this.flags['trust-journal'] ?? [],
+    getFlags: () => ({...this.flags, replace: true, 'trust-journal': this.flags['trust-journal'] ?? []}),
   })
 
   get #selection(): Selection {

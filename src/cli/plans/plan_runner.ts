@@ -65,9 +65,8 @@ export type PlanFlags = DataLossFlags &
 interface PlanSteps {
   /** Compares the desired state with the broker. */
   compare(): Promise<Comparison>
-  getFlags(): PlanFlags
-  /** Returns the values of --trust-journal, if the command has that option. */
-  getTrustedChecksums?(): readonly string[]
+  /** `trust-journal` is absent if the command lacks that option. */
+  getFlags(): PlanFlags & {'trust-journal'?: readonly string[] | undefined}
 }
 
 function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | undefined {
@@ -208,7 +207,7 @@ export class PlanRunner {
   }
 
   #findTrustProblem = ({plan}: Comparison): string | undefined =>
-    plan.recoveries.map(({run}) => findTrustProblem(run, this.#steps.getTrustedChecksums?.())).find(Boolean)
+    plan.recoveries.map(({run}) => findTrustProblem(run, this.#steps.getFlags()['trust-journal'])).find(Boolean)
 
   #assertTrusted(comparison: Comparison): void {
     const problem = this.#findTrustProblem(comparison)
