@@ -98,10 +98,8 @@ async function findSuccessors(client: HttpClient, link: Link, candidates: readon
   if (exchange === undefined) return []
   if (localVhost === undefined)
     return select((source) => source.exchange === exchange && source.key === (key ?? toEnd(link, 'src').key))
-  const [routing, messages] = await Promise.all([
-    fetchRouting(client, localVhost),
-    findForwardedMessages(loadVhost.bind(null, client), link),
-  ])
+  const routing = await fetchRouting(client, localVhost)
+  const messages = await findForwardedMessages(loadVhost.bind(null, client), link)
   const receivers = routing.findReachableQueues(exchange, messages)
   return select((source) =>
     source.exchange === undefined
