@@ -84,8 +84,7 @@ export function findOverflows(retention: Retention, {messages, bytes}: Volume): 
   const hazards: Hazard[] = []
   if (mayExceed(messages, maxLength)) {
     const excess = sumOf([messages, -maxLength])
-    const effect =
-      excess === 'unknown' ? ', and the message count is unknown' : ` and would drop ${excess} of ${messages}`
+    const effect = excess === 'unknown' ? ', and may get more than that' : ` and would drop ${excess} of ${messages}`
     const detail = `keeps at most ${pluralize(maxLength, 'message')}${effect}`
     hazards.push({cause: 'max-length', when: 'now', messages: excess, detail})
   }
