@@ -34,7 +34,7 @@ describe('with management.rates_mode = none', () => {
       const args = ['apply', writeDefinitionsFile(definitions), '-p', 'app', '--replace']
       expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({
         exitCode: 2,
-        stderr: expect.stringContaining(`it needs ${option}.`),
+        stderr: expect.stringContaining(`the plan needs ${option}.`),
       })
     }
   })
