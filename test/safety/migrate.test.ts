@@ -247,6 +247,22 @@ describe('migrate', {timeout: 600_000}, () => {
       expect(JSON.stringify(await sendRequest(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')
   })
 
+  it('completes the limits of a user that an interrupted run has copied, and changes no others', async () => {
+    await createVhost(blue, 'limited')
+    const permissions = {configure: '', write: '', read: ''}
+    for (const name of ['copied', 'adjusted']) {
+      await sendRequest(blue, 'PUT', `/users/${name}`, {password: 's3cret', tags: ''})
+      await sendRequest(blue, 'PUT', `/permissions/limited/${name}`, permissions)
+      await sendRequest(blue, 'PUT', `/user-limits/${name}/max-channels`, {value: 200})
+      const {password_hash, hashing_algorithm} = await sendRequest(blue, 'GET', `/users/${name}`)
+      await sendRequest(green, 'PUT', `/users/${name}`, {password_hash, hashing_algorithm, tags: ''})
+    }
+    await sendRequest(green, 'PUT', '/user-limits/adjusted/max-channels', {value: 5})
+    expect(await runMigrate('start', '-p', 'limited')).toMatchObject({exitCode: 0})
+    expect(await sendRequest(green, 'GET', '/user-limits/copied')).toMatchObject([{value: {'max-channels': 200}}])
+    expect(await sendRequest(green, 'GET', '/user-limits/adjusted')).toMatchObject([{value: {'max-channels': 5}}])
+  })
+
   it('connects no queue that a shovel would harm, and copies no user of another virtual host', async () => {
     await createVhost(blue, 'special')
     await sendRequest(blue, 'PUT', '/users/stranger', {password: 's3cret', tags: 'administrator'})

@@ -5,7 +5,7 @@ import {resolveCluster} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
 import {formatList} from '../../lib/text.js'
 import {keyOf} from '../../model/topology.js'
-import {vhost as vhosts} from '../../operations/definitions/kinds/index.js'
+import {user, vhost as vhosts} from '../../operations/definitions/kinds/index.js'
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
 import {compare} from '../../operations/definitions/plan/comparison.js'
@@ -114,14 +114,15 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   /**
    * Compares all virtual hosts, unless --vhost names one. Objects that exist on the new cluster may have another owner
-   * and are left unchanged.
+   * and are left unchanged, except that a user whom an interrupted run has copied gets its missing limits.
    */
   protected async compare() {
     const {'queue-type': type} = this.flags
     const target = await fetchMigrationTarget(this.client, type)
     const {definitions, notes, queues} = await translateDefinitions(this.clients, target, this.explicitVhost)
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
-    const isExcluded = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
+    const isExcluded = ({action, kind, differences}: Change) =>
+      action !== 'create' && (kind === user ? differences.some((each) => 'from' in each) : kind !== vhosts || !type)
     const findMigratedQueue = (ref: ResourceRef) => queues.get(keyOf(ref))
     const comparison = await compare(this.client, {...desired, notes}, {isExcluded, findMigratedQueue})
     for (const change of comparison.excludedChanges) comparison.notes.push(formatExclusionNote(change))

@@ -159,12 +159,12 @@ function translateParameter(item: JsonObject): ItemTranslation {
   }
 }
 
-/** An existing user keeps its password, because clients, including this command, may authenticate with it. */
+/** An existing user keeps its password, which clients or this command may use. One with the same hash is a copy. */
 function translateUser(item: JsonObject, {users}: MigrationTarget): ItemTranslation {
   const name = String(item.name)
   if (!users.has(name)) return {item}
   return users.get(name) === item.password_hash
-    ? {}
+    ? {item: {name, limits: item.limits ?? {}}}
     : {note: 'already exists on the new cluster: it keeps its password there, and gets the permissions of the old one'}
 }
 
