@@ -186,7 +186,8 @@ export class VhostState {
 
   #predictTopology(changes: VhostChanges, rules: PolicyRules): VhostFacts['topology'] {
     const {exchanges = this.topology.exchanges, bindings = this.topology.bindings} = changes
-    const deleted = {queue: new Set(changes.deletedQueues), exchange: new Set(this.topology.exchanges.map(toName))}
+    const deleted = {queue: new Set(changes.deletedQueues), exchange: new Set<string>()}
+    for (const {name} of this.topology.exchanges) deleted.exchange.add(name)
     for (const {name} of exchanges) deleted.exchange.delete(name)
     const withPolicy = (exchange: Topology['exchanges'][number]) => {
       const resolve = (each: PolicyRules) =>
@@ -213,5 +214,3 @@ export class VhostState {
     throw new Error(`not loaded from vhost '${this.facts.vhost}': ${subject}`)
   }
 }
-
-const toName = ({name}: {name: string}) => name

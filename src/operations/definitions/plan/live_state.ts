@@ -28,9 +28,6 @@ export class LiveState {
     kinds.flatMap((kind) => Array.from(this.#objects.get(kind)?.values() ?? [], (item) => ({kind, item})))
 }
 
-const listDependencyKinds = (kind: Kind): Kind[] =>
-  kind === permission ? [user] : kind === binding ? [queue, exchange] : []
-
 /**
  * Fetches the objects of the requested kinds, and of the kinds that they depend on, in the given virtual hosts. The
  * list of virtual hosts is always fetched. Nonexistent virtual hosts and rmqctl's internal objects are skipped.
@@ -43,7 +40,9 @@ export async function fetchLiveState(
   vhosts: Iterable<string>,
   states?: readonly VhostState[],
 ): Promise<LiveState> {
-  const requiredKinds = new Set(requestedKinds.flatMap((kind) => [kind, ...listDependencyKinds(kind)]))
+  const requiredKinds = new Set(requestedKinds)
+  if (requiredKinds.has(permission)) requiredKinds.add(user)
+  if (requiredKinds.has(binding)) requiredKinds.add(queue).add(exchange)
   const liveVhosts = await vhost.list(client, [])
   const existingVhosts = [...vhosts].filter((name) => liveVhosts.some((liveVhost) => liveVhost.name === name))
   let internalQueues: ResourceRef[] = []

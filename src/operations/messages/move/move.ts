@@ -7,7 +7,7 @@ import {pluralize} from '../../../lib/text.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
-import {fetchDepth, fetchRejectedCount, type QueueDepth} from '../../state/counts.js'
+import {fetchDepth, fetchRejectedCount} from '../../state/counts.js'
 import {generateMoveName} from '../../temporary.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
 import {withRouteCleanup} from './route.js'
@@ -96,7 +96,9 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
             throw queues.notFoundError(queue.vhost, queue.name)
           throw error
         })
-      const moved = outcome.wasCancelled ? await countRemoved(client, source, initialDepth, size) : size
+      // Publishers make the estimate for a cancelled shovel too low.
+      const removed = outcome.wasCancelled ? initialDepth.messages - (await fetchDepth(client, source)).messages : size
+      const moved = Math.min(size, Math.max(0, removed))
       Object.assign(result, outcome, {moved: result.moved + moved})
       progressCount = result.moved
       capacity -= size
@@ -131,11 +133,6 @@ async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, exp
     io.warn(
       `Warning: '${source.name}' holds ${pluralize(surplus, 'message')} more than expected. Unless they were published during the move, they are duplicates of moved messages.`,
     )
-}
-
-/** Estimates how many messages a cancelled shovel has moved. Publishers make the result too low. */
-async function countRemoved(client: HttpClient, source: MoveSource, initial: QueueDepth, max: number): Promise<number> {
-  return Math.min(max, Math.max(0, initial.messages - (await fetchDepth(client, source)).messages))
 }
 
 /**
