@@ -12,6 +12,7 @@ import {type PendingRequest, type ReplacementItem, temporaryObjectName} from '..
 import {minGroupSize} from '../requirements.js'
 import {LeaseLostError} from '../rollback.js'
 import type {ReplacementRun} from '../run.js'
+import {probeTimeout, removeOrphanedQueue} from './orphaned_queue.js'
 import type {ShovelScheduler} from './shovel_scheduler.js'
 
 /** What the phases know about one queue. It is not stored: another run reads it from the broker again. */
@@ -153,11 +154,16 @@ export async function declareQueue(
   name: string,
   {node, ...declaration}: queues.QueueDeclaration,
 ): Promise<void> {
+  const slowAt = clock.now() + probeTimeout * 1000
   try {
-    await queues.declare(client, vhost, name, {...declaration, ...(node !== undefined && {node})})
-  } catch (error) {
-    // That node may have stopped, or may not have learned yet that the old queue is deleted.
-    if (node === undefined || !HttpError.is(error, 400)) throw error
+    await queues.declare(client, vhost, name, {...declaration, ...(node !== undefined && {node})}).catch((error) => {
+      // That node may have stopped, or may not have learned yet that the old queue is deleted.
+      if (node === undefined || !HttpError.is(error, 400)) throw error
+      return queues.declare(client, vhost, name, declaration)
+    })
+    if (clock.now() < slowAt) return
+    // After a network partition, a retry succeeds although the members of the queue have failed to start (4.2.5).
+    await removeOrphanedQueue(client, vhost, {action: 'create', queue: name})
     await queues.declare(client, vhost, name, declaration)
   } finally {
     member.durableAt = clock.now() + newQueueDelayMs

@@ -11,7 +11,7 @@ import type {ResourceRef} from '../../state/counts.js'
 import type {PendingRequest} from '../item.js'
 
 /** In seconds. A working queue responds, and has emitted statistics, within this time. */
-const probeTimeout = 10
+export const probeTimeout = 10
 
 /**
  * Deletes a quorum queue that a killed process left half declared or half deleted. If the process was waiting for the

@@ -1,4 +1,4 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 
 import type {JsonObject} from '../../../../src/lib/json.js'
 import {
@@ -523,4 +523,23 @@ describe('with an interrupted run', () => {
       expect(broker.writes).toEqual([])
     })
   })
+})
+
+it('declares a temporary queue again if its declaration was held up and it does not work', async () => {
+  useFakeClock()
+  const broker = new FakeBroker()
+  broker.addQueue('orders', createMessages(3))
+  broker.addQueue('stays')
+  let declarationCount = 0
+  broker.on(new RegExp(`^PUT /queues/${temporary}$`), () => {
+    if (++declarationCount === 1) vi.advanceTimersByTime(11_000)
+    return undefined
+  })
+  broker.on(new RegExp(`^POST /queues/${temporary}/get`), () =>
+    declarationCount === 1 ? [400, {error: 'bad_request', reason: 'noproc'}] : undefined,
+  )
+  expect(await run('convert_queues', 'orders')).toMatchObject({exitCode: 0})
+  const requests = broker.writes.filter((write) => write.endsWith(`/queues/${temporary}`))
+  expect(requests.map((write) => write.split(' ')[0])).toEqual(['PUT', 'DELETE', 'PUT', 'DELETE'])
+  expect([broker.getPayloads('orders'), broker.leftovers]).toEqual([payloads, []])
 })
