@@ -1,17 +1,15 @@
-import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
+import {beforeAll, describe, expect, inject, it} from 'vitest'
 import {readCommands} from '../../scripts/manifest.js'
-import {ApiCommand} from '../../src/cli/base/api.js'
 import {shellSplit} from '../../src/lib/shell_split.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {CommandOutcome} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {root} from '../helpers/paths.js'
 import {type Case, type CaseContext, cases, hasDownNode} from './cases.js'
-import {createScratchVhost, drainVhost, type Fixture, messageIds, sharedVhost, startFixture} from './fixture.js'
+import {drainVhost, type Fixture, messageIds, sharedVhost, startFixture} from './fixture.js'
+import {type Command, listApiCommands, prepareCase, useScratchVhost} from './prepare.js'
 import {targetVersion} from './states.js'
 
 const state = inject('state')
@@ -23,20 +21,7 @@ beforeAll(async () => {
   return () => fixture.stop()
 })
 
-/** Every command that uses the management API, with those that only read first. */
-async function listApiCommands() {
-  const commands = []
-  for (const entry of Object.values(manifest.commands).filter(({viaReason}) => !viaReason)) {
-    const Class: typeof ApiCommand = (await import(join(root, 'src/commands', `${entry.id.replace(':', '/')}.ts`)))
-      .default
-    if (Class.prototype instanceof ApiCommand || entry.id in cases)
-      commands.push({...entry, writes: Class.effect === 'write'})
-  }
-  return commands.sort((a, b) => Number(a.writes) - Number(b.writes))
-}
-
 const commands = await listApiCommands()
-type Command = (typeof commands)[number]
 
 /** The messages of an internal error, or of a response that nobody has explained. */
 const unexplained =
@@ -90,41 +75,17 @@ function expectExplained({exitCode, stdout, stderr}: CommandOutcome, causes: Reg
   return true
 }
 
-let scratchCount = 0
-
-/** Creates a virtual host for one test, and deletes what the test may have created. */
-async function useScratchVhost(): Promise<string> {
-  const vhost = `case${++scratchCount}`
-  onTestFinished(async () => {
-    await callApi(fixture.broker, 'DELETE', `/vhosts/${vhost}/deletion/protection`)
-    for (const kind of ['vhosts', 'users'])
-      for (const name of [vhost, `${vhost}-new`]) await callApi(fixture.broker, 'DELETE', `/${kind}/${name}`)
-  })
-  await createScratchVhost(fixture.broker, vhost)
-  return vhost
-}
-
-async function runCase({id, flags, writes}: Command, testCase: Case): Promise<void> {
-  const {broker, directory, env, last} = fixture
-  const vhost = writes ? await useScratchVhost() : sharedVhost
+async function runCase(command: Command, testCase: Case): Promise<void> {
+  const {broker, env, last} = fixture
+  const {writes} = command
+  const vhost = writes ? await useScratchVhost(broker) : sharedVhost
   const context: CaseContext = {broker, vhost, state, lastNode: last.node}
-  const values = {vhost, node: broker.node, port: broker.amqpPort, file: join(directory, 'definitions.json')}
-  const fill = (text: string) =>
-    text.replace(/\{(vhost|node|port|file)\}/g, (_, name: keyof typeof values) => `${values[name]}`)
-  const {args = '', file, setUp = [], exitCode = 0, shows = /^/, leaves, messages = {source: messageIds}} = testCase
+  const {exitCode = 0, shows = /^/, leaves, messages = {source: messageIds}} = testCase
   const causes = listCauses(testCase)
-  if (file) writeFileSync(values.file, fill(JSON.stringify(file)))
-  if (listCauses({...testCase, needs: []}).length === 0) {
-    if (!Array.isArray(setUp)) await setUp(context)
-    else
-      for (const [method, path, body] of setUp)
-        await sendRequest(broker, method, fill(path), body && JSON.parse(fill(JSON.stringify(body))))
-  }
-  await testCase.always?.(context)
+  const isSupported = listCauses({...testCase, needs: []}).length === 0
+  const {argv, fill} = await prepareCase(fixture, command, isSupported ? testCase : {...testCase, setUp: []}, context)
   const definitionsBefore = writes && (await sendRequest(broker, 'GET', '/definitions'))
 
-  const vhostArgs = flags.vhost && !testCase.isGlobal ? ['-p', vhost] : []
-  const argv = [...id.split(':'), ...vhostArgs, ...fill(args).split(' ').filter(Boolean)]
   const outcome = await runRmqctl(broker, argv, {...asRmqctl, env})
 
   if (expectExplained(outcome, causes)) {
@@ -170,7 +131,7 @@ it.runIf(hasDownNode(state))('rabbitmqadmin lists the queue of a node that is do
 
 it(`migrate moves every message to ${targetVersion}, where the users can log in`, async () => {
   const target = await fixture.startTarget()
-  const vhost = await useScratchVhost()
+  const vhost = await useScratchVhost(fixture.broker)
   const causes = listCauses({needs: ['statistics', 'one version']})
   const clusters = ['--config', join(fixture.directory, 'config.toml'), '--from', 'old', '--to', 'new', '-p', vhost]
   const run = (step: string, args: string[]) => runRmqctl(target, ['migrate', step, ...clusters, ...args], asRmqctl)
