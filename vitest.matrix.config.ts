@@ -12,6 +12,7 @@ const suites: Record<string, readonly BrokerVersion[]> = {
   integration: matrixVersions,
   parity: matrixVersions,
   system: matrixVersions,
+  scale: ['3.10.8', '3.13.7', '4.2.5', '4.3'],
 }
 
 /** The files that run on fewer versions than their suite, because their subject is the same on all or exists only on some. */

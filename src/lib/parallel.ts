@@ -25,6 +25,19 @@ export async function consumeConcurrently<T>(
 }
 
 /**
+ * Converts items with limited concurrency, and keeps their order.
+ *
+ * @throws the first error, as `consumeConcurrently` does
+ */
+export async function mapConcurrently<T, U>(items: Iterable<T>, map: (item: T) => Promise<U>): Promise<U[]> {
+  const results: U[] = []
+  await consumeConcurrently([...[...items].entries()], async ([index, item]) => {
+    results[index] = await map(item)
+  })
+  return results
+}
+
+/**
  * Waits for all concurrent writes to settle. `Promise.all` would reject while others are still in flight, so that they
  * would race with cleanup and be missing from the report.
  *

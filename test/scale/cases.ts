@@ -1,0 +1,19 @@
+import type {Case} from '../compatibility/cases.js'
+
+const tenLines = {
+  permissions: [{vhost: '{vhost}', user: 'worker', configure: '', write: '^events$', read: '^new$'}],
+  exchanges: [{vhost: '{vhost}', name: 'news', type: 'topic'}],
+  queues: [{vhost: '{vhost}', name: 'new'}],
+  bindings: [{vhost: '{vhost}', source: 'news', destination: 'new', destination_type: 'queue', routing_key: '#'}],
+}
+
+/** Cases whose cost differs from those in test/compatibility/cases.ts, by command ID. */
+export const scaleCases: Record<string, Case[]> = {
+  apply: [{args: '{file} -p {vhost}', file: tenLines}],
+  describe_queue: [{args: 'ordres', exitCode: 65}],
+  diff: [{args: '{file} -p {vhost}', file: tenLines}],
+  doctor: [{args: '-p shop', exitCode: 69}],
+  get_messages: [{args: 'suorce', exitCode: 65}],
+  list_channels: [{args: '-p shop'}],
+  list_connections: [{args: '-p shop'}],
+}
