@@ -274,6 +274,13 @@ export class TimedOut extends ToolError {
   }
 }
 
+/** A request has exceeded the limit of `HttpClient.withResponseTimeout` (75). It is neither retried nor failed over. */
+export class NoResponse extends ToolError {
+  constructor(message: string) {
+    super(message, 'temporary')
+  }
+}
+
 /** A change was sent but no response arrived, so it may have taken effect. `cause` is the underlying failure. */
 export class UnknownOutcome extends ToolError {
   override readonly summary: string

@@ -54,7 +54,7 @@ function encodeSegment(segment: string): string {
 }
 
 /** A path that every management user may read. */
-const overviewPath = '/api/overview?columns=node'
+const overviewPath = '/api/overview?columns=node&disable_stats=true'
 
 /**
  * The listings that can fail briefly with an empty 500 on a healthy node:
@@ -99,6 +99,7 @@ interface ClientOverrides {
   checkChange?: ChangeCheck | undefined
   /** Set with `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
   statisticsWait?: StatisticsWait | undefined
+  responseTimeoutMs?: HttpRequest['responseTimeoutMs']
 }
 
 const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
@@ -247,8 +248,8 @@ export class HttpClient {
 
   async #getJson(path: string, query?: Record<string, string>): Promise<{value: unknown; source: string}> {
     const search = query && Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : ''
-    const request = {method: 'GET', path: `/api${path}${search}`} as const
-    const {statisticsWait: wait} = this.#overrides
+    const {statisticsWait: wait, responseTimeoutMs} = this.#overrides
+    const request = {method: 'GET', path: `/api${path}${search}`, responseTimeoutMs} as const
     if (wait && readsStatistics(path, query)) await this.awaitStatistics()
     const precedesWait = !wait?.isOver && path !== '/overview'
     const response = await (listingPattern.test(path) ? this.#sendListing(request) : this.#send(request))
@@ -365,6 +366,14 @@ export class HttpClient {
    */
   withGuard(guard: () => Promise<void>): HttpClient {
     return new HttpClient(this.#failover, {...this.#overrides, guard})
+  }
+
+  /**
+   * Returns a client whose `get` and `list` throw NoResponse if the response does not begin in time. The time counts once
+   * the request has been sent and `timeoutMs` has resolved. It shares this client's connections and deadline.
+   */
+  withResponseTimeout(timeoutMs: number | Promise<number>): HttpClient {
+    return new HttpClient(this.#failover, {...this.#overrides, responseTimeoutMs: timeoutMs})
   }
 
   /**

@@ -24,10 +24,14 @@ export class Deadline {
   isExpired = false
   /** The limit to report in a timeout error, or 0 if there is no budget. */
   limitMs: number
+  /** Whether it has expired because of `limitResponse`. */
+  isResponseOverdue = false
   onExpire = () => {}
   readonly #budget: TimeBudget | undefined
   readonly #startMs = clock.now()
   #cancel: (() => void) | undefined
+  #cancelResponseLimit: (() => void) | undefined
+  #hasResponse = false
 
   constructor(budget: TimeBudget | undefined) {
     this.#budget = budget
@@ -42,17 +46,34 @@ export class Deadline {
     this.#schedule(this.#budget.remainingMs)
   }
 
+  /** Also expires unless `endResponseLimit` is called within a time, which counts from when it is known. */
+  async limitResponse(timeoutMs: number | Promise<number>): Promise<void> {
+    const ms = await timeoutMs
+    if (this.#hasResponse) return
+    this.#cancelResponseLimit = clock.setTimer(() => {
+      this.isResponseOverdue = !this.isExpired
+      this.#expire()
+    }, ms)
+  }
+
+  endResponseLimit(): void {
+    this.#hasResponse = true
+    this.#cancelResponseLimit?.()
+  }
+
   stop(): void {
+    this.endResponseLimit()
     this.#cancel?.()
     this.#cancel = undefined
   }
 
   #schedule(ms: number): void {
     this.#cancel?.()
-    const expire = () => {
-      this.isExpired = true
-      this.onExpire()
-    }
-    this.#cancel = clock.setTimer(expire, ms - (clock.now() - this.#startMs))
+    this.#cancel = clock.setTimer(this.#expire, ms - (clock.now() - this.#startMs))
+  }
+
+  #expire = () => {
+    this.isExpired = true
+    this.onExpire()
   }
 }

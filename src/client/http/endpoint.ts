@@ -3,7 +3,7 @@ import {promisify} from 'node:util'
 
 import type {Dispatcher} from 'undici'
 import {clock} from '../../lib/clock.js'
-import {TimedOut} from '../../lib/errors.js'
+import {NoResponse, TimedOut} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
 import {findErrorCode, proxyAuthError, translateConnectionError} from './connection_errors.js'
@@ -37,6 +37,8 @@ export interface HttpRequest {
   headers?: Record<string, string>
   /** The serialized JSON body. */
   body?: string | undefined
+  /** See `HttpClient.withResponseTimeout`. */
+  responseTimeoutMs?: number | Promise<number> | undefined
 }
 
 /** One management API URL and its connection pool. */
@@ -165,11 +167,13 @@ export class Endpoint {
           progress.wasSent = true
           // A change that has been sent never fails over, so this endpoint may use all the remaining time.
           if (request.method !== 'GET') deadline.extend()
+          if (request.responseTimeoutMs) void deadline.limitResponse(request.responseTimeoutMs)
         },
         onHeaders: () => {
           progress.hasHeaders = true
           this.hasResponded = true
           deadline.extend()
+          deadline.endResponseLimit()
         },
       })
       outcome = response.status
@@ -179,6 +183,7 @@ export class Endpoint {
     } catch (thrown) {
       const isTimedOut = deadline.isExpired
       outcome = isTimedOut ? 'timeout' : (findErrorCode(thrown) ?? outcome)
+      if (deadline.isResponseOverdue) throw new NoResponse(`${this.#label} did not respond to GET ${request.path}.`)
       const context = {...this.target, label: this.#label, limits: this.#limits, hasRespondedBefore, ...progress}
       const error = isTimedOut
         ? new TimedOut('deadline', `${this.#label} did not respond within ${formatSeconds(deadline.limitMs)}.`)

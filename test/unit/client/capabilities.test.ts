@@ -137,7 +137,7 @@ describe('a failed request', () => {
     ['3.8.19', 'configure the reverse proxy to forward all paths under /api'],
   ])('with a 404 that lacks the headers of %s reports: %s', async (version, message) => {
     nock(origin).get('/api/unknown').reply(404, notFound)
-    management().get('/api/overview').query({columns: 'node'}).reply(200, {node: 'rabbit@one'})
+    management().get('/api/overview').query({columns: 'node', disable_stats: 'true'}).reply(200, {node: 'rabbit@one'})
     mockOverview(version)
     await expect(connect().get('/unknown')).rejects.toThrow(message)
   })
