@@ -220,11 +220,10 @@ describe('list_queues', () => {
       const queues = [old, fresh]
       mockQueueSources(queues, [old, fresh], [old, {...fresh, consumers: 0}])
       management()
-        .get('/api/overview')
-        .query({columns: 'disable_stats'})
-        .reply(200, () => {
+        .get('/api/channels/none')
+        .reply(404, () => {
           queues.push({...fresh, name: 'later'})
-          return {disable_stats: false}
+          return notFound
         })
       expect(await list()).toMatchObject({stdout: 'fresh\t2\t0\nold\t5\t1\n'})
     })

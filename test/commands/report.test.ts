@@ -31,7 +31,7 @@ function arrange(failing: Record<string, number> = {}, version = '4.3.6') {
       const path = new URL(url, origin).pathname.slice(4)
       requested.push(path)
       if (url.includes('page=')) return [200, '{"items":[]}', json]
-      const status = failing[path] ?? 200
+      const status = failing[path] ?? (path === '/channels/none' ? 404 : 200)
       if (path === '/config/effective' && status === 200)
         return [200, '[{rabbit,[{a,1}]}]\n', {'content-type': 'text/plain'}]
       return [status, JSON.stringify(status === 200 ? (bodies[path] ?? []) : notFound), json]

@@ -136,6 +136,8 @@ export class FakeBroker {
         return {node: 'rabbit@one', cluster_name: 'mq', rabbitmq_version: this.version}
       case 'config':
         return undefined
+      case 'channels':
+        return name === undefined ? [] : undefined
       case 'extensions':
         return [{javascript: 'shovel.js'}]
       case 'whoami':

@@ -148,6 +148,8 @@ export class FakeCluster {
     switch (path) {
       case '/whoami%2F':
         return [400]
+      case '/channels/none':
+        return [404, notFound]
       case '/whoami%252F':
         return [404]
       case '/config/effective':

@@ -17,7 +17,7 @@ export const mockOverview = (version = '4.3.6', times = 1) =>
 
 /** Mocks the request with which a command finds out that statistics are disabled. */
 export const mockDisabledStatistics = (times = 1) =>
-  management().get('/api/overview').query({columns: 'disable_stats'}).times(times).reply(200, {disable_stats: true})
+  management().get('/api/channels/none').times(times).reply(400, {error: 'bad_request', reason: 'Stats are disabled'})
 
 /** Mocks the request for the current user's tags. */
 export const mockWhoami = (tags: readonly string[] | string) =>
@@ -92,4 +92,23 @@ export function mockAlarms(nodes: readonly {name: string; mem_alarm?: boolean; d
   const alarms = nodes.flatMap(toAlarms)
   if (alarms.length > 0)
     management().get('/api/health/checks/alarms').reply(503, {status: 'failed', reason: 'There are alarms', alarms})
+}
+
+/**
+ * Mocks the requests for a queue that does not exist: the queue, and then its default exchange, or before 3.13 a listing.
+ *
+ * @param vhostStatus 404 if the virtual host is missing or hidden too
+ */
+export function mockMissingQueue(vhost: string, name: string, vhostStatus = 200): void {
+  const api = management().persist()
+  api.get(`/api/queues/${vhost}/${name}`).query(true).optionally().reply(404, notFound)
+  for (const [path, body] of [
+    [`/api/exchanges/${vhost}/amq.default`, {name: ''}],
+    [`/api/queues/${vhost}`, {items: []}],
+  ] as const)
+    api
+      .get(path)
+      .query(true)
+      .optionally()
+      .reply(vhostStatus, vhostStatus === 200 ? body : notFound)
 }

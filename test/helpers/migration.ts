@@ -50,6 +50,7 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
       .reply((request: string | {url: string}) => {
         const {pathname} = new URL(typeof request === 'string' ? request : request.url, 'http://host')
         if (pathname === '/api/config/effective') return [200, bodies[pathname] ?? '[]', {'content-type': 'text/plain'}]
+        if (pathname === '/api/channels/none') return [404, {error: 'Object Not Found', reason: 'Not Found'}]
         return [200, bodies[pathname] ?? []]
       })
       .put(/^\/api\/operator-policies\//)

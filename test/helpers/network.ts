@@ -68,15 +68,16 @@ export function mockNetwork(): void {
 }
 
 /** The responses of a healthy node of the newest version to the requests with which commands find out what it can do. */
-const healthyBroker: [path: string, query: Record<string, string>, body: object, status?: number][] = [
+const healthyBroker: [path: string | RegExp, query: Record<string, string>, body: object, status?: number][] = [
   [
     '/overview',
     {columns: 'node,rabbitmq_version', disable_stats: 'true'},
     {node: 'rabbit@one', rabbitmq_version: '4.3.6'},
   ],
-  ['/overview', {columns: 'disable_stats'}, {disable_stats: false}],
+  ['/channels/none', {}, {error: 'Object Not Found', reason: 'Not Found'}, 404],
   ['/nodes', {columns: 'running,applications.name,applications.version'}, []],
   ['/nodes', {columns: 'name,running,being_drained', disable_stats: 'true'}, []],
+  [/\/exchanges\/[^/]+\/amq\.default$/, {disable_stats: 'true', columns: 'name'}, {name: ''}],
   ['/vhost-limits', {}, []],
   ['/extensions', {}, [{javascript: 'shovel.js'}]],
   ['/health/checks/alarms', {}, {status: 'ok'}],

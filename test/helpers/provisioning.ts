@@ -50,7 +50,11 @@ export function mockQueueUsage(queues: object[]) {
   for (const path of [...emptyLists, 'global-parameters']) responses[`/${path}`] = []
   for (const [path, body] of Object.entries(responses))
     management().persist().get(`/api${path}`).query(true).optionally().reply(200, body)
-  management().get('/api/overview').query({columns: 'rates_mode'}).optionally().reply(200, {rates_mode: 'basic'})
+  management()
+    .get('/api/overview')
+    .query({columns: 'rates_mode', disable_stats: 'true'})
+    .optionally()
+    .reply(200, {rates_mode: 'basic'})
   management().get('/api/config/effective').optionally().reply(200, '[]', {'content-type': 'text/plain'})
 }
 

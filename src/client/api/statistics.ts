@@ -1,4 +1,4 @@
-import {ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
+import {onStatus, StatisticsDisabled} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 
 /** Resets the management statistics database of a node: `DELETE /api/reset/{node}`. */
@@ -19,25 +19,33 @@ export const noStatistics = {disable_stats: 'true'} as const
 export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as const
 
 /**
- * Whether all nodes collect statistics: `GET /api/overview`. The collector process can terminate permanently while its
- * node keeps running (seen on 3.10.8).
+ * Looks up a channel that does not exist, and returns the status. That involves the statistics of all nodes, at a
+ * hundredth of the cost of `GET /api/overview`, which sums them up whatever its `columns` are.
  */
-export const areCollected = async (client: HttpClient): Promise<boolean> =>
-  (await client.get('/overview', {columns: 'queue_totals'}).catch(ignoreStatus(500))) !== undefined
+const probeStatistics = (client: HttpClient, ...statuses: number[]): Promise<number> =>
+  client.getText('/channels/none').then(
+    () => 200,
+    onStatus([400, 404, ...statuses], ({status}) => status),
+  )
 
 /**
- * Whether management statistics are enabled: `GET /api/overview`. They are disabled in the plain Docker image, for
- * example.
+ * Whether all nodes collect statistics: `GET /api/channels/none`. The collector process can terminate permanently while
+ * its node keeps running (seen on 3.10.8).
  */
-export const hasStatistics = async (client: HttpClient) =>
-  !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats
+export const areCollected = async (client: HttpClient): Promise<boolean> => (await probeStatistics(client, 500)) !== 500
+
+/**
+ * Whether management statistics are enabled: `GET /api/channels/none`, which responds with 400 if they are not. They are
+ * disabled in the plain Docker image, for example.
+ */
+export const hasStatistics = async (client: HttpClient): Promise<boolean> => (await probeStatistics(client)) !== 400
 
 /** Whether message rates are collected, which `management.rates_mode = none` turns off: `GET /api/overview`. */
 export const hasRates = async (client: HttpClient) =>
-  (await client.get<{rates_mode?: string}>('/overview', {columns: 'rates_mode'})).rates_mode !== 'none'
+  (await client.get<{rates_mode?: string}>('/overview', {columns: 'rates_mode', ...noStatistics})).rates_mode !== 'none'
 
 /**
- * Checks that management statistics are enabled: `GET /api/overview`. Without them, most endpoints omit fields or whole
+ * Checks that management statistics are enabled: `GET /api/channels/none`. Without them, most endpoints omit fields or whole
  * objects instead of failing, so call it before reporting that something is absent.
  *
  * @param subject a noun phrase for the message, such as `connections`
