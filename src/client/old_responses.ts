@@ -7,12 +7,14 @@ type Normalizer = (object: Fields, isRequested: (field: string) => boolean) => F
 
 /** Before 3.8, all queues are classic, whatever their arguments say. A new one has no state until it has statistics. */
 const normalizeQueue: Normalizer = (queue, isRequested) => {
+  // 3.10.8 passes on the term of the metadata store.
+  if (queue.state === 'live') queue.state = 'running'
   if (queue.type !== undefined || !isRequested('type')) return queue
   return {
     ...(isRequested('state') && {state: 'running'}),
     ...queue,
     type: 'classic',
-    [countsFromStatistics]: true,
+    [countsFromStatistics]: 'always',
   }
 }
 

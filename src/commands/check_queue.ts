@@ -76,12 +76,14 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const name = this.args.queue
     const subject = `'${name}' in vhost '${vhost}'`
     const fields = [...new Set(['name', ...critical.requiredFields, ...warning.requiredFields])]
-    const [found] = await queues.list(client, vhost, fields, {name})
+    const [[found], [outage]] = await Promise.all([
+      queues.list(client, vhost, fields, {name}),
+      listUnavailable(client, vhost, [name]),
+    ])
     if (!found) return fail(`there is no queue ${subject}.`)
-    const outage = (await listUnavailable(client, vhost)).find((each) => each.name === name)
     const queue = outage ? withOutageState(outage) : found
     const metrics = async () => {
-      const [totals] = outage ? [] : await queues.list(client, vhost, ['name', ...totalFields], {name, source: 'queue'})
+      const totals = outage ? undefined : await queues.find(client, vhost, name, totalFields)
       return toQueueMetrics(queue, totals, warning, critical)
     }
     if (outage && !critical.requiredFields.includes('state')) return {...fail(`${describeOutage(outage)}.`), metrics}

@@ -1,7 +1,10 @@
 import type {JsonObject} from '../lib/json.js'
 import type {PollCounters} from './polling.js'
 
-/** Marks a queue of RabbitMQ 3.6 or 3.7, whose counts always come from the statistics and so are seconds old. */
+/**
+ * Marks a queue whose counts, if it has any, come from the statistics and so are seconds old: `always` before RabbitMQ
+ * 3.8, and `blocked` while an unresponsive queue blocks the only request that has its current counts.
+ */
 export const countsFromStatistics = Symbol('countsFromStatistics')
 
 export interface Queue {
@@ -10,7 +13,7 @@ export interface Queue {
   /** The node that hosts a classic queue's leader. Other queue types have `leader`. */
   node?: string
   type: string
-  [countsFromStatistics]?: true
+  [countsFromStatistics]?: 'always' | 'blocked'
   state: string
   durable: boolean
   auto_delete: boolean

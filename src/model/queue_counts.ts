@@ -12,9 +12,9 @@ export type Count = number | 'unknown'
 /** The fields of `GET /api/queues` that `isAvailable` and `describeOutage` read. They need no statistics (3.10.8 to 4.3.6). */
 export const availabilityFields = ['type', 'state', 'node', 'members', 'online'] as const
 
-type Availability = Partial<Pick<Queue, (typeof availabilityFields)[number]>>
+type Availability = Partial<Pick<Queue, (typeof availabilityFields)[number] | typeof countsFromStatistics>>
 
-const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority', 'nodedown']
+const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority', 'nodedown', 'unresponsive']
 
 /**
  * Whether a queue is running. A quorum queue that has lost quorum may still report `running` and its last count
@@ -46,11 +46,11 @@ export const totalFields = ['messages', 'messages_ready', 'messages_unacknowledg
 
 /**
  * Whether a queue may have more messages or consumers than the broker reports: the counts of quorum queues and streams
- * are seconds old, and before 3.8 all counts are. The broker checks only classic queues before deleting them: it
+ * are seconds old, and so are `countsFromStatistics`. The broker checks only classic queues before deleting them: it
  * rejects if-empty and if-unused for quorum queues, and ignores them for streams.
  */
 export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStatistics>): boolean =>
-  queue.type !== 'classic' || queue[countsFromStatistics] === true
+  queue.type !== 'classic' || queue[countsFromStatistics] !== undefined
 
 type CountField = (typeof totalFields)[number] | 'message_bytes' | 'message_bytes_ready' | 'consumers' | 'channels'
 
@@ -88,7 +88,11 @@ export function describeUnknownCounts(queues: readonly Queue[], vhost: string): 
 export function describeState(queue: Availability): string {
   const {state, node, members = [], online = []} = queue
   const location = node === undefined ? '' : ` on node ${node}`
-  if (isAvailable(queue)) return `reports no message count${location}`
+  const cause =
+    queue[countsFromStatistics] === 'blocked'
+      ? ', because an unresponsive queue blocks the listing of the virtual host'
+      : ''
+  if (isAvailable(queue)) return `reports no message count${location}${cause}`
   if (state !== 'minority' && !hasLostQuorum(queue)) return `is ${state}${location}`
   const offline = members.filter((member) => !online.includes(member))
   return offline.length > 0 ? `has lost quorum (offline: ${offline.join(', ')})` : 'has lost quorum'

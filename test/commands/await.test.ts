@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../helpers/clock.js'
-import {management, mockOverview} from '../helpers/management.js'
+import {management, mockOverview, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const alarms = (status: number) =>
@@ -34,7 +34,7 @@ describe('await', () => {
   it('exits with 75 when the timeout expires, and explains why', async () => {
     const api = management().persist()
     api.get('/api/overview').query(true).reply(200, {node: 'rabbit@one', rabbitmq_version: '4.3.6'})
-    api.get('/api/queues/%2F').query(true).reply(200, {items: []})
+    api.get('/api/queues/%2F/q').query(true).reply(404, notFound)
     expect(await run('await', '-t', '1', 'check_queue', 'q')).toEqual({
       exitCode: 75,
       stdout: '',
@@ -49,14 +49,11 @@ describe('await', () => {
       const elapsed = () => (Date.now() - start) / 1000
       const api = management().persist()
       api.get('/api/overview').query(true).reply(200, {node: 'rabbit@one', rabbitmq_version: '4.3.6'})
+      const queue = {vhost: '/', name: 'q', type: 'classic', state: 'running'}
       api
-        .get('/api/queues/%2F')
-        .query((query) => 'page' in query)
-        .reply(200, () => ({items: [{name: 'q', state: 'running', messages: messagesAt(elapsed())}]}))
-      api
-        .get('/api/queues/%2F')
+        .get('/api/queues/%2F/q')
         .query(true)
-        .reply(200, [{name: 'q', state: 'running'}])
+        .reply(200, () => ({...queue, messages: messagesAt(elapsed())}))
       return elapsed
     }
 

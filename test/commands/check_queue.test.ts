@@ -1,26 +1,23 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../helpers/clock.js'
-import {management, mockOverview, specialChars} from '../helpers/management.js'
+import {management, notFound, specialChars} from '../helpers/management.js'
 import {omittedQueues} from '../helpers/network.js'
 import {mockQueueSources} from '../helpers/queue_sources.js'
 import {run} from '../helpers/run.js'
 
-/** Mocks the request for one queue, which the broker finds by a pattern that ignores case. */
-function queue(items: object[], {vhost = 'orders', pattern = '^q$'} = {}) {
-  mockOverview()
-  management()
-    .get('/api/nodes')
-    .query({columns: 'name,being_drained', disable_stats: 'true'})
-    .optionally()
-    .reply(200, [])
-  management()
-    .get(`/api/queues/${vhost}`)
-    .query((query) => query.enable_queue_totals === 'true' && !('page' in query))
-    .optionally()
-    .reply(200, items)
-  const isFiltered = (query: Record<string, unknown>) => query.name === pattern && query.use_regex === 'true'
-  const withStatistics = items.map((item) => ({consumers: 0, ...item}))
-  return management().persist().get(`/api/queues/${vhost}`).query(isFiltered).reply(200, {items: withStatistics})
+/** Mocks the requests for one queue. The broker's filter for a listing ignores case. */
+function queue(
+  items: {name: string; [field: string]: unknown}[],
+  {vhost = 'orders', name = 'q', segment = name}: Record<string, string> = {},
+) {
+  const withStatistics = items.map((item) => ({vhost: 'orders', type: 'classic', consumers: 0, ...item}))
+  const found = withStatistics.find((item) => item.name === name)
+  const api = management().persist()
+  api.get(`/api/queues/${vhost}`).query(true).optionally().reply(200, {items: withStatistics})
+  return api
+    .get(`/api/queues/${vhost}/${segment}`)
+    .query(true)
+    .reply(found ? 200 : 404, found ?? notFound)
 }
 
 const check = (...argv: string[]) => run('check_queue', '-p', 'orders', 'q', ...argv)
@@ -62,10 +59,7 @@ describe('check_queue', () => {
   })
 
   it('finds a queue with special characters in its name', async () => {
-    queue([{name: specialChars.name}], {
-      vhost: specialChars.segment,
-      pattern: '^ä\\/b\\ \\"c\\"\\ \\#1\\?\\&\\%2F$',
-    })
+    queue([{name: specialChars.name}], {vhost: specialChars.segment, ...specialChars})
     expect(await run('check_queue', '-s', '-p', specialChars.name, specialChars.name)).toEqual({...passed, stdout: ''})
   })
 

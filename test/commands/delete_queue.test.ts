@@ -1,7 +1,7 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand, testSelection} from '../helpers/base_commands.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {management, mockMissingQueue, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {omittedQueues} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
@@ -24,8 +24,7 @@ function mockQueue(fields: object = {messages_ready: 2}) {
 }
 function mockMissingVhost() {
   nock.cleanAll()
-  find().reply(404, notFound)
-  management().get('/api/queues/orders').query(true).reply(404, notFound)
+  mockMissingQueue('orders', 'q', 404)
 }
 /** Mocks the request right before a deletion with a condition. */
 const check = () =>
@@ -163,6 +162,7 @@ describe('delete_queue', () => {
       ['is down on 3.10.8', 404, notFound],
     ])('sends no deletion if the node %s', async (_, status, body) => {
       omittedQueues.push(down)
+      if (status === 404) mockOverview('3.10.8')
       find().reply(status, body)
       listed([])
       check().reply(status, body)
@@ -235,12 +235,12 @@ describe('delete_queue', () => {
     })
   }
 
-  it('needs four requests for a missing queue with --if-empty --if-exists', async () => {
+  it('lists no queues for a missing queue with --if-empty --if-exists', async () => {
     find().reply(404, notFound)
     management().get('/api/exchanges/orders/amq.default').query(true).reply(200, {name: ''})
     const {exitCode, stderr} = await run(...argv, '--if-empty', '--if-exists', '--trace-http')
     expect(exitCode).toBe(0)
-    expect(stderr.match(/\b(GET|DELETE) \S+/g)).toHaveLength(4)
+    expect(stderr).not.toContain('/api/queues/orders?')
   })
 
   it('fails for an unknown vhost as for an unknown queue', async () => {

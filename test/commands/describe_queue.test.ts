@@ -179,7 +179,8 @@ Problems
       .get('/api/queues/orders/invoices')
       .query(true)
       .reply(404, {error: 'Object Not Found', reason: 'Not Found'})
-    management().get('/api/queues').query(true).reply(200, all)
+    management().get('/api/queues').query(true).reply(200, {items: all})
+    management().get('/api/queues/orders').query(true).optionally().reply(200, all)
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({
       ...{exitCode: 65, stdout: ''},
       stderr: `Error: there is no queue 'invoices' in vhost 'orders'${advice}\n`,

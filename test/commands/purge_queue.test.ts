@@ -1,20 +1,10 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction, testSelection} from '../helpers/base_commands.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {management, mockMissingQueue, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const purge = (vhost = 'orders', name = 'q') => management().delete(`/api/queues/${vhost}/${name}/contents`)
-const find = (vhost = 'orders') =>
-  management().get(`/api/queues/${vhost}`).query({
-    name: '^q$',
-    use_regex: 'true',
-    page: '1',
-    page_size: '500',
-    columns: 'vhost,name,messages,messages_ready,messages_unacknowledged,type,state,node,members,online',
-    disable_stats: 'true',
-    enable_queue_totals: 'true',
-  })
 const banner = "Purging queue 'q' in vhost 'orders' ...\n"
 const argv = ['purge_queue', '-p', 'orders', 'q']
 
@@ -59,7 +49,7 @@ describe('purge_queue', () => {
     it(`fails for an unknown queue as ${version} does, with any formatter`, async () => {
       for (const options of [[], ['--formatter', 'json']]) {
         purge().reply(404, notFound)
-        find().reply(200, {items: []})
+        mockMissingQueue('orders', 'q')
         mockOverview(version)
         const outcome = await run(...argv, ...options)
         expect(outcome).toEqual({exitCode, stdout: options.length > 0 ? '' : banner, stderr})
@@ -68,7 +58,7 @@ describe('purge_queue', () => {
 
     it(`fails for an unknown vhost as ${version} does`, async () => {
       purge().reply(404, notFound)
-      find().reply(404, notFound)
+      mockMissingQueue('orders', 'q', 404)
       mockWhoami(['administrator'])
       mockOverview(version)
       expect(await run(...argv)).toEqual({exitCode, stdout: banner, stderr})
@@ -77,7 +67,7 @@ describe('purge_queue', () => {
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     purge().reply(404, notFound)
-    find().reply(404, notFound)
+    mockMissingQueue('orders', 'q', 404)
     mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})

@@ -19,6 +19,13 @@ export function mockQueueSources(current: Fields[], ...statistics: Fields[][]): 
   omittedQueues.push(
     ...current.map((queue) => selectColumns(queue, ['name', 'type', 'state', 'node', 'members', 'online'])),
   )
+  // Like 3.10.8, which has counts only in a listing.
+  management()
+    .persist()
+    .get(/^\/api\/queues\/orders\/[^/]+$/)
+    .query(({enable_queue_totals: hasTotals}) => hasTotals === 'true')
+    .optionally()
+    .reply(200, {type: 'classic', state: 'running'})
   management()
     .persist()
     .get('/api/queues/orders')

@@ -1,12 +1,14 @@
 import amqp, {type ConfirmChannel} from 'amqplib'
 import fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
-import {fetchRouting} from '../../src/client/api/bindings/topology.js'
+import {fetchRouting, fetchTopology} from '../../src/client/api/bindings/topology.js'
+import {listInVhost} from '../../src/client/api/policies/index.js'
 import {HttpClient} from '../../src/client/http/client.js'
 import type {Certainty, Messages} from '../../src/model/binding_match.js'
 import {findDeadLetterRoute} from '../../src/model/dead_letters.js'
 import {Retention} from '../../src/model/retention.js'
 import type {Route} from '../../src/model/routing.js'
+import {Routing} from '../../src/model/routing.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
@@ -134,7 +136,12 @@ describe('the routing model', () => {
     const seen = new Set<string>()
 
     async function check(channel: ConfirmChannel, setup: Scenario) {
-      const routing = await fetchRouting(client, vhost)
+      const policies = await listInVhost(client, 'policies', vhost)
+      const routing = new Routing({...(await fetchTopology(client, vhost)), policies})
+      for (const {exchange, ...messages} of setup.messages) {
+        const fromExchange = await fetchRouting(client, vhost, exchange)
+        expect(fromExchange.trace(exchange, messages)).toEqual(routing.trace(exchange, messages))
+      }
       for (const [id, {exchange, routingKey, headers}] of setup.messages.entries())
         channel.publish(exchange, routingKey, Buffer.alloc(0), {headers, messageId: `${id}`})
       await channel.waitForConfirms()

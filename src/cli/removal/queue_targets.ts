@@ -55,8 +55,9 @@ export const createQueueTargets = (
   findBlocker(items) {
     const staleCount = items.filter(queues.hasStaleCounts).length
     if (isLossAllowed || staleCount === 0 || !selection?.conditions.some(excludesUsedQueues)) return undefined
-    if (items.some((queue) => queue[countsFromStatistics]))
-      return 'Before RabbitMQ 3.8, counts are stale, so these queues may hold more messages than reported. Add --allow-data-loss to include them.'
+    const cause = items.find((queue) => queue[countsFromStatistics])?.[countsFromStatistics]
+    if (cause)
+      return `${cause === 'always' ? 'Before RabbitMQ 3.8' : 'While a queue is unresponsive'}, counts are stale, so these queues may hold more messages than reported. Add --allow-data-loss to include them.`
     const subject =
       staleCount === 1 ? 'One is a quorum queue or a stream' : `${staleCount} are quorum queues or streams`
     return `${subject}, and may hold more messages than reported. Add --allow-data-loss to include them, or --where type=classic to exclude them.`

@@ -37,17 +37,19 @@ export async function describeExchange(
   const subject = {vhost, exchange, messages}
   if (exchange.name === '' && messages.routingKey !== undefined) {
     // The model does not know which queues exist.
-    const isQueue = (await queues.list(client, vhost, ['name'])).some((queue) => queue.name === messages.routingKey)
+    const isQueue = (await queues.list(client, vhost, ['name'], {name: messages.routingKey})).length > 0
     if (!isQueue) return {...subject, routed: 'never', routes: [], queues: []}
   }
-  const [routing, unavailable] = await Promise.all([fetchRouting(client, vhost), listUnavailable(client, vhost)])
+  const routing = await fetchRouting(client, vhost, exchange.name)
+  const receivers = [...routing.findReachableQueues(exchange.name, messages)].sort(compareBytes)
+  const unavailable = await listUnavailable(client, vhost, receivers)
   const outages = new Map(unavailable.map((queue) => [queue.name, describeState(queue)]))
   const certainQueues = routing.findCertainQueues(exchange.name, messages)
   return {
     ...subject,
     routed: routing.reachesQueue(exchange.name, messages),
     routes: routing.trace(exchange.name, messages),
-    queues: [...routing.findReachableQueues(exchange.name, messages)].sort(compareBytes).map((queue) => ({
+    queues: receivers.map((queue) => ({
       name: queue,
       routed: certainQueues.has(queue) ? 'certainly' : 'possibly',
       outage: outages.get(queue),

@@ -1,4 +1,5 @@
 import * as overview from '../../client/api/overview.js'
+import {maxNamedObjects} from '../../client/api/queues/single.js'
 import {noStatistics} from '../../client/api/statistics.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {InvalidName} from '../../lib/errors.js'
@@ -12,9 +13,6 @@ import {createSnapshotLists, type Snapshot, takeBaseSnapshot, takeSnapshot} from
 import {addHistories} from './activity.js'
 import {ClusterView} from './cluster_view.js'
 import {noConsumerRule} from './health/backlog.js'
-
-/** For more queues or exchanges than this, listings are cheaper than requests for each. */
-const maxRelatedObjects = 20
 
 class NeedsFullSnapshot extends Error {}
 
@@ -114,6 +112,6 @@ function markRequested(requested: Set<string>, names: readonly string[]): string
   const newNames = [...new Set(names)].filter((name) => !requested.has(name))
   for (const name of newNames) requested.add(name)
   // Each set starts with one name.
-  if (requested.size - 1 > maxRelatedObjects) throw new NeedsFullSnapshot()
+  if (requested.size - 1 > maxNamedObjects) throw new NeedsFullSnapshot()
   return newNames
 }

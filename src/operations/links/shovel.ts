@@ -98,7 +98,7 @@ async function findSuccessors(client: HttpClient, link: Link, candidates: readon
   if (exchange === undefined) return []
   if (localVhost === undefined)
     return select((source) => source.exchange === exchange && source.key === (key ?? toEnd(link, 'src').key))
-  const routing = await fetchRouting(client, localVhost)
+  const routing = await fetchRouting(client, localVhost, exchange)
   const messages = await findForwardedMessages(loadVhost.bind(null, client), link)
   const receivers = routing.findReachableQueues(exchange, messages)
   return select((source) =>

@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import * as features from '../../client/api/features.js'
 import * as overview from '../../client/api/overview.js'
-import {treatsDownQueuesAsMissing} from '../../client/api/queues/unavailable.js'
+import {treatsDownQueuesAsMissing} from '../../client/api/queues/single.js'
 import {statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'

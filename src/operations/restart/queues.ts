@@ -32,7 +32,7 @@ export const toQueueKey = ({vhost, name}: Pick<Queue, 'vhost' | 'name'>): string
 export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]> {
   const request = createRequest(client, '/queues')
   const [[withTotals, declared], withStatistics] = await Promise.all([
-    listWithAndWithoutTotals(request, currentFields),
+    listWithAndWithoutTotals(client, request, currentFields),
     request(['vhost', 'name', ...statisticsFields], {}),
   ])
   const [totalsByKey, statisticsByKey] = [indexByKey(withTotals), indexByKey(withStatistics)]

@@ -6,7 +6,7 @@ import type * as federation from '../../client/api/federation.js'
 import * as health from '../../client/api/health.js'
 import {list as listNodes, type MonitoredNode} from '../../client/api/nodes/index.js'
 import * as overview from '../../client/api/overview.js'
-import {listAtPath} from '../../client/api/queues/listing.js'
+import {addBlockedCounts, listAtPath} from '../../client/api/queues/listing.js'
 import {listUnsynchronised} from '../../client/api/queues/mirrors.js'
 import * as session from '../../client/api/session/index.js'
 import type * as shovels from '../../client/api/shovels.js'
@@ -212,12 +212,15 @@ export const createEmptySnapshot = (version: string): Snapshot => ({
  * Only administrators are certain to see all consumers and policies. For other users they are read with the queues,
  * which needs statistics and takes ten times as long.
  */
-function fetchQueues(client: HttpClient, vhost: string | undefined, usesStatistics: boolean): Promise<QueueSnapshot[]> {
+async function fetchQueues(
+  client: HttpClient,
+  vhost: string | undefined,
+  usesStatistics: boolean,
+): Promise<QueueSnapshot[]> {
   const requestPath = toListPath('queues', vhost)
   const fields = columns.queues.split(',')
-  return usesStatistics
-    ? listAtPath(client, requestPath, [...fields, 'consumers', 'effective_policy_definition'])
-    : listAtPath(client, requestPath, fields, {source: 'queue'})
+  if (usesStatistics) return listAtPath(client, requestPath, [...fields, 'consumers', 'effective_policy_definition'])
+  return addBlockedCounts(client, requestPath, await listAtPath(client, requestPath, fields, {source: 'queue'}))
 }
 
 /** Listing bindings costs the broker as much as listing queues, and they are needed only to follow dead letters. */

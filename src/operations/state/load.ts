@@ -7,6 +7,7 @@ import * as overview from '../../client/api/overview.js'
 import * as parameters from '../../client/api/parameters.js'
 import {fetchPolicyRules} from '../../client/api/policies/rules.js'
 import * as queues from '../../client/api/queues/index.js'
+import {maxNamedObjects} from '../../client/api/queues/single.js'
 import {listUnavailable} from '../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {InvalidName, ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
@@ -31,9 +32,6 @@ export interface Needs {
 }
 
 const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages']
-
-/** Beyond this number of queues and exchanges, listings are cheaper than a request for each. */
-const maxNamedObjects = 20
 
 /**
  * Reads the policies of a virtual host and the objects that `needs` names, with the dead-letter routes and consumer counts

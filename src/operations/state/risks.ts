@@ -1,3 +1,5 @@
+import {listAttached} from '../../client/api/bindings/index.js'
+import {fetchRouting} from '../../client/api/bindings/topology.js'
 import * as parameters from '../../client/api/parameters.js'
 import {listUnavailable} from '../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../client/http/client.js'
@@ -130,17 +132,18 @@ export const selectRejecting = (state: VhostState, names: readonly string[]): st
  * @throws ToolError (69) if one of them is not
  */
 export async function assertDeadLettersArrive(client: HttpClient, {vhost, name}: ResourceRef): Promise<void> {
-  const unavailable = await listUnavailable(client, vhost)
-  if (unavailable.length === 0) return
-  const state = await loadVhost(client, vhost, {queues: 'all'})
-  const route = state.findQueue(name) && state.deadLetterRoute(name)
-  if (!route) return
-  // Messages that were moved to the queue can have any routing key.
-  const receivers = new Set([
-    ...route.queues,
-    ...state.routing.findReachableQueues(route.exchange, {routingKey: route.routingKey}),
-  ])
-  const unavailableReceiver = unavailable.find((queue) => receivers.has(queue.name))
+  const state = await loadVhost(client, vhost, {queues: [name]})
+  const receivers = new Set<string>()
+  for (const {deadLetterExchange, deadLetterKey} of state.findQueue(name) ? state.possibleRetentions(name) : []) {
+    if (deadLetterExchange === undefined) continue
+    const routing = await fetchRouting(client, vhost, deadLetterExchange)
+    // Messages that were moved to the queue can have any routing key. The default exchange needs a particular one.
+    const needsKeys = deadLetterExchange === '' && deadLetterKey === undefined
+    const bound = needsKeys ? await listAttached(client, {vhost, name, kind: 'queue'}) : []
+    for (const routingKey of needsKeys ? [name, ...bound.map(({routing_key: key}) => key)] : [deadLetterKey])
+      for (const receiver of routing.findReachableQueues(deadLetterExchange, {routingKey})) receivers.add(receiver)
+  }
+  const [unavailableReceiver] = await listUnavailable(client, vhost, [...receivers])
   if (unavailableReceiver)
     throw new ToolError(
       `dead-letter ${describeOutage(unavailableReceiver)}, so rejected messages would be dropped: try again when it is running.`,

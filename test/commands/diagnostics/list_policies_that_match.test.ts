@@ -1,18 +1,33 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../../helpers/base_commands.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
+import {
+  management,
+  mockMissingQueue,
+  mockOverview,
+  mockWhoami,
+  notFound,
+  specialChars,
+} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const argv = ['diagnostics', 'list_policies_that_match', 'q1']
 const banner = "Listing policies that match queue 'q1' in vhost '/' ...\n"
 const exchange = ['--object-type', 'exchange']
 
-const queue = (fields: object = {type: 'classic', policy: null}, {name = 'q1', vhost = '%2F'} = {}) =>
-  management()
-    .get(`/api/queues/${vhost}`)
-    .query((query) => query.columns === 'name,type,policy' && query.disable_stats === 'true')
-    .reply(200, {items: [{name: decodeURIComponent(name), ...fields}]})
+function queue(
+  fields: {type: string; policy?: string | null} = {type: 'classic', policy: null},
+  {name = 'q1', vhost = '%2F'} = {},
+) {
+  const record = {vhost: '/', name: decodeURIComponent(name), messages: 0, ...fields}
+  const api = management().get(`/api/queues/${vhost}/${name}`).query(true).reply(200, record)
+  return record.type === 'classic'
+    ? api.get(`/api/queues/${vhost}/${name}`).query(true).reply(200, record)
+    : api
+        .get(`/api/queues/${vhost}`)
+        .query(true)
+        .reply(200, {items: [record]})
+}
 const policies = (all: object[], vhost = '%2F') => management().get(`/api/policies/${vhost}`).reply(200, all)
 const policy = (name: string, extra: object = {}) => ({
   vhost: '/',
@@ -195,10 +210,7 @@ describe('list_policies_that_match', () => {
     it(`fails for an unknown queue, if the virtual host request returns ${status}`, async () => {
       const arrange = () => {
         mockOverview()
-        management()
-          .get('/api/queues/%2F')
-          .query(true)
-          .reply(status, status === 200 ? {items: []} : notFound)
+        mockMissingQueue('%2F', 'q1', status)
         if (status === 404) mockWhoami(['administrator'])
       }
       arrange()

@@ -2,7 +2,7 @@ import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../../helpers/base_commands.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
+import {management, mockMissingQueue, mockOverview, mockWhoami, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const argv = ['streams', 'set_stream_retention_policy', 's', '7D']
@@ -27,11 +27,7 @@ function missing(status: number) {
   nock.cleanAll()
   management().get('/api/whoami%2F').optionally().reply(400)
   management().get('/api/whoami%252F').optionally().reply(404)
-  get().reply(404, notFound)
-  management()
-    .get('/api/queues/%2F')
-    .query(true)
-    .reply(status, status === 200 ? {items: []} : notFound)
+  mockMissingQueue('%2F', 's', status)
 }
 
 describe('set_stream_retention_policy', () => {

@@ -2,7 +2,7 @@ import {expect, it} from 'vitest'
 import {normalizeResponse} from '../../../src/client/old_responses.js'
 import {countsFromStatistics} from '../../../src/model/queue.js'
 
-const classic = {type: 'classic', [countsFromStatistics]: true}
+const classic = {type: 'classic', [countsFromStatistics]: 'always'}
 
 it.each([
   ['/queues', 'name,type', [{name: 'q'}], [{name: 'q', ...classic}]],

@@ -1,7 +1,9 @@
+import {InvalidName, ignoreError} from '../../../lib/errors.js'
 import {bindingFields, Routing, type Topology} from '../../../model/routing.js'
 import type {HttpClient} from '../../http/client.js'
 import * as exchanges from '../exchanges/index.js'
 import {listInVhost} from '../policies/index.js'
+import {maxNamedObjects} from '../queues/single.js'
 import {listWithUnknownBindings} from '../queues/unavailable.js'
 import * as bindings from './index.js'
 
@@ -23,9 +25,34 @@ export async function fetchTopology(client: HttpClient, vhost: string): Promise<
   }
 }
 
-/** Like `fetchTopology`, as a routing model. Adds `GET /api/policies/{vhost}` if an exchange has a policy. */
-export async function fetchRouting(client: HttpClient, vhost: string): Promise<Routing> {
-  const topology = await fetchTopology(client, vhost)
-  const policies = topology.exchanges.some(({policy}) => policy) ? await listInVhost(client, 'policies', vhost) : []
-  return new Routing({...topology, policies})
+/**
+ * Fetches the routes that start at an exchange: `GET /api/exchanges/{vhost}/{name}` and `…/bindings/source` for each
+ * exchange on them, and `GET /api/policies/{vhost}` if one has a policy. Falls back to `fetchTopology` if there are many.
+ */
+export async function fetchRouting(client: HttpClient, vhost: string, exchange: string): Promise<Routing> {
+  let policies: Topology['policies'] | undefined
+  const toRouting = async (topology: Omit<Topology, 'policies'>) => {
+    if (topology.exchanges.some(({policy}) => policy)) policies ??= await listInVhost(client, 'policies', vhost)
+    return new Routing({...topology, policies: policies ?? []})
+  }
+  const follow = async (topology: Omit<Topology, 'policies'>, requested: string[]): Promise<Routing | undefined> => {
+    const routing = await toRouting(topology)
+    const reached = [
+      exchange,
+      ...topology.bindings.flatMap((each) => (each.destination_type === 'exchange' ? each.destination : [])),
+      ...topology.exchanges.flatMap(({name}) => routing.findAlternateExchange(name) ?? []),
+    ]
+    const names = [...new Set(reached)].filter((name) => !requested.includes(name))
+    if (names.length === 0) return routing
+    if (requested.length + names.length > maxNamedObjects) return undefined
+    const [found, outgoing] = await Promise.all([
+      Promise.all(names.map(async (name) => (await exchanges.find(client, vhost, name)) ?? [])),
+      Promise.all(names.map(async (name) => (name === '' ? [] : bindings.listBySource(client, vhost, name)))),
+    ])
+    const added = {exchanges: topology.exchanges.concat(...found), bindings: topology.bindings.concat(...outgoing)}
+    return follow({...topology, ...added}, [...requested, ...names])
+  }
+  const downQueues = await listWithUnknownBindings(client, vhost)
+  const empty = {exchanges: [], bindings: [], queuesWithUnknownBindings: downQueues.map(({name}) => name)}
+  return (await follow(empty, []).catch(ignoreError(InvalidName))) ?? toRouting(await fetchTopology(client, vhost))
 }

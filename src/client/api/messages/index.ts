@@ -82,8 +82,9 @@ async function toPublishError(
   // A queue that is down rejects messages, and the broker does not say which queue it was.
   const isNodeDown = (await nodes.listStates(client))?.some(({running}) => !running)
   const unavailable = isNodeDown ? await listUnavailable(client, vhost) : []
-  const routing = unavailable.length > 0 ? await fetchRouting(client, vhost) : undefined
-  const receivers = routing?.findReachableQueues(exchange === 'amq.default' ? '' : exchange, {routingKey})
+  const source = exchange === 'amq.default' ? '' : exchange
+  const routing = unavailable.length > 0 ? await fetchRouting(client, vhost, source) : undefined
+  const receivers = routing?.findReachableQueues(source, {routingKey})
   const downQueue = unavailable.find(({name}) => receivers?.has(name))
   return new ToolError(
     `the broker rejected the message: ${reason.replace(/^rejected /, '')}${downQueue ? ` (${describeOutage(downQueue)})` : ''}`,

@@ -24,10 +24,12 @@ import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import {assertWritable} from '../../table_values.js'
 import * as nodes from '../nodes/index.js'
 import * as session from '../session/index.js'
-import {noStatistics, queueTotalsOnly} from '../statistics.js'
-import {assertSupported, countNodes, nodeSupports} from '../versions.js'
+import {noStatistics} from '../statistics.js'
+import {assertSupported, nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 import {awaitCounts, hasCounts, list} from './listing.js'
+import {hasOwnCounts, isNotFoundConclusive, queryQueue} from './single.js'
+import {listUnavailable} from './unavailable.js'
 
 export type {Queue}
 export {hasStaleCounts, list}
@@ -56,35 +58,26 @@ export async function find(
   if (usesStatistics || !hasCounts(fields)) {
     const query = {columns: fields.join(), ...(!usesStatistics && noStatistics)}
     const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404))
-    if (!queue) await assertNotDown(client, vhost, name)
+    const record = queue ? undefined : await findAfterNotFound(client, vhost, name)
+    if (record && !isAvailable(record)) throw new QueueUnavailable(record)
     return queue
   }
   const columns = ['vhost', 'name', ...fields]
-  const queue = await fetchTotals(client, vhost, name, columns)
-  if (!queue && !(await findRecord(client, vhost, name))) return undefined
+  const queue = await queryQueue(client, {vhost, name}, columns)
+  if (!queue && !(await findAfterNotFound(client, vhost, name))) return undefined
+  if (queue?.state === 'unresponsive') return queue
   const countField = totalFields.find((field) => fields.includes(field))
-  if (queue && countOf(queue, countField) !== 'unknown') {
-    if (await awaitCounts(client, [queue], fields)) return find(client, vhost, name, fields, findElsewhere)
-    // Any node but the leader reports 0 for a quorum queue, or the count from when it last led (3.13.7, 4.2.5).
-    if (queue.type === 'classic' || (await countNodes(client)) === 1) return queue
-  }
+  if (queue && (await awaitCounts(client, [queue], fields))) return find(client, vhost, name, fields, findElsewhere)
+  if (queue && (await hasOwnCounts(client, queue, countField))) return queue
   return (await findElsewhere?.()) ?? (await list(client, vhost, columns, {name, source: 'queue'}))[0]
 }
 
-/** The response has no counts before 3.13.1. A queue of a killed node causes 500 (3.13.7 to 4.2.5). */
-function fetchTotals(client: HttpClient, vhost: string, name: string, fields: readonly string[]) {
-  const query = {columns: [...new Set([...fields, ...availabilityFields])].join(), ...queueTotalsOnly}
-  return client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
-}
+const findAfterNotFound = async (client: HttpClient, vhost: string, name: string) =>
+  (await isNotFoundConclusive(client, vhost)) ? undefined : findRecord(client, vhost, name)
 
 /** Only this listing reports a queue whose node is down as `down` on every version. */
 const findRecord = async (client: HttpClient, vhost: string, name: string) =>
   (await list(client, vhost, ['vhost', 'name', ...availabilityFields], {name, source: 'metadata'}))[0]
-
-async function assertNotDown(client: HttpClient, vhost: string, name: string): Promise<void> {
-  const queue = await findRecord(client, vhost, name)
-  if (queue && !isAvailable(queue)) throw new QueueUnavailable(queue)
-}
 
 /** Like `find` (`GET /api/queues/{vhost}/{name}`), for a queue that must exist. @throws QueueNotFound (64) */
 export async function get(client: HttpClient, vhost: string, name: string, fields: readonly string[]): Promise<Queue> {
@@ -138,19 +131,20 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
  * @throws QueueUnavailable (69)
  */
 export async function assertNodeRunning(client: HttpClient, vhost: string, name: string): Promise<void> {
-  if (!(await nodes.areAllInService(client))) await assertNotDown(client, vhost, name)
+  const queue = (await nodes.areAllInService(client)) ? undefined : await findRecord(client, vhost, name)
+  if (queue && !isAvailable(queue)) throw new QueueUnavailable(queue)
 }
 
 /**
- * Determines the cause of a 404 for a queue: `GET /api/queues/{vhost}`. The broker also responds with 404 for a queue
+ * Determines the cause of a 404 for a queue, with the requests of `listUnavailable`. The broker also responds with 404 for a queue
  * that is down: when messages are fetched or purged, and on 3.10.8 for every request.
  *
  * @returns QueueNotFound or QueueUnavailable
  * @throws ToolError (77) if the user may lack access to the queue
  */
 export async function explainNotFound(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
-  const [queue] = await list(client, vhost, ['vhost', 'name', ...totalFields], {name, source: 'queue'})
-  return queue && !isAvailable(queue) ? new QueueUnavailable(queue) : new QueueNotFound(name)
+  const [queue] = await listUnavailable(client, vhost, [name])
+  return queue ? new QueueUnavailable(queue) : new QueueNotFound(name)
 }
 
 /** For `catch`: replaces QueueNotFound with the error that the CLI tools of the node's version print. */
@@ -166,17 +160,17 @@ export const notFoundError = (vhost: string, name: string, advice = '.') =>
 
 /**
  * Like `notFoundError`, and names other virtual hosts that have the queue, or else suggests a similar name:
- * `GET /api/queues`.
+ * `GET /api/queues` filtered by name, and `GET /api/queues/{vhost}`. Both read only the metadata store.
  */
 export async function notFoundErrorWithHint(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
-  const queues = await list(client, undefined, ['vhost', 'name'])
-  const otherVhosts = queues.filter((queue) => queue.name === name).map((queue) => `'${queue.vhost}'`)
+  const namesakes = await list(client, undefined, ['vhost', 'name'], {name, source: 'metadata'})
+  const otherVhosts = namesakes.map((queue) => `'${queue.vhost}'`)
   if (otherVhosts.length > 0) {
     const location = `${selectPlural(otherVhosts, 'vhost', 'vhosts')} ${formatList(otherVhosts, 3)}`
     return notFoundError(vhost, name, `, but there is one in ${location}.`)
   }
   const {findClosestMatch} = await import('../../../lib/suggestion.js')
-  const namesInVhost = queues.filter((queue) => queue.vhost === vhost).map((queue) => queue.name)
+  const namesInVhost = (await list(client, vhost, ['name'])).map((queue) => queue.name)
   const similarName = findClosestMatch(name, namesInVhost)
   return notFoundError(vhost, name, similarName && `: did you mean '${similarName}'?`)
 }
@@ -291,8 +285,9 @@ async function assertConditions(
  * @throws QueueUnavailable
  */
 async function findBeforeDeletion(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
-  const fetchedQueue = await fetchTotals(client, vhost, name, ['messages_ready'])
+  const fetchedQueue = await queryQueue(client, {vhost, name}, ['messages_ready'])
   if (fetchedQueue && isAvailable(fetchedQueue)) return fetchedQueue
+  if (fetchedQueue?.state === 'unresponsive') throw new QueueUnavailable(fetchedQueue)
   const [listedQueue] = await list(client, vhost, ['name', ...totalFields], {name, source: 'queue'})
   if (listedQueue && countOf(listedQueue) === 'unknown') throw new QueueUnavailable(listedQueue)
   return listedQueue

@@ -1,6 +1,8 @@
-import {ignoreError, TimedOut} from '../../../lib/errors.js'
+import {groupValues} from '../../../lib/collections.js'
+import {InvalidName, ignoreError, ignoreStatus, NoResponse, TimedOut} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
-import type {Queue} from '../../../model/queue.js'
+import {countsFromStatistics, type Queue} from '../../../model/queue.js'
 import {
   availabilityFields,
   hasStaleCounts,
@@ -9,9 +11,10 @@ import {
   withOutageState,
 } from '../../../model/queue_counts.js'
 import {selectFields, statisticsDelayMs} from '../../data_sources.js'
-import type {HttpClient} from '../../http/client.js'
+import {type HttpClient, path} from '../../http/client.js'
 import {assertStatistics, hasStatistics, noStatistics, queueTotalsOnly} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
+import {hasOwnCounts, isNotFoundConclusive, queryQueue} from './single.js'
 
 /** Selects the queue with a name, or up to 500 queues whose names start with a prefix. */
 interface NameFilter {
@@ -31,7 +34,8 @@ interface ListOptions extends NameFilter {
 
 /**
  * Lists queues, with each field from its most current source: up to three `GET /api/queues[/{vhost}]` in parallel. Like
- * rabbitmqctl, returns an empty array for an unknown virtual host.
+ * rabbitmqctl, returns an empty array for an unknown virtual host. For a `name` without a `source`, it requests
+ * `GET /api/queues/{vhost}/{name}` instead, if that is reliable.
  *
  * @param vhost `undefined` for all virtual hosts
  * @param fields including `name`, and `vhost` for all virtual hosts. A count brings the fields that `countOf` and
@@ -46,37 +50,59 @@ export async function list(
   options: ListOptions = {},
 ): Promise<Queue[]> {
   if (vhost === undefined) return listAtPath(client, '/queues', fields, options)
-  const queues = await vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
-    listAtPath(client, path, [...fields, ...extraFields], options),
-  )
+  const {name, source} = options
+  const direct =
+    name !== undefined && !source && (await listDirectly(client, {vhost, name}, fields).catch(ignoreError(InvalidName)))
+  const queues =
+    direct ||
+    (await vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
+      listAtPath(client, path, [...fields, ...extraFields], options),
+    ))
   return hasCounts(fields) ? queues.map((queue) => ({...queue, vhost})) : queues
+}
+
+/** A filtered listing still scans every queue of the virtual host. @returns `undefined` if that is needed anyway */
+async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'name'>, fields: readonly string[]) {
+  const report = await queryQueue(client, queue, [...fields, 'messages'])
+  if (!report) return (await isNotFoundConclusive(client, queue.vhost)) ? [] : undefined
+  if (report.state === 'unresponsive') return [report]
+  if (!(await hasOwnCounts(client, report))) return undefined
+  const request: QueueRequest = async (columns, query, sender = client) => {
+    const response = sender.get<Queue>(path`/queues/${queue.vhost}/${queue.name}`, toQuery(columns, query), queueShape)
+    return [(await response.catch(ignoreStatus(404))) ?? []].flat()
+  }
+  return listWithStatistics(client, request, fields)
 }
 
 /** Like `list`, but leaves a 404 of `GET /api/queues/{vhost}` to the caller. */
 export function listAtPath(client: HttpClient, path: string, fields: readonly string[], options: ListOptions = {}) {
   const request = createRequest(client, path, options)
-  const optionalFields = hasCounts(fields) ? availabilityFields : []
   if (options.source === 'metadata') return request(fields, noStatistics)
-  if (options.source === 'queue') return listWithTotals(client, request, [...fields, ...optionalFields])
-  return listWithStatistics(client, request, fields, optionalFields)
+  if (options.source === 'queue') return listWithTotals(client, request, [...fields, ...listOptionalFields(fields)])
+  return listWithStatistics(client, request, fields)
 }
+
+/** The fields that a count brings. They need no statistics, and may be absent. */
+const listOptionalFields = (fields: readonly string[]) => (hasCounts(fields) ? availabilityFields : [])
 
 /** Whether fields of `GET /api/queues` include a message count that needs no statistics. */
 export const hasCounts = (fields: readonly string[]) => totalFields.some((field) => fields.includes(field))
 
 /** Sends one `GET /api/queues[/{vhost}]` for a fixed set of queues. */
-type QueueRequest = (columns: readonly string[], query: Record<string, string>) => Promise<Queue[]>
+type QueueRequest = (columns: readonly string[], query: Record<string, string>, sender?: HttpClient) => Promise<Queue[]>
+
+const toQuery = (columns: readonly string[], query: object) => ({columns: [...new Set(columns)].join(), ...query})
 
 /** Creates the request `GET /api/queues[/{vhost}]`, for callers that compare the sources instead of merging them. */
 export const createRequest =
   (client: HttpClient, path: string, {name, prefix = name}: NameFilter = {}): QueueRequest =>
-  async (columns, sourceQuery) => {
-    const query = {columns: [...new Set(columns)].join(), ...sourceQuery}
+  async (columns, sourceQuery, sender = client) => {
+    const query = toQuery(columns, sourceQuery)
     // The rows are sorted later, and sorting takes 3.10.8 up to half of the request's time.
-    if (prefix === undefined) return client.list<Queue>(path, {...query, sort: ''}, queueShape)
+    if (prefix === undefined) return sender.list<Queue>(path, {...query, sort: ''}, queueShape)
     const pattern = `^${escapePattern(prefix)}${name === undefined ? '' : '$'}`
     const filter = {name: pattern, use_regex: 'true', page: '1', page_size: '500'}
-    const {items} = await client.get<{items: Queue[]}>(path, {...query, ...filter}, {items: 'list'})
+    const {items} = await sender.get<{items: Queue[]}>(path, {...query, ...filter}, {items: 'list'})
     // The broker's name filter is case-insensitive.
     return items.filter((queue) => (name === undefined ? queue.name.startsWith(prefix) : queue.name === name))
   }
@@ -93,17 +119,15 @@ const keyOf = ({vhost, name}: Queue) => `${vhost}\0${name}`
 const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
 const isTemporary = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
 
-/** @param optionalFields fields that need no statistics and may be absent */
 async function listWithStatistics(
   client: HttpClient,
   request: QueueRequest,
   requestedFields: readonly string[],
-  optionalFields: readonly string[],
 ): Promise<Queue[]> {
   const hasPolicies = requestedFields.some((field) => policyFields.includes(field))
   const fields = hasPolicies ? [...requestedFields, ...policyFields, 'policy', 'vhost', 'type'] : requestedFields
   const statisticsFields = selectFields('queues', fields, 'statistics')
-  const currentFields = [...selectFields('queues', fields, 'metadata', 'queue'), ...optionalFields]
+  const currentFields = [...selectFields('queues', fields, 'metadata', 'queue'), ...listOptionalFields(fields)]
   const fetchCurrent = async () => {
     const queues = await listCurrent(client, request, currentFields)
     return hasPolicies ? (await import('../policies/rules.js')).withEffectivePolicies(client, queues) : queues
@@ -115,7 +139,7 @@ async function listWithStatistics(
 
   const [current, prefetched] = await Promise.all([fetchCurrent(), statisticsFields[0] && fetchStatistics()])
   if (current.some(isIncomplete) && (await client.awaitStatistics()))
-    return listWithStatistics(client, request, requestedFields, optionalFields)
+    return listWithStatistics(client, request, requestedFields)
   if (!prefetched && !current.some(isIncomplete)) return current
   const initial = prefetched || (await fetchStatistics())
 
@@ -183,7 +207,7 @@ const listCurrent = (client: HttpClient, request: QueueRequest, fields: readonly
  * added from a parallel request without totals, so these queues have no counts.
  */
 async function listWithTotals(client: HttpClient, request: QueueRequest, fields: readonly string[]): Promise<Queue[]> {
-  const [responding, declared] = await listWithAndWithoutTotals(request, fields)
+  const [responding, declared] = await listWithAndWithoutTotals(client, request, fields)
   if (await awaitCounts(client, declared, fields)) return listWithTotals(client, request, fields)
   const remaining = indexByKey(declared)
   const queues = responding.map((queue) => {
@@ -201,21 +225,71 @@ async function listWithTotals(client: HttpClient, request: QueueRequest, fields:
   return queues
 }
 
+/** How much longer than the metadata store the queues may take to respond to a listing. */
+const listingTimeoutMs = 20_000
+
 /**
- * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`.
+ * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`. One unresponsive queue
+ * blocks the first for its whole virtual host (3.10.8 to 4.3.6). The request is then split: by virtual host, and after
+ * that by queue.
  *
  * @returns what the queues report themselves, and their records in the metadata store
  */
-export function listWithAndWithoutTotals(
+export async function listWithAndWithoutTotals(
+  client: HttpClient,
   request: QueueRequest,
   fields: readonly string[],
 ): Promise<[Queue[], Queue[]]> {
   // A queue reports the mirrors that it once had (seen on 3.13.7).
   const reportedFields = fields.filter((field) => !mirrorFields.includes(field))
-  return Promise.all([
-    request(reportedFields, queueTotalsOnly),
-    request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics),
+  const records = request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics)
+  const startTimeout = () => listingTimeoutMs
+  const sender = client.withResponseTimeout(records.then(startTimeout, startTimeout))
+  const [reports, declared] = await Promise.all([
+    request(reportedFields, queueTotalsOnly, sender).catch(ignoreError(NoResponse)),
+    records,
   ])
+  if (reports) return [reports, declared]
+  const split = async () => {
+    // Without the field, only the listing of one virtual host can have been requested.
+    const named = fields.includes('vhost') ? declared : await request(['vhost', 'name', 'type'], noStatistics)
+    const groups = groupValues(named, ({vhost}) => vhost)
+    if (groups.length === 1) return queryEach(client, named, reportedFields)
+    const listGroup = async ([{vhost}]: (typeof groups)[number]) =>
+      vhosts.listContentsOrEmpty(client, vhost, 'queues', async (path) => {
+        const [inVhost] = await listWithAndWithoutTotals(client, createRequest(client, path), fields)
+        return inVhost
+      })
+    return (await mapConcurrently(groups, listGroup)).flat()
+  }
+  return [await client.waitFor('a queue that does not respond', split), declared]
+}
+
+/** Each takes a connection for 15 seconds. A frozen node would make it all of its queues. */
+const maxUnresponsiveQueues = 16
+
+/** Queries queues one by one, in place of a listing. Those whose counts only a listing has are marked. */
+async function queryEach(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<Queue[]> {
+  let unresponsiveCount = 0
+  const reports = await mapConcurrently(queues, async ({vhost, name, type}): Promise<Queue> => {
+    const identity = {name, ...(fields.includes('vhost') && {vhost})} as Queue
+    const isQueried = type !== 'stream' && unresponsiveCount < maxUnresponsiveQueues
+    const report =
+      isQueried && (await queryQueue(client, {vhost, name}, [...fields, 'messages']).catch(ignoreError(InvalidName)))
+    if (report && report.state === 'unresponsive') unresponsiveCount++
+    if (report && !isAvailable(report)) return {...identity, state: report.state}
+    return report && (await hasOwnCounts(client, report)) ? report : {...identity, [countsFromStatistics]: 'blocked'}
+  })
+  // Before 3.13.1 no request reaches a single queue.
+  if (unresponsiveCount === 0 && reports.some((queue) => queue[countsFromStatistics]))
+    client.warn(`a queue in vhost '${queues[0]?.vhost}' is unresponsive, so counts may be outdated: run doctor.`)
+  return reports
+}
+
+/** Adds counts from the statistics to the queues whose own an unresponsive queue has blocked: `GET /api/queues[/{vhost}]`. */
+export async function addBlockedCounts(client: HttpClient, path: string, queues: Queue[]): Promise<Queue[]> {
+  if (!queues.some((queue) => queue[countsFromStatistics] === 'blocked')) return queues
+  return merge(queues, indexByKey(await createRequest(client, path)(['vhost', 'name', ...totalFields], {})))
 }
 
 /**

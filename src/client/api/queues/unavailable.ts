@@ -1,25 +1,36 @@
-import {ToolError} from '../../../lib/errors.js'
+import {InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
-import {availabilityFields, describeOutage, isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
+import {
+  availabilityFields,
+  countOf,
+  describeOutage,
+  isAvailable,
+  QueueUnavailable,
+} from '../../../model/queue_counts.js'
 import type {HttpClient} from '../../http/client.js'
 import * as nodes from '../nodes/index.js'
-import {clusterSupports} from '../versions.js'
-import * as vhosts from '../vhosts.js'
-import {createRequest, listWithAndWithoutTotals} from './listing.js'
+import {list} from './listing.js'
+import {isNotFoundConclusive, maxNamedObjects, queryQueue, treatsDownQueuesAsMissing} from './single.js'
+
+const fields = ['vhost', 'name', ...availabilityFields]
 
 /**
- * Lists the queues of a virtual host that are down or have lost quorum, with the fields that `describeOutage` needs.
- * Requests `GET /api/queues/{vhost}` with and without totals, since each reports some of them as running. A queue may
- * be listed twice.
+ * Lists the queues of a virtual host that are down, unresponsive or have lost quorum, with the fields that
+ * `describeOutage` needs: `GET /api/queues/{vhost}/{name}` for each of a few names. If that is not conclusive, it
+ * requests `GET /api/queues/{vhost}` with and without totals, since each reports some of them as running.
  *
+ * @param names defaults to all queues
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export async function listUnavailable(client: HttpClient, vhost: string): Promise<Queue[]> {
-  const queues = await vhosts.listContentsOrEmpty(client, vhost, 'queues', async (path, ...extraFields) =>
-    (
-      await listWithAndWithoutTotals(createRequest(client, path), ['name', ...availabilityFields, ...extraFields])
-    ).flat(),
-  )
+export async function listUnavailable(client: HttpClient, vhost: string, names?: readonly string[]): Promise<Queue[]> {
+  const isFew = names !== undefined && names.length <= maxNamedObjects
+  const unresponsive = isFew && (await listUnresponsive(client, vhost, names).catch(ignoreError(InvalidName)))
+  if (unresponsive) return unresponsive
+  const filter = names?.length === 1 && {name: String(names[0])}
+  const listed = await list(client, vhost, fields, {...filter, source: 'queue'})
+  const selected = new Set(names)
+  const queues = listed.filter(({name}) => !names || selected.has(name))
   // Only users with the monitoring tag see maintenance mode, and 3.10.8 does not report it.
   const states = queues.some(({type}) => type === 'quorum') ? await nodes.listStates(client) : []
   const drainedNodes = states?.filter((node) => node.being_drained).map(({name}) => name) ?? []
@@ -27,18 +38,21 @@ export async function listUnavailable(client: HttpClient, vhost: string): Promis
   const withoutDrained = ({online, ...queue}: Queue): Queue => ({
     ...queue,
     ...(Array.isArray(online) && {online: online.filter((node) => !drainedNodes.includes(node))}),
-    vhost,
   })
   return queues.map(withoutDrained).filter((queue) => !isAvailable(queue))
 }
 
-/**
- * Whether the broker treats a classic queue whose node is down as missing, as it does before 3.13 (seen on 3.10.8):
- * `GET /api/overview`. The queue is listed as `down`, but cannot be read or deleted. Until the node is back, its
- * bindings route nothing and are absent from listings and exports.
- */
-export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boolean> =>
-  !(await clusterSupports(client, 'bindingsOfDownQueues'))
+/** @returns `undefined` unless each of the other queues is known to be running or missing */
+async function listUnresponsive(client: HttpClient, vhost: string, names: readonly string[]) {
+  const results = await mapConcurrently(names, (name) => queryQueue(client, {vhost, name}, ['messages']))
+  const reports = results.filter((queue) => queue !== undefined)
+  const others = reports.filter(({state}) => state !== 'unresponsive')
+  if (others.some((queue) => (queue.type === 'classic' ? countOf(queue) === 'unknown' : !isAvailable(queue))))
+    return undefined
+  if (others.some(({type}) => type !== 'classic') && !(await nodes.areAllInService(client))) return undefined
+  if (reports.length < names.length && !(await isNotFoundConclusive(client, vhost))) return undefined
+  return reports.filter((queue) => !isAvailable(queue))
+}
 
 /**
  * Lists the unavailable classic queues whose bindings the API omits: `GET /api/queues/{vhost}`. Empty from 3.13 on; see
@@ -46,7 +60,8 @@ export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boo
  */
 export async function listWithUnknownBindings(client: HttpClient, vhost: string): Promise<Queue[]> {
   if (!(await treatsDownQueuesAsMissing(client))) return []
-  return (await listUnavailable(client, vhost)).filter(({type}) => type === 'classic')
+  const records = await list(client, vhost, fields, {source: 'metadata'})
+  return records.filter((queue) => queue.type === 'classic' && !isAvailable(queue))
 }
 
 /**
@@ -69,12 +84,12 @@ export async function assertAllBindingsListed(client: HttpClient, vhostNames: re
 }
 
 /**
- * Checks that queues can accept and deliver messages: `GET /api/queues/{vhost}`. Queues that do not exist are ignored.
+ * Checks that queues can accept and deliver messages, with the requests of `listUnavailable`. Queues that do not exist
+ * are ignored.
  *
- * @throws QueueUnavailable (69) for the first that is down or has lost quorum
+ * @throws QueueUnavailable (69) for the first that is down, unresponsive or has lost quorum
  */
 export async function assertAvailable(client: HttpClient, vhost: string, names: readonly string[]): Promise<void> {
-  if (names.length === 0) return
-  const queue = (await listUnavailable(client, vhost)).find(({name}) => names.includes(name))
+  const [queue] = await listUnavailable(client, vhost, names)
   if (queue) throw new QueueUnavailable(queue)
 }

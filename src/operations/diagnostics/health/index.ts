@@ -17,6 +17,7 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   nodes.maintenanceRule,
   nodes.partitionRule,
   queues.queueDownRule,
+  queues.unresponsiveQueueRule,
   routing.unroutableRule,
   deadLetters.deadLettersRule,
   deadLetters.stuckDeadLettersRule,
@@ -47,6 +48,7 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
 /** The rules that apply to a single queue. */
 export const queueRules: readonly DiagnosticRule<ClusterView>[] = [
   queues.queueDownRule,
+  queues.unresponsiveQueueRule,
   clients.stuckConsumerRule,
   queues.redeliveryLoopRule,
   deadLetters.deadLettersRule,

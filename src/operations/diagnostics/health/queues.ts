@@ -1,5 +1,6 @@
 import {formatCount, formatQuantity} from '../../../lib/numbers.js'
 import {selectPlural} from '../../../lib/text.js'
+import {countsFromStatistics} from '../../../model/queue.js'
 import {countSpareMembers, describeState, isAvailable} from '../../../model/queue_counts.js'
 import {
   hasBeenDrainedByPolling,
@@ -9,13 +10,33 @@ import {
   sumRecentIncreases,
 } from '../activity.js'
 import {healthRule} from '../cluster_view.js'
-import {findingsByVhost, queueCommandArgs, queueFinding} from '../finding.js'
+import {findingsByVhost, queueCommandArgs, queueFinding, vhostSubject} from '../finding.js'
 
 export const queueDownRule = healthRule('queue-down', 'down', ({queues}) =>
   queues
-    .filter((queue) => !isAvailable(queue))
+    .filter((queue) => !isAvailable(queue) && queue.state !== 'unresponsive')
     .map((queue) => ({...queueFinding(queue, describeState(queue)), command: ['cluster_status']})),
 )
+
+/** Its process is alive but does not reply, so the broker reports it as running. */
+export const unresponsiveQueueRule = healthRule('unresponsive-queue', 'stuck', ({queues}) => {
+  const toCommand = (vhost: string) => ['list_unresponsive_queues', '-p', vhost]
+  const consequence = 'its clients hang, and so does every listing of message counts in the virtual host'
+  const unresponsive = queues.filter(({state}) => state === 'unresponsive')
+  const findings = unresponsive.map((queue) => ({
+    ...queueFinding(queue, `${describeState(queue)}: ${consequence}`),
+    command: toCommand(queue.vhost),
+  }))
+  // Before 3.13.1, the API does not tell which queue it is.
+  const blocked = queues.filter((queue) => queue[countsFromStatistics] === 'blocked')
+  const vhosts = new Set(blocked.map(({vhost}) => vhost))
+  for (const {vhost} of unresponsive) vhosts.delete(vhost)
+  const message = `has an unresponsive queue: ${consequence}`
+  return [
+    ...findings,
+    ...[...vhosts].map((vhost) => ({objects: [vhostSubject(vhost)], message, command: toCommand(vhost)})),
+  ]
+})
 
 /** A single member is intended on a single node, and if the queue was declared with that group size. */
 export const noSpareMemberRule = healthRule('no-spare-member', 'replication', ({queues, snapshot: {nodes}}) => {

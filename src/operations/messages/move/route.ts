@@ -1,7 +1,7 @@
 import * as bindings from '../../../client/api/bindings/index.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as queues from '../../../client/api/queues/index.js'
-import {treatsDownQueuesAsMissing} from '../../../client/api/queues/unavailable.js'
+import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'

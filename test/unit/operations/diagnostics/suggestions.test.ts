@@ -12,6 +12,7 @@ const testFiles: Record<string, string> = {
   'dead-letter-target-down': 'test/cluster/doctor.test.ts',
   maintenance: 'test/cluster/doctor.test.ts',
   'unsynchronised-mirror': 'test/cluster/doctor.test.ts',
+  'unresponsive-queue': 'test/scale/unresponsive.test.ts',
   'limit-reached': 'test/safety/doctor.test.ts',
   'interrupted-replacement': 'test/safety/doctor.test.ts',
   'unverified-journal': 'test/safety/untrusted_journals.test.ts',

@@ -1,0 +1,71 @@
+import {ignoreStatus, NoResponse, onStatus} from '../../../lib/errors.js'
+import type {Queue} from '../../../model/queue.js'
+import {availabilityFields, countOf} from '../../../model/queue_counts.js'
+import {type HttpClient, path} from '../../http/client.js'
+import {noStatistics, queueTotalsOnly} from '../statistics.js'
+import {clusterSupports, countNodes} from '../versions.js'
+import * as vhosts from '../vhosts.js'
+
+/** Beyond this number of queues or exchanges, a listing is cheaper than a request for each. */
+export const maxNamedObjects = 20
+
+/** The default of `rabbitmqctl list_unresponsive_queues --queue-timeout`. */
+const queueTimeoutMs = 15_000
+
+/**
+ * Asks one queue for its state and counts: `GET /api/queues/{vhost}/{name}?enable_queue_totals=true`. Unlike a listing,
+ * it queries no other queue. The response has no counts before 3.13.1, and see `hasOwnCounts`.
+ *
+ * @param fields the response fields to request, in addition to those that `describeOutage` needs
+ * @returns `undefined` for 404; see `isNotFoundConclusive`. The state is `unresponsive` after `timeoutMs`.
+ * @throws InvalidName (65) if a name is not a valid path segment
+ */
+export async function queryQueue(
+  client: HttpClient,
+  {vhost, name}: Pick<Queue, 'vhost' | 'name'>,
+  fields: readonly string[],
+  timeoutMs = queueTimeoutMs,
+): Promise<Queue | undefined> {
+  const columns = [...new Set([...fields, ...availabilityFields])].join()
+  const request = (sender: HttpClient, query: object) =>
+    sender.get<Queue>(path`/queues/${vhost}/${name}`, {columns, ...query}).catch(ignoreStatus(404))
+  const withState = (state: string, queue?: Queue) => ({...queue, vhost, name, state}) as Queue
+  try {
+    // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
+    return await request(client.withResponseTimeout(timeoutMs), queueTotalsOnly).catch(
+      onStatus([500], () => withState('down')),
+    )
+  } catch (error) {
+    if (!(error instanceof NoResponse)) throw error
+    // The queue is to blame only if the broker responds without it.
+    const record = await request(client, noStatistics)
+    return record && withState('unresponsive', record)
+  }
+}
+
+/**
+ * Whether a result of `queryQueue` has reliable counts: `GET /api/nodes` (cached), unless it is a classic queue. Any node
+ * but the leader reports 0 for a quorum queue, or the count from when it last led (3.13.7, 4.2.5).
+ */
+export const hasOwnCounts = async (client: HttpClient, queue: Queue, field?: Parameters<typeof countOf>[1]) =>
+  countOf(queue, field) !== 'unknown' && (queue.type === 'classic' || (await countNodes(client)) === 1)
+
+/**
+ * Whether the broker treats a classic queue whose node is down as missing, as it does before 3.13 (seen on 3.10.8):
+ * `GET /api/overview`. The queue is listed as `down`, but cannot be read or deleted. Until the node is back, its
+ * bindings route nothing and are absent from listings and exports.
+ */
+export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boolean> =>
+  !(await clusterSupports(client, 'bindingsOfDownQueues'))
+
+/**
+ * Whether a 404 for a queue proves that it does not exist, with the requests of `treatsDownQueuesAsMissing` and
+ * `vhosts.assertNotHidden`. Otherwise only a listing tells.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function isNotFoundConclusive(client: HttpClient, vhost: string): Promise<boolean> {
+  if (await treatsDownQueuesAsMissing(client)) return false
+  await vhosts.assertNotHidden(client, vhost)
+  return true
+}

@@ -1,0 +1,101 @@
+import {beforeAll, describe, expect, inject, it, vi} from 'vitest'
+import {type Broker, startCluster} from '../helpers/broker/index.js'
+import {meetsMinVersion} from '../helpers/broker/versions.js'
+import {fillQueue} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {asRmqctl, evalErlang, runRmqctl} from '../helpers/live/tools.js'
+import {clusterPollOptions} from '../safety/nodes.js'
+
+/** Before 3.13.1 no request reaches a single queue, so the unresponsive one cannot be told from the others. */
+const canQueryOneQueue = meetsMinVersion('3.13.1', inject('version'))
+
+/** The node that serves the commands. All queues are on another. */
+let broker: Broker
+
+beforeAll(async () => {
+  const cluster = await startCluster({version: inject('version'), size: 3, hasDefaultIntervals: true})
+  const [home] = cluster.nodes
+  broker = cluster.nodes[1] as Broker
+  const queues = ['shop/stuck', 'shop/orders', 'shop/obsolete', 'shop/replicated', 'web/visits']
+  for (const vhost of ['shop', 'web']) await createVhost(home, vhost)
+  for (const [vhost = '', name = ''] of queues.map((queue) => queue.split('/'))) {
+    const type = name === 'replicated' ? 'quorum' : 'classic'
+    await sendRequest(home, 'PUT', `/queues/${vhost}/${name}`, {durable: true, arguments: {'x-queue-type': type}})
+    await fillQueue(home, vhost, name, 3)
+  }
+  await vi.waitFor(async () => {
+    expect(await sendRequest(home, 'GET', '/queues?columns=messages')).toEqual(queues.map(() => ({messages: 3})))
+  }, clusterPollOptions)
+  const lookUp = '{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"shop">>, queue, <<"stuck">>))'
+  await evalErlang(home, `${lookUp}, sys:suspend(amqqueue:get_pid(Q))`)
+  return () => cluster.stop()
+})
+
+const run = (...args: string[]) => runRmqctl(broker, args, asRmqctl)
+const runInShop = (...args: string[]) => run('-p', 'shop', ...args)
+
+describe.concurrent('while one queue is unresponsive', () => {
+  it.each(['orders', 'replicated'])('check_queue counts the messages of %s', async (name) => {
+    expect(await runInShop('check_queue', name, 'messages=3', 'state=running')).toMatchObject({exitCode: 0})
+  })
+
+  it('check_queue fails for that queue, or else warns that it may be the one', async () => {
+    const {exitCode, stderr} = await runInShop('check_queue', 'stuck')
+    expect(exitCode).toBe(canQueryOneQueue ? 69 : 0)
+    expect(stderr).toMatch(
+      canQueryOneQueue ? /'stuck' .* is unresponsive on node/ : /a queue in vhost 'shop' is unresp/,
+    )
+  })
+
+  it('declare_queue and delete_queue work', async () => {
+    expect(await runInShop('declare_queue', 'new')).toMatchObject({exitCode: 0})
+    expect(await runInShop('delete_queue', 'obsolete')).toMatchObject({exitCode: 0})
+    const names = await sendRequest(broker, 'GET', '/queues/shop?columns=name&disable_stats=true')
+    expect(names).toContainEqual({name: 'new'})
+    expect(names).not.toContainEqual({name: 'obsolete'})
+  })
+
+  it('list_queues has the counts of the others', async () => {
+    const {exitCode, stdout, stderr} = await runInShop('list_queues')
+    expect(exitCode, stderr).toBe(0)
+    expect(stdout).toMatch(/^orders\t3\nreplicated\t3\n/m)
+    expect(stderr).toContain('is unresponsive')
+    if (canQueryOneQueue) expect(stdout).toMatch(/^stuck\t$/m)
+  })
+
+  it('doctor reports it, and checks the others', async () => {
+    const {exitCode, stdout} = await run('doctor', '--formatter', 'json')
+    const {findings} = JSON.parse(stdout)
+    const subject = canQueryOneQueue ? {kind: 'queue', vhost: 'shop', name: 'stuck'} : {kind: 'vhost', name: 'shop'}
+    expect(exitCode).toBe(69)
+    expect(findings.filter(({rule}: {rule: string}) => rule === 'unresponsive-queue')).toMatchObject([
+      {objects: [subject]},
+    ])
+    for (const name of ['orders', 'replicated', 'visits'])
+      expect(findings).toContainEqual(
+        expect.objectContaining({rule: 'no-consumer', objects: [expect.objectContaining({name})]}),
+      )
+  })
+
+  it('top shows all queues', async () => {
+    const {exitCode, stdout} = await run('top')
+    expect(exitCode).toBe(0)
+    for (const name of ['orders', 'replicated', 'visits']) expect(stdout).toMatch(new RegExp(`${name} +\\w+ +3 `))
+    expect(stdout).toMatch(canQueryOneQueue ? /stuck +classic +no reply/ : /stuck/)
+  })
+
+  it('describe_exchange and describe_queue work', async () => {
+    expect(await runInShop('describe_exchange', 'amq.topic')).toMatchObject({exitCode: 0})
+    expect((await runInShop('describe_queue', 'orders')).stdout).toMatch(/messages +3: 3 ready/)
+  })
+
+  it('no loss is decided on a count from the statistics', async () => {
+    const selection = ['--match', '^(stuck|replicated)$', '--where', 'messages<5', '--yes']
+    const {stdout} = await runInShop('purge_queue', ...selection)
+    expect(stdout).not.toContain('purged')
+    expect(await runInShop('move_messages', 'replicated', 'orders')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('an unresponsive queue blocks'),
+    })
+  })
+})
