@@ -18,9 +18,7 @@ function broker(nodes?: object[]) {
     .reply(nodes ? 200 : 401, nodes ?? {error: 'not_authorized', reason: 'Not monitor user'})
   api
     .get('/api/queues/orders')
-    .query(
-      (query) => query.disable_stats === 'true' && query.sort === 'messages_ready' && query.sort_reverse === 'true',
-    )
+    .query((query) => !query.enable_queue_totals && query.sort === 'messages_ready' && query.sort_reverse === 'true')
     .reply(200, {items: [queue], filtered_count: 1})
   api
     .get('/api/queues/orders/invoices')

@@ -2,10 +2,12 @@ import {listBusiest} from '../../client/api/connections/index.js'
 import {withAlarms} from '../../client/api/health.js'
 import {listUsage} from '../../client/api/nodes/index.js'
 import {getTotals} from '../../client/api/overview.js'
-import {addStatistics, listDownQueues, listFirstPage, type MonitoredQueue} from '../../client/api/queues/statistics.js'
+import type {QueueSelection} from '../../client/api/queues/statistics.js'
+import {addDetails, listDownQueues, listFirstPage, type MonitoredQueue} from '../../client/api/queues/statistics.js'
 import {describeMissingAccess} from '../../client/api/session/access.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {isAvailable} from '../../model/queue_counts.js'
 import {isDescending, isSelected, type TopSnapshot, type TopViewState} from './state.js'
 
 /** Fetches only the data that the current view displays. */
@@ -17,7 +19,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   const totals = await getTotals(client)
   const [nodes, {items, total}, connections, vhostList] = await Promise.all([
     listUsage(client).then((usage) => withAlarms(client, usage)),
-    listFirstPage(client, selection),
+    listFirstPage(client, selection, !totals.disable_stats),
     view === 'connections' ? listBusiest(client, rows) : [],
     view === 'vhosts' ? vhosts.listNames(client) : [],
   ])
@@ -26,7 +28,8 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   const otherQueues = includeSelectedQueue(items, viewState).filter(
     ({vhost, name}) => !downKeys.has(`${vhost}\0${name}`),
   )
-  const queues = [...downQueues, ...(await Promise.all(otherQueues.map((queue) => addStatistics(client, queue))))]
+  const detailed = await Promise.all(otherQueues.map((queue) => addDetails(client, queue)))
+  const queues = [...downQueues, ...sortByCurrentCounts(detailed, selection)]
   const hint = total === 0 && filter === '' ? await describeMissingAccess(client, vhost) : undefined
   return {
     totals,
@@ -39,6 +42,14 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
     tookMs: performance.now() - startMs,
     fetchedAt: new Date(),
   }
+}
+
+/** The page is sorted by older counts than those that are shown. A queue that does not report any comes first. */
+function sortByCurrentCounts(queues: MonitoredQueue[], {sort, isDescending}: QueueSelection): MonitoredQueue[] {
+  if (sort === 'name' || sort === 'vhost') return queues
+  const rank = (queue: MonitoredQueue) =>
+    isAvailable(queue) ? (isDescending ? -1 : 1) * (queue[sort] ?? 0) : Number.MIN_SAFE_INTEGER
+  return queues.toSorted((a, b) => rank(a) - rank(b))
 }
 
 /** Keeps the queue of the details view, even if it is no longer among the top rows. */

@@ -28,12 +28,17 @@ export const getDeliverRate = ({message_stats: stats}: MonitoredQueue) => stats?
 const hasUnconsumedMessages = (queue: MonitoredQueue) =>
   countOf(queue, 'consumers') === 0 && isKnownToReach(countOf(queue, 'messages_ready'), 1)
 
+function formatReadyCount(queue: MonitoredQueue): string {
+  if (isAvailable(queue)) return formatCount(queue.messages_ready)
+  return queue.state === 'unresponsive' ? 'no reply' : 'down'
+}
+
 const createQueueColumns = ({isAscii}: Viewport): (ScreenColumn<MonitoredQueue> & {sort?: TopViewState['sort']})[] => [
   {heading: 'VHOST', width: 10, minScreenWidth: 80, text: ({vhost}) => vhost, sort: 'vhost'},
   {heading: 'QUEUE', width: 14, expands: true, text: ({name}) => name, sort: 'name'},
   {heading: 'TYPE', width: 8, minScreenWidth: 90, text: ({type}) => type},
   {
-    ...numberColumn('READY', 10, (queue) => (isAvailable(queue) ? formatCount(queue.messages_ready) : 'down')),
+    ...numberColumn('READY', 10, formatReadyCount),
     sort: 'messages_ready',
   },
   {

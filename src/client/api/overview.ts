@@ -37,6 +37,7 @@ export async function countObjects(client: HttpClient, kind: 'queues' | 'exchang
 export interface ClusterTotals {
   cluster_name: string
   rabbitmq_version: string
+  disable_stats?: boolean
   object_totals?: Partial<Record<'queues' | 'exchanges' | 'connections' | 'channels' | 'consumers', number>>
   queue_totals?: {messages_ready?: number; messages_unacknowledged?: number; messages_details?: MetricDetails}
   message_stats?: MessageStats
@@ -44,7 +45,7 @@ export interface ClusterTotals {
 
 /** Fetches cluster-wide totals, rates and recent samples: `GET /api/overview`. */
 export function getTotals(client: HttpClient): Promise<ClusterTotals> {
-  const columns = `cluster_name,rabbitmq_version,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rateColumns}`
+  const columns = `cluster_name,rabbitmq_version,disable_stats,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rateColumns}`
   return client.get<ClusterTotals>(
     '/overview',
     {...trendQuery, columns},

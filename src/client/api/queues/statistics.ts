@@ -1,7 +1,7 @@
 import {HttpError} from '../../../lib/errors.js'
 import {toPrefixPattern} from '../../../model/byte_pattern.js'
 import type {Queue} from '../../../model/queue.js'
-import {availabilityFields, isAvailable} from '../../../model/queue_counts.js'
+import {availabilityFields, isAvailable, totalFields} from '../../../model/queue_counts.js'
 import {ignoreNotFound} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
 import {
@@ -13,6 +13,7 @@ import {
   trendQuery,
 } from '../statistics.js'
 import * as vhosts from '../vhosts.js'
+import {queryQueue} from './single.js'
 
 export interface MonitoredQueue extends Partial<Queue> {
   vhost: string
@@ -35,7 +36,8 @@ export interface QueueSelection {
 }
 
 /**
- * Lists the first page of queues with their message counts, without statistics: `GET /api/queues[/{vhost}]`.
+ * Lists the first page of queues: `GET /api/queues[/{vhost}]`. Their order and counts come from the statistics, so no
+ * queue is queried, unless statistics are disabled.
  *
  * @returns the page, and the total number of queues that match the filter
  * @throws VhostNotFound (65)
@@ -44,6 +46,7 @@ export interface QueueSelection {
 export async function listFirstPage(
   client: HttpClient,
   selection: QueueSelection,
+  hasStatistics: boolean,
 ): Promise<{items: MonitoredQueue[]; total: number}> {
   const {vhost, filter, sort, isDescending, count} = selection
   const query = {
@@ -52,7 +55,7 @@ export async function listFirstPage(
     sort,
     sort_reverse: `${isDescending}`,
     ...(filter !== '' && {name: toPrefixPattern(filter).slice(1), use_regex: 'true'}),
-    ...queueTotalsOnly,
+    ...(!hasStatistics && queueTotalsOnly),
     columns: 'vhost,name,type,state,messages_ready,messages_unacknowledged',
   }
   const {items, filtered_count: total} = await client
@@ -64,8 +67,8 @@ export async function listFirstPage(
 }
 
 /**
- * Lists the queues of a selection that are down: `GET /api/queues[/{vhost}]`. `listFirstPage` omits those of a killed
- * node. The request is not paginated, so send it only while a node is down.
+ * Lists the queues of a selection that are down: `GET /api/queues[/{vhost}]`. They may not be on the first page. The
+ * request is not paginated, so send it only while a node is down.
  */
 export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueSelection): Promise<MonitoredQueue[]> {
   const query = {columns: ['vhost', 'name', ...availabilityFields].join(), ...noStatistics}
@@ -82,10 +85,21 @@ export const getStatistics = <T>(
 
 const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
 
-/** Adds statistics to a queue: `GET /api/queues/{vhost}/{name}`. Returns the queue unchanged if it has been deleted. */
-export async function addStatistics(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
+/** A view that refreshes cannot wait for as long as `queryQueue` does by default. */
+const replyTimeoutMs = 2000
+
+/**
+ * Adds statistics to a queue, and the current counts of a classic queue: `GET /api/queues/{vhost}/{name}` for each.
+ * Returns the queue unchanged if it has been deleted.
+ */
+export async function addDetails(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
   const query = {...trendQuery, columns: queueColumns}
-  const statistics = await ignoreNotFound(getStatistics<Partial<MonitoredQueue>>(client, queue, query))
-  // 3.10 has no totals for a single queue until it has statistics.
-  return {...statistics, ...queue}
+  const [statistics, report] = await Promise.all([
+    ignoreNotFound(getStatistics<Partial<MonitoredQueue>>(client, queue, query)),
+    queue.type === 'classic' ? queryQueue(client, queue, totalFields, replyTimeoutMs) : undefined,
+  ])
+  const detailed = {...statistics, ...queue, ...report}
+  const {messages_ready: _ready, messages_unacknowledged: _unacknowledged, ...withoutCounts} = detailed
+  // The statistics keep the last counts from before an outage.
+  return isAvailable(detailed) ? detailed : withoutCounts
 }
