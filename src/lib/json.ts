@@ -60,8 +60,33 @@ export async function parseUserJson(text: string): Promise<unknown> {
  */
 export async function parse(text: string): Promise<unknown> {
   if (!lossyNumberPattern.test(text)) return JSON.parse(text)
+  if (text.length > smallJsonLength) return parseLargeText(text)
   const lossless = await import('lossless-json')
   return lossless.parse(text, undefined, {parseNumber, onDuplicateKey: ({newValue}) => newValue})
+}
+
+/**
+ * lossless-json builds strings from single characters, which take 30 times their size. This puts the lossy numbers in
+ * quotes instead, behind a marker that no other string has.
+ */
+function parseLargeText(text: string): unknown {
+  const marker = crypto.randomUUID().slice(-12)
+  const parts: string[] = []
+  let [copied, scanned, isInString] = [0, 0, false]
+  for (const {0: number, index} of text.matchAll(
+    /(?<=^|[[:,\s])-?(?:\d{16,}|\d+(?=\.\d+[eE]|[eE]|\.0+(?!\d)))[\d.eE+-]*/g,
+  )) {
+    for (; scanned < index; scanned++) {
+      if (text[scanned] === '"') isInString = !isInString
+      else if (text[scanned] === '\\') scanned++
+    }
+    if (isInString) continue
+    parts.push(text.slice(copied, index), `"${marker}${number}"`)
+    copied = index + number.length
+  }
+  return JSON.parse(parts.concat(text.slice(copied)).join(''), (_, value) =>
+    typeof value === 'string' && value.startsWith(marker) ? parseNumber(value.slice(marker.length)) : value,
+  )
 }
 
 /** Formats an offset in a text as a 1-based line and column, such as `12:5`. */

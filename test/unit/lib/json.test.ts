@@ -1,7 +1,8 @@
+import fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
 import {Float} from '../../../src/lib/float.js'
-import {isTooDeep, parse, parseUserJson, stringify} from '../../../src/lib/json.js'
+import {isTooDeep, parse, parseUserJson, smallJsonLength, stringify} from '../../../src/lib/json.js'
 
 describe('json', () => {
   const cases: Array<[string, unknown]> = [
@@ -47,4 +48,21 @@ describe('json', () => {
   for (const text of ['{"a":[1.0,9007199254740993,-0.0,"x",null]}', '1.0', '{"a":1,"b":1.5}', '1e+21']) {
     it(`writes ${text} as it was read`, async () => expect(await stringify(await parse(text))).toBe(text))
   }
+})
+
+describe('a large text', () => {
+  const numbers = ['0.0', '-1.0', '1.00', '1.05', '1e3', '1.5E-2', '12', '9007199254740993', '-12345678901234567.5']
+  const inString = fc
+    .array(fc.constantFrom('"', '\\', ':', ',', ' ', ...numbers))
+    .map((parts) => JSON.stringify(parts.join('')))
+  const values = fc.array(fc.oneof(fc.constantFrom(...numbers), inString))
+
+  it('has the same values as a small one', async () => {
+    const padding = ' '.repeat(smallJsonLength)
+    const isParsedAlike = async (items: string[]) => {
+      const text = `{"rate":0.0,"items":[${items.join(', ')}]}`
+      expect(await parse(text + padding)).toStrictEqual(await parse(text))
+    }
+    await fc.assert(fc.asyncProperty(values, isParsedAlike), {seed: 1, numRuns: 50})
+  })
 })
