@@ -10,7 +10,7 @@ import {
   toBoundMessages,
 } from './binding_match.js'
 import type {NamedPolicy} from './policy.js'
-import {listPrefixes} from './topics.js'
+import {TopicTrie} from './topics.js'
 import type * as topology from './topology.js'
 
 type Binding = Omit<topology.Binding, 'properties_key'>
@@ -61,6 +61,9 @@ interface Hop {
   hasUnknownPolicy: boolean
 }
 
+/** Each takes about a kilobyte, and there may be one for every binding. */
+const maxCachedRoutes = 500
+
 /**
  * The routing model of a virtual host. It follows bindings, also between exchanges, and alternate exchanges. It does not
  * know which queues exist, so the default exchange routes to any name.
@@ -73,12 +76,11 @@ export class Routing {
   readonly #exchanges: ReadonlyMap<string, Exchange>
   readonly #policies: ReadonlyMap<string, NamedPolicy['definition']>
   readonly #bySource: ReadonlyMap<string, Binding[]>
-  /** An exchange may have a binding for each of thousands of queues. */
-  readonly #bySourceAndPrefix: ReadonlyMap<string, Binding[]>
+  readonly #tries = new Map<string, TopicTrie<Binding>>()
   readonly #byQueue: ReadonlyMap<string, Binding[]>
   readonly #loadedExchanges: ReadonlySet<string> | undefined
   readonly #hops = new Map<string, Map<string, Hop>>()
-  readonly #queuesByHops = new Map<Map<string, Hop>, Set<string>>()
+  readonly #queuesByHops = new WeakMap<Map<string, Hop>, Set<string>>()
   readonly #lostBindings = new Map<Routing, Map<string, Binding[]>>()
   readonly #topicBudget = createTopicBudget()
 
@@ -88,9 +90,6 @@ export class Routing {
     this.#exchanges = new Map(topology.exchanges.map((exchange) => [exchange.name, exchange]))
     this.#policies = new Map(topology.policies.map(({name, definition}) => [name, definition]))
     this.#bySource = groupBy(topology.bindings, ({source}) => source)
-    this.#bySourceAndPrefix = groupBy(topology.bindings, ({source, routing_key: key}) =>
-      JSON.stringify([source, listPrefixes(key).at(-1)]),
-    )
     const queueBindings = topology.bindings.filter(({destination_type: type}) => type === 'queue')
     this.#byQueue = groupBy(queueBindings, ({destination}) => destination)
   }
@@ -186,6 +185,12 @@ export class Routing {
     return [...hops.values()].some(mayDeliver) ? 'possibly' : 'never'
   }
 
+  /** Whether messages published to an exchange may take different routes, as for different routing keys. */
+  dependsOnKey(exchange: string): boolean {
+    const hops = [...this.#follow(exchange, {}).values()]
+    return exchange === '' || hops.some(({targets}) => targets.some(({isCertain}) => !isCertain))
+  }
+
   /** Returns the names of the exchanges that messages published to an exchange may pass, including that one. */
   findReachableExchanges(exchange: string): string[] {
     return [...this.#follow(exchange, {}).keys()]
@@ -225,6 +230,7 @@ export class Routing {
   #follow(exchange: string, messages: Messages): Map<string, Hop> {
     const {routingKey = null, keyPattern = null, headers = null} = messages
     const key = toCanonicalJson([exchange, routingKey, keyPattern, headers])
+    if (this.#hops.size >= maxCachedRoutes) this.#hops.clear()
     return getOrCompute(this.#hops, key, () => this.#findHops(exchange, messages))
   }
 
@@ -244,13 +250,18 @@ export class Routing {
     return hops
   }
 
+  #getTrie(exchange: string): TopicTrie<Binding> {
+    return getOrCompute(this.#tries, exchange, () => {
+      const trie = new TopicTrie<Binding>()
+      for (const binding of this.#bySource.get(exchange) ?? []) trie.add(binding.routing_key, binding)
+      return trie
+    })
+  }
+
   #findHop({name, type, policy}: Exchange, messages: Messages): Hop {
-    const candidates =
-      (type === 'direct' || type === 'topic') && messages.routingKey !== undefined
-        ? listPrefixes(messages.routingKey).flatMap(
-            (prefix) => this.#bySourceAndPrefix.get(JSON.stringify([name, prefix])) ?? [],
-          )
-        : this.#bySource.get(name)
+    const key = messages.routingKey ?? messages.keyPattern
+    const isKeyed = (type === 'direct' || type === 'topic') && key !== undefined
+    const candidates = isKeyed ? this.#getTrie(name).findCandidates(key) : this.#bySource.get(name)
     const matches = (candidates ?? []).flatMap((binding) => {
       const match = matchBinding(type, binding, messages, this.#topicBudget)
       const target = {name: binding.destination, isQueue: binding.destination_type === 'queue', binding}

@@ -1,3 +1,5 @@
+import {getOrCompute} from '../lib/collections.js'
+
 /** A routing key or a topic pattern, split at its dots. */
 export type Words = readonly string[]
 
@@ -46,11 +48,44 @@ function walk(left: Words, right: Words, listSteps: (left?: string, right?: stri
   return false
 }
 
-const maxPrefixWords = 8
+/** Longer keys are indexed as if they ended with `#` here, which bounds the cost of a search. */
+const maxIndexedWords = 8
 
-/** Lists the prefixes of a key that have no wildcard, shortest first. The last one of a pattern is one of each key that it matches. */
-export function listPrefixes(key: string): Words[] {
-  const words = toWords(key).slice(0, maxPrefixWords)
-  const length = [...words, '#'].findIndex((word) => word === '*' || word === '#')
-  return Array.from({length: length + 1}, (_, end) => words.slice(0, end))
+const toIndexedWords = (key: string): Words => {
+  const words = toWords(key)
+  return words.length > maxIndexedWords ? [...words.slice(0, maxIndexedWords), '#'] : words
+}
+
+/** A trie of routing keys and topic patterns. An exchange may have a binding for each of thousands of queues. */
+export class TopicTrie<T> {
+  readonly #children = new Map<string, TopicTrie<T>>()
+  readonly #items: T[] = []
+
+  constructor(readonly word = '') {}
+
+  add(key: string, item: T): void {
+    let node: TopicTrie<T> = this
+    for (const word of toIndexedWords(key)) node = getOrCompute(node.#children, word, () => new TopicTrie(word))
+    node.#items.push(item)
+  }
+
+  /** Returns the items whose key overlaps a key or a pattern, and possibly a few others. */
+  findCandidates(key: string): T[] {
+    // Iterating over a Set also visits the elements added during the iteration.
+    const withEmptyMatches = (nodes: Set<TopicTrie<T>>, isHash: boolean) => {
+      for (const node of nodes)
+        for (const child of isHash ? node.#children.values() : [node.#children.get('#')]) if (child) nodes.add(child)
+      return nodes
+    }
+    let nodes = withEmptyMatches(new Set([this]), false)
+    for (const word of toIndexedWords(key)) {
+      const advance = (node: TopicTrie<T>) => {
+        const children =
+          word === '*' ? [...node.#children.values()] : [word, '*'].flatMap((each) => node.#children.get(each) ?? [])
+        return node.word === '#' ? [node, ...children] : children
+      }
+      nodes = withEmptyMatches(word === '#' ? nodes : new Set([...nodes].flatMap(advance)), word === '#')
+    }
+    return [...nodes].flatMap((node) => node.#items)
+  }
 }
