@@ -53,7 +53,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     await finishEarlierMoves(this.client, source, source.vhost)
     const total = await fetchMovableCount(this.client, source, this.flags.count)
     await withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
-      const {result, given} = await requeueDeadLetters(client, this.io, source, {
+      const {result, given} = await requeueDeadLetters(client, this.context, source, {
         total,
         signal: cancellation.signal,
         isLossAllowed,

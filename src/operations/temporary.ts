@@ -18,6 +18,9 @@ export const isTemporary = (name: string): boolean =>
  */
 export const isPolicyOverride = (name: string): boolean => /^rmqctl-(move|replacing)-/.test(name)
 
+/** The name prefix of the objects that `generateMoveName` names. */
+export const movePrefix = `${prefix}move-`
+
 /** The name prefix of the objects that move messages between two clusters until a migration is finished. */
 export const migrationPrefix = `${prefix}migrate-`
 

@@ -1,4 +1,5 @@
 import type {ReceivedMessage} from '../../src/client/api/messages/index.js'
+import type {JsonObject} from '../../src/lib/json.js'
 import {listMatching} from '../../src/model/effective_policy.js'
 import type {NamedPolicy} from '../../src/model/policy.js'
 import {management, notFound} from './management.js'
@@ -286,8 +287,13 @@ export class FakeBroker {
     const queue = this.queues.get(name)
     if (!queue) return [404, notFound]
     const result = queue.messages.slice(0, Number(count)).map(
-      ({payload}, index): Omit<ReceivedMessage, 'queue'> => ({
-        ...{exchange: '', routing_key: name, properties: [], redelivered: false},
+      ({payload, headers}, index): Omit<ReceivedMessage, 'queue'> => ({
+        ...{
+          exchange: '',
+          routing_key: name,
+          properties: headers ? {headers: headers as JsonObject} : [],
+          redelivered: false,
+        },
         ...{payload, payload_encoding: 'string', payload_bytes: payload.length},
         message_count: queue.messages.length - index - 1,
       }),

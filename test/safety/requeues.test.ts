@@ -26,6 +26,27 @@ describe.concurrent('requeue_messages', () => {
   })
 
   for (const type of ['classic', 'quorum'])
+    it(`finds the origins of the messages in a ${type} queue among many that dead-letter to it`, async ({
+      isolatedVhost,
+    }) => {
+      const {vhost, rmqctl, declare} = isolatedVhost
+      const definition = {'dead-letter-exchange': '', 'dead-letter-routing-key': 'dead'}
+      await callApi(broker, 'PUT', `/policies/${vhost}/failures`, {pattern: '^work', definition})
+      await declare('dead', '--type', type)
+      for (const number of numbers(25)) await callApi(broker, 'PUT', `/queues/${vhost}/work${number}`, {durable: true})
+      for (const name of ['work3', 'work17']) {
+        await fillQueue(broker, vhost, name, 40)
+        await rejectAll(broker, vhost, name, 40)
+      }
+      await waitForMessages(broker, vhost, 'dead', 80)
+      const {stdout, stderr} = await rmqctl('requeue_messages', '--formatter', 'json', '--trace-http', 'dead')
+      expect(JSON.parse(stdout)).toEqual({queues: {work3: 40, work17: 40}, remaining: 0})
+      expect(stderr.match(/^PUT \S+\/api\/queues\//gm)).toHaveLength(3)
+      for (const name of ['work3', 'work17'])
+        expect((await drainQueue(broker, vhost, name)).toSorted()).toEqual(numbers(40).toSorted())
+    })
+
+  for (const type of ['classic', 'quorum'])
     it(`sends dead letters of ${type} queues back to their queues of origin, and keeps the others`, async ({
       isolatedVhost,
     }) => {

@@ -1,4 +1,4 @@
-import {HttpError, ToolError} from '../../../lib/errors.js'
+import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
 import {shellJoin} from '../../../lib/shell_quote.js'
 import type {Exchange} from '../../../model/topology.js'
 import {ExchangeNotFound, ignoreNotFound} from '../../broker_errors.js'
@@ -20,6 +20,30 @@ export function list(client: HttpClient, vhost: string, fields: string[]): Promi
   const fetchExchanges = (path: string, ...extraFields: string[]) =>
     client.list<Exchange>(path, {columns: [...fields, ...extraFields].join(), ...noStatistics}, {name: 'string'})
   return vhosts.listContentsOrEmpty(client, vhost, 'exchanges', fetchExchanges)
+}
+
+/**
+ * Lists the names of the exchanges that start with a prefix: `GET /api/exchanges/{vhost}`, filtered unless there are more
+ * than fit on a page.
+ *
+ * @param prefix only letters and hyphens
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function listNamesByPrefix(client: HttpClient, vhost: string, prefix: string): Promise<string[]> {
+  const pageSize = 500
+  const query = {
+    columns: 'name',
+    name: `^${prefix}`,
+    use_regex: 'true',
+    page: '1',
+    page_size: `${pageSize}`,
+    ...noStatistics,
+  }
+  const page = await client
+    .get<{items: Exchange[]}>(path`/exchanges/${vhost}`, query, {items: 'list'})
+    .catch(ignoreStatus(404))
+  const listed = page && page.items.length < pageSize ? page.items : await list(client, vhost, ['name'])
+  return listed.map(({name}) => name).filter((name) => name.startsWith(prefix))
 }
 
 /** Lists the virtual host and name of every exchange: `GET /api/exchanges`. */

@@ -7,7 +7,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 import {fetchDepth, type ResourceRef} from '../../state/counts.js'
-import {toMoveNamePattern} from '../../temporary.js'
+import {movePrefix, toMoveNamePattern} from '../../temporary.js'
 import {IdleShovelError, waitForShovel} from './shovel.js'
 
 /** A move that has had no shovel for this long has ended. Between two shovels, it may wait for a quorum queue's count. */
@@ -28,8 +28,8 @@ export async function finishEarlierMoves(client: HttpClient, source: ResourceRef
   const isSourceShovel = ({vhost, component}: parameters.Parameter) => vhost === source.vhost && component === 'shovel'
   const listShovels = async () => selectNames((await parameters.list(client, [source.vhost])).filter(isSourceShovel))
   const [exchangeNames, queueNames, policyNames, shovelNames] = await Promise.all([
-    exchanges.list(client, vhost, ['name']).then(selectNames),
-    queues.list(client, vhost, ['name', 'state'], {prefix: 'rmqctl-move-', source: 'metadata'}).then(selectNames),
+    exchanges.listNamesByPrefix(client, vhost, movePrefix).then((names) => names.filter((name) => pattern.test(name))),
+    queues.list(client, vhost, ['name', 'state'], {prefix: movePrefix, source: 'metadata'}).then(selectNames),
     policies.listInVhost(client, 'policies', source.vhost).then(selectNames),
     listShovels(),
   ])

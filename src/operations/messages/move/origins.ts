@@ -1,5 +1,14 @@
+import * as messages from '../../../client/api/messages/index.js'
+import {getProperties} from '../../../client/api/messages/losses.js'
+import {maxNamedObjects} from '../../../client/api/queues/single.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {ignoreError} from '../../../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import type {VhostState} from '../../../model/vhost_state.js'
+import type {Context} from '../../../output/context.js'
+import {fetchMovableCount} from '../../state/counts.js'
+import {withPeeks} from '../peek.js'
+import type {MoveSource} from './source_destination.js'
 
 /** The queues that dead letters may come from. */
 export interface DeadLetterOrigins {
@@ -38,7 +47,38 @@ export function findDeadLetterOrigins(state: VhostState, source: string, omitted
   })
   return {
     queues: [...usableNames],
-    directQueues: directOrigins.map(({name}) => name),
+    directQueues: directOrigins.map(({name}) => name).filter((name) => usableNames.has(name)),
     byFirstDeathQueue: new Map(byFirstDeathQueue.filter(([, target]) => usableNames.has(target))),
   }
+}
+
+/** The broker holds all messages of a peek in memory, as it does those that a shovel prefetches. */
+const maxPeekedMessages = 1000
+
+/**
+ * Peeks at the messages to requeue, and returns the origins that none of them names. The route to an origin takes about
+ * ten requests, and a policy can make an origin of every queue. Returns none if there are few origins or many messages.
+ */
+export async function findUnnamedOrigins(
+  client: HttpClient,
+  context: Context,
+  source: MoveSource,
+  {queues, byFirstDeathQueue}: DeadLetterOrigins,
+  total: number,
+): Promise<string[]> {
+  if (queues.length <= maxNamedObjects || total === 0 || source.risk) return []
+  // A peek can change the order of a quorum queue, so any of its messages may be next.
+  const count = source.type === 'classic' ? total : await fetchMovableCount(client, source)
+  if (count > maxPeekedMessages) return []
+  const peeked = await withPeeks(client, context, source, (peek) =>
+    peek(() => messages.get(client, source, {count, ackMode: 'keep', truncate: 0})),
+  ).catch(ignoreError(messages.UnreadableMessages))
+  if (!peeked || peeked.length < count) return []
+  const named = new Set(
+    peeked.flatMap((message) => {
+      const {'x-last-death-queue': last, 'x-first-death-queue': first} = getProperties(message).headers ?? {}
+      return [last, byFirstDeathQueue.get(String(first))]
+    }),
+  )
+  return queues.filter((name) => !named.has(name))
 }

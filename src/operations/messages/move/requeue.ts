@@ -6,13 +6,13 @@ import {isExempt} from '../../../model/risks/exemptions.js'
 import type {Risk} from '../../../model/risks/risk.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
 import {fromJson} from '../../../output/columns.js'
-import type {Io} from '../../../output/io.js'
+import type {Context} from '../../../output/context.js'
 import type {Requirements} from '../../preflight.js'
 import {fetchDepth, fetchRejectedCount, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks, selectRejecting} from '../../state/risks.js'
 import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
-import {findDeadLetterOrigins} from './origins.js'
+import {findDeadLetterOrigins, findUnnamedOrigins} from './origins.js'
 import {RequeueTopology} from './requeue_topology.js'
 import {withRouteCleanup} from './route.js'
 import {assertNoLoss, type MoveSource} from './source_destination.js'
@@ -41,19 +41,26 @@ interface RequeueResult {
  */
 export async function requeueDeadLetters(
   client: HttpClient,
-  io: Io,
+  context: Context,
   source: MoveSource,
   {isLossAllowed, ...options}: Pick<MoveOptions, 'total' | 'signal'> & {isLossAllowed: boolean},
 ): Promise<RequeueResult> {
   const state = await loadVhost(client, source.vhost, {queues: 'all'})
-  const candidates = findDeadLetterOrigins(state, source.name)
+  const unnamed = await findUnnamedOrigins(
+    client,
+    context,
+    source,
+    findDeadLetterOrigins(state, source.name),
+    options.total,
+  )
+  const candidates = findDeadLetterOrigins(state, source.name, unnamed)
   const incoming = {source, messages: options.total}
   const since = clock.now()
   // A queue that does not dead-letter to the source probably gets nothing, so it must not hold up the others.
   const indirectQueues = candidates.queues.filter((name) => !candidates.directQueues.includes(name))
   const indirectRisks = await measureArrivalRisks(client, state, indirectQueues, {...incoming, ifRejected: 'dropped'})
   const omitted = indirectRisks.filter((risk) => !isExempt('move', risk)).map(({name}) => name)
-  const origins = findDeadLetterOrigins(state, source.name, omitted)
+  const origins = findDeadLetterOrigins(state, source.name, [...unnamed, ...omitted])
   if (options.total === 0 || origins.queues.length === 0) {
     const result = {moved: options.total, rejected: 0, isStarved: false, wasDisrupted: false}
     return {result, given: new Map([[source.name, options.total]])}
@@ -76,7 +83,7 @@ export async function requeueDeadLetters(
     const {route} = topology
     const beforeChunk = (size: number) => topology.reserveCapacity(size)
     const moveOptions = {...options, source, route, receivers, fetchCapacity, beforeChunk, mayRequeue: false}
-    const result = await moveMessages(client, io, moveOptions)
+    const result = await moveMessages(client, context.io, moveOptions)
     const countsByQueue = result.wasDisrupted ? undefined : await topology.fetchCounts(result.moved)
     if (!result.wasDisrupted) await topology.assertOriginsBound(countsByQueue)
     const rejectingQueues = selectRejecting(state, receivers)

@@ -1,12 +1,13 @@
 import * as bindings from '../../../client/api/bindings/index.js'
 import * as queues from '../../../client/api/queues/index.js'
+import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import {hasStatistics} from '../../../client/api/statistics.js'
 import {clusterSupports} from '../../../client/api/versions.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {awaitAll, consumeConcurrently} from '../../../lib/parallel.js'
+import {awaitAll, consumeConcurrently, mapConcurrently} from '../../../lib/parallel.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import {countOf} from '../../../model/queue_counts.js'
 import type {ResourceRef} from '../../state/counts.js'
@@ -167,21 +168,25 @@ export class RequeueTopology {
     }
     const counts = toCountsIfComplete([])
     if (counts || !(await hasStatistics(this.#client))) return counts
-    const fetchIfComplete = async () =>
-      toCountsIfComplete(await queues.list(this.#client, this.#source.vhost, ['name', 'message_stats']))
+    const fetchIfComplete = async () => toCountsIfComplete(await this.#fetchCounters(['name', 'message_stats']))
     return poll(fetchIfComplete, {until: isDefined, intervalMs: 250, timeoutMs: statsTimeoutMs})
   }
 
   /** Fetches the current length of each counter queue that is known to have messages. */
   async #fetchLengths(): Promise<Map<string, number>> {
-    const counters = new Set(this.#counters.values())
-    const lengths = (await queues.list(this.#client, this.#source.vhost, ['name', 'type', 'messages'])).flatMap(
-      (queue) => {
-        const length = countOf(queue)
-        return counters.has(queue.name) && length !== 'unknown' && length > 0 ? [[queue.name, length] as const] : []
-      },
-    )
+    const lengths = (await this.#fetchCounters(['name', 'type', 'messages'])).flatMap((queue) => {
+      const length = countOf(queue)
+      return length !== 'unknown' && length > 0 ? [[queue.name, length] as const] : []
+    })
     return new Map(lengths)
+  }
+
+  async #fetchCounters(fields: string[]): Promise<queues.Queue[]> {
+    const names = new Set(this.#counters.values())
+    const list = (filter = {}) => queues.list(this.#client, this.#source.vhost, fields, filter)
+    const listed =
+      names.size > maxNamedObjects ? await list() : (await mapConcurrently(names, (name) => list({name}))).flat()
+    return listed.filter(({name}) => names.has(name))
   }
 
   async close(): Promise<void> {

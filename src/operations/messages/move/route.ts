@@ -8,7 +8,7 @@ import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {replicaFields} from '../../../model/queue.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {generateMoveName, generateTemporaryName, isAbandoned, maxTemporaryAgeMs} from '../../temporary.js'
+import {generateMoveName, generateTemporaryName, isAbandoned, maxTemporaryAgeMs, movePrefix} from '../../temporary.js'
 
 export interface BindingDestination {
   name: string
@@ -78,8 +78,8 @@ export class TemporaryRoute {
   }
 
   async #deleteAbandonedExchanges(): Promise<void> {
-    const existing = await exchanges.list(this.#client, this.vhost, ['name'])
-    for (const {name} of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
+    const existing = await exchanges.listNamesByPrefix(this.#client, this.vhost, movePrefix)
+    for (const name of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
   }
 
   /**

@@ -80,8 +80,7 @@ export async function resolveExchangeSource(client: HttpClient, vhost: string, s
 
 /** Returns the routing keys of the bindings whose source is this exchange. */
 async function fetchBindingKeys(client: HttpClient, vhost: string, exchange: string): Promise<Set<string>> {
-  const allBindings = await bindings.list(client, vhost, ['source', 'destination', 'routing_key'])
-  return new Set(allBindings.filter(({source}) => source === exchange).map(({routing_key: key}) => key))
+  return new Set((await bindings.listBySource(client, vhost, exchange)).map(({routing_key: key}) => key))
 }
 
 async function resolveExchangeSpec(client: HttpClient, vhost: string, spec: string) {

@@ -84,5 +84,5 @@ export async function disableTracingIfUnused(client: HttpClient, vhost: string):
   else await vhosts.update(client, vhost, {tracing: false})
 }
 
-const listAutoDisableTaps = async (client: HttpClient, vhost: string) =>
-  (await queues.list(client, vhost, ['name'])).filter(({name}) => name.startsWith(autoDisableTapPrefix))
+const listAutoDisableTaps = (client: HttpClient, vhost: string) =>
+  queues.list(client, vhost, ['name'], {prefix: autoDisableTapPrefix, source: 'metadata'})
