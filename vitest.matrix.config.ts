@@ -70,6 +70,8 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/upgrade/three_nodes': ['3.13.7'],
   'cluster/upgrade/two_nodes': ['3.13.7'],
 
+  'scale/simulated': ['4.2.5'],
+
   'parity/entrypoints': ['3.13.7', '4.2.5', '4.3'],
 
   'system/access': ['3.10.8'],

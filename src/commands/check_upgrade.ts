@@ -4,6 +4,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {accessFlags, toAccessOptions} from '../cli/flags/definitions.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as overview from '../client/api/overview.js'
+import * as versions from '../client/api/versions.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {formatList, pluralize} from '../lib/text.js'
 import type {AccessOptions} from '../operations/definitions/load/access.js'
@@ -17,8 +18,8 @@ import {
   formatFindingSentence,
   formatFindings,
 } from '../operations/diagnostics/text.js'
-import {fetchPreUpgradeState, type PreUpgradeState} from '../operations/diagnostics/upgrade/cluster_state.js'
-import {runUpgradeRules} from '../operations/diagnostics/upgrade/index.js'
+import type {PreUpgradeState} from '../operations/diagnostics/upgrade/cluster_state.js'
+import {checkUpgrade, runUpgradeRules} from '../operations/diagnostics/upgrade/index.js'
 import type {UpgradeContext} from '../operations/diagnostics/upgrade/rule.js'
 import {
   findNextVersion,
@@ -29,6 +30,8 @@ import {
 } from '../operations/diagnostics/upgrade/versions.js'
 import {fromJson} from '../output/columns.js'
 import type {Context} from '../output/context.js'
+
+type Upgrade = Pick<UpgradeContext, 'from' | 'to' | 'path'>
 
 export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   static override isExtension = true
@@ -79,15 +82,13 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
 
   protected override async work() {
     const {file} = this.flags
-    const cluster = file ?? (await overview.getClusterName(this.client))
-    const state =
-      file === undefined
-        ? await fetchPreUpgradeState(this.client)
-        : await readFile(this.context, file, toAccessOptions(this.flags, this.context))
-    const {from} = state
-    const to = this.args.version ?? findNextVersion(from) ?? from
-    const upgrade = {...state, to, path: findUpgradePath(from, to)}
-    const findings = prependCommandFlags(runUpgradeRules(upgrade), this.connectionArgs)
+    const {
+      cluster,
+      upgrade,
+      findings: found,
+    } = await (file === undefined ? this.#checkCluster() : this.#checkFile(file))
+    const {from, to} = upgrade
+    const findings = prependCommandFlags(found, this.connectionArgs)
     const blockerCount = findings.filter(isError).length
     const text = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
     const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : ''
@@ -98,6 +99,23 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     })
     const subject = pluralize(blockerCount, 'problem')
     if (blockerCount > 0) throw ToolError.bare(`${subject} must be fixed before the upgrade.`, 'unavailable')
+  }
+
+  #toUpgrade(from: string): Upgrade {
+    const to = this.args.version ?? findNextVersion(from) ?? from
+    return {from, to, path: findUpgradePath(from, to)}
+  }
+
+  async #checkCluster() {
+    const [cluster, [from = '']] = await Promise.all([overview.getClusterName(this.client), versions.list(this.client)])
+    const upgrade = this.#toUpgrade(from)
+    return {cluster, upgrade, findings: await checkUpgrade(this.client, upgrade.to)}
+  }
+
+  async #checkFile(file: string) {
+    const state = await readFile(this.context, file, toAccessOptions(this.flags, this.context))
+    const upgrade = this.#toUpgrade(state.from)
+    return {cluster: file, upgrade, findings: runUpgradeRules({...state, ...upgrade})}
   }
 
   /** How to check the whole upgrade path, if only its first version was checked. */
@@ -125,14 +143,14 @@ async function readFile(context: Context, file: string, access: AccessOptions): 
 }
 
 /** Such as `prod · RabbitMQ 4.0.5 → 4.3 · by way of 4.2`. */
-function formatHeading(cluster: string, {from, to, path}: UpgradeContext): string {
+function formatHeading(cluster: string, {from, to, path}: Upgrade): string {
   const between = path?.slice(0, -1) ?? []
   const versions = path?.length === 0 ? from : `${from} → ${to}`
   const detour = between.length > 0 ? ` · via ${formatList(between)}` : ''
   return `${cluster} · RabbitMQ ${versions}${detour}`
 }
 
-function formatConclusion({path}: UpgradeContext, findings: readonly Finding[]): string {
+function formatConclusion({path}: Upgrade, findings: readonly Finding[]): string {
   if (path?.length === 0) return findings.length === 0 ? 'There is nothing to upgrade.\n' : ''
   const hasUnknown = findings.some(({category}) => category === 'unknown')
   return hasUnknown

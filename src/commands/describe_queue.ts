@@ -2,7 +2,6 @@ import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {notFoundErrorWithHint} from '../client/api/queues/index.js'
-import {hasRates} from '../client/api/statistics.js'
 import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {describeQueue} from '../operations/diagnostics/queue.js'
 import {takeQueueSnapshot} from '../operations/diagnostics/queue_snapshot.js'
@@ -30,11 +29,8 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
     const {vhost} = this.flags
     const details = await findDetails(this.client, vhost, this.args.queue)
     if (!details) throw await notFoundErrorWithHint(this.client, vhost, this.args.queue)
-    const [snapshot, collectsRates] = await Promise.all([
-      takeQueueSnapshot(this.client, details),
-      hasRates(this.client),
-    ])
-    const description = describeQueue(snapshot, details, collectsRates)
+    const snapshot = await takeQueueSnapshot(this.client, details)
+    const description = describeQueue(snapshot, details)
     const report = {...description, findings: prependCommandFlags(description.findings, this.connectionArgs)}
     const object = queueDescriptionToJson(report)
     await this.printer.printResult({

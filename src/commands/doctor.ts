@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../cli/base/config.js'
 import {toDoctorStatus} from '../cli/views/doctor_status.js'
+import type {HttpClient} from '../client/http/client.js'
 import {checkFilePermissions} from '../config/check.js'
 import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
@@ -11,7 +12,7 @@ import {addHistories} from '../operations/diagnostics/activity.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
 import {type CheckResult, warningResult} from '../operations/diagnostics/connectivity/check_results.js'
 import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
-import {type Finding, isError, prependCommandFlags, runRules} from '../operations/diagnostics/finding.js'
+import {type Finding, isError, mergeFindings, prependCommandFlags, runRules} from '../operations/diagnostics/finding.js'
 import {healthRules} from '../operations/diagnostics/health/index.js'
 import {
   createFindingStyle,
@@ -19,10 +20,10 @@ import {
   formatFindingSentence,
   formatFindingsBySeverity,
 } from '../operations/diagnostics/text.js'
-import {findInterrupted} from '../operations/recreate/interrupted.js'
+import {findInterrupted, interruptionRules} from '../operations/recreate/interrupted.js'
 import {addLimits} from '../operations/snapshot/limits.js'
-import {addLinks} from '../operations/snapshot/links.js'
-import {hasInaccessibleVhosts, takeSnapshot} from '../operations/snapshot/snapshot.js'
+import {fetchLinks, withLinks} from '../operations/snapshot/links.js'
+import {hasInaccessibleVhosts, mapSnapshots, type Snapshot} from '../operations/snapshot/snapshot.js'
 import {mayBeInUse} from '../operations/temporary.js'
 import {colorizeCell} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
@@ -111,26 +112,27 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const client = connect(this.io, settings)
     try {
       const {vhost} = this.flags
-      const withHistories = await addHistories(client, await takeSnapshot(client, vhost))
-      if (vhost !== undefined && withHistories.hidden.includes('queues'))
-        throw new ToolError(
-          `virtual host '${vhost}' cannot be checked, because the user has no permissions in it: run set_permissions.`,
-          'noPermission',
-        )
-      const snapshot = await addLinks(client, await addLimits(client, withHistories, vhost), vhost)
-      const cluster = new ClusterView(snapshot)
-      if (cluster.unknownMaintenanceReason) this.io.warn(`Note: ${cluster.unknownMaintenanceReason}.`)
-      const findings = runRules(healthRules, cluster)
-      // Another rmqctl may be moving messages at this moment.
-      const persistent = findings.filter(
-        ({objects}) => objects.length === 0 || !objects.every(({name}) => mayBeInUse(name)),
+      const links = fetchLinks(client, vhost)
+      // Its failure is reported when a snapshot needs it.
+      links.catch(() => {})
+      const parts = await mapSnapshots(client, vhost, async (snapshot, scope) => {
+        if (vhost !== undefined && snapshot.hidden.includes('queues'))
+          throw new ToolError(
+            `virtual host '${vhost}' cannot be checked, because the user has no permissions in it: run set_permissions.`,
+            'noPermission',
+          )
+        return checkSnapshot(client, withLinks(snapshot, await links, scope), scope)
+      })
+      const note = parts[0]?.note
+      if (note) this.io.warn(`Note: ${note}.`)
+      const rules = [...Object.values(interruptionRules), ...healthRules]
+      const findings = mergeFindings(
+        parts.map((part) => part.findings),
+        rules,
       )
-      const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, snapshot))
-      // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
-      const all = [...(await findInterrupted(client, snapshot, vhost)), ...persistent]
       return {
-        findings: prependCommandFlags(all, this.connectionArgs),
-        hidden: [...snapshot.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
+        findings: prependCommandFlags(findings, this.connectionArgs),
+        hidden: [...new Set(parts.flatMap(({hidden}) => hidden))],
       }
     } finally {
       await client.close()
@@ -140,6 +142,23 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   #describe(findings: readonly Finding[], hasPassedChecks: boolean): string {
     if (findings.length === 0) return hasPassedChecks ? 'No problems found.\n' : ''
     return formatFindingsBySeverity(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
+  }
+}
+
+/** Completes a snapshot and runs the rules. The result does not refer to it, so that its memory can be freed. */
+async function checkSnapshot(client: HttpClient, initial: Snapshot, vhost: string | undefined) {
+  const snapshot = await addLimits(client, await addHistories(client, initial), vhost)
+  const cluster = new ClusterView(snapshot)
+  // Another rmqctl may be moving messages at this moment.
+  const persistent = runRules(healthRules, cluster).filter(
+    ({objects}) => objects.length === 0 || !objects.every(({name}) => mayBeInUse(name)),
+  )
+  const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, snapshot))
+  return {
+    // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
+    findings: [...(await findInterrupted(client, snapshot, vhost)), ...persistent],
+    hidden: [...snapshot.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
+    note: cluster.unknownMaintenanceReason,
   }
 }
 

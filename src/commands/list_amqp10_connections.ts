@@ -43,6 +43,6 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
   protected readonly listing = {subject: 'AMQP 1.0 connections'}
 
   protected override items(requiredFields: string[]) {
-    return connections.listAmqp10(this.client, requiredFields)
+    return connections.listAmqp10(this.client, requiredFields, this.query.vhostFilter)
   }
 }

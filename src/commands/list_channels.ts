@@ -1,7 +1,7 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {encodeConnectionName} from '../cli/views/connection_names.js'
 import * as channels from '../client/api/channels.js'
-import {withClientNames} from '../client/api/connections/index.js'
+import {listWithSharedNames, withClientNames} from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {
   type Columns,
@@ -59,8 +59,17 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
   protected readonly listing = {subject: 'channels'}
 
   protected override async items(requiredFields: string[]) {
-    if (!requiredFields.includes('user_provided_name')) return channels.list(this.client, requiredFields)
-    const items = await channels.list(this.client, [...requiredFields, 'connection_details.name'])
-    return withClientNames(this.client, items, ({connection_details: connection}) => connection?.name)
+    const {client} = this
+    const vhost = this.query.vhostFilter
+    const hasClientNames = requiredFields.includes('user_provided_name')
+    const fields = hasClientNames ? [...requiredFields, 'connection_details.name'] : requiredFields
+    const connectionOf = ({connection_details: connection}: Channel) => connection?.name
+    const items = await listWithSharedNames(
+      client,
+      vhost,
+      (scope) => channels.list(client, fields, scope),
+      connectionOf,
+    )
+    return hasClientNames ? withClientNames(client, items, connectionOf, vhost) : items
   }
 }

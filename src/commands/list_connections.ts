@@ -24,6 +24,6 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   protected readonly listing = {subject: 'connections'}
 
   protected override items(requiredFields: string[]) {
-    return connections.list(this.client, requiredFields)
+    return connections.list(this.client, requiredFields, this.query.vhostFilter)
   }
 }

@@ -57,7 +57,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
     const {vhost} = this.flags
     if (!fields.includes('user_provided_name')) return consumers.list(this.client, vhost, fields)
     const items = await consumers.list(this.client, vhost, [...fields, 'channel_details.connection_name'])
-    return withClientNames(this.client, items, ({channel_details: {connection_name: name}}) => name)
+    return withClientNames(this.client, items, ({channel_details: {connection_name: name}}) => name, vhost)
   }
 
   /** rabbitmqctl always prints the columns in this order, whatever order is requested. */

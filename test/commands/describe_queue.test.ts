@@ -41,9 +41,11 @@ const responses: Record<string, unknown> = {
   '/api/overview': {rabbitmq_version: '4.3.6', node: 'rabbit@one'},
   '/api/consumers/orders': [{queue: {name, vhost}, prefetch_count: 50, channel_details: channel}],
   '/api/queues/orders/invoices': details,
-  '/api/channels': [{name: 'c (1)', vhost, messages_unacknowledged: 50, connection_details: {name: 'c'}}],
+  '/api/vhosts/orders/channels': [{name: 'c (1)', vhost, messages_unacknowledged: 50, connection_details: {name: 'c'}}],
   '/api/channels/c%20(1)': {},
-  '/api/connections': [{name: 'c', vhost, user: 'billing', peer_host: '10.0.0.5', user_provided_name: 'worker'}],
+  '/api/vhosts/orders/connections': [
+    {name: 'c', vhost, user: 'billing', peer_host: '10.0.0.5', user_provided_name: 'worker'},
+  ],
   '/api/nodes': [],
   '/api/exchanges/orders': [{name: 'events', vhost, type: 'topic', arguments: {}}],
   '/api/queues/orders/invoices/bindings': [
@@ -104,7 +106,7 @@ describe('describe_queue', () => {
     ['other', false],
   ])('reports a consumer of %s as unchecked if its channel has no count: %s', async (consumed, isReported) => {
     serve({
-      '/api/channels': [{name: channel.name, vhost, connection_details: {name: 'c'}}],
+      '/api/vhosts/orders/channels': [{name: channel.name, vhost, connection_details: {name: 'c'}}],
       '/api/consumers/orders': [{queue: {name: consumed, vhost}, channel_details: channel}],
       '/api/queues/orders/invoices': {...details, ...(consumed !== name && {consumer_details: []})},
     })

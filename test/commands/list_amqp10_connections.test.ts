@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {management, mockConnections, mockOverview, mockWhoami} from '../helpers/management.js'
+import {mockConnections, mockOverview, mockWhoami} from '../helpers/management.js'
 import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
@@ -90,7 +90,7 @@ describe('list_amqp10_connections', () => {
   ] as const) {
     it(`prints the columns of ${version} with -V`, async () => {
       mockOverview(version)
-      management().get('/api/connections').query(true).reply(200, [connection])
+      mockConnections().reply(200, [connection])
       const {stdout} = await run(...argv, '-V', '--formatter', 'json')
       const names = Object.keys(JSON.parse(stdout)[0])
       expect([names[0], names.length]).toEqual([first, 20])

@@ -1,6 +1,6 @@
 import type {PollCounters} from '../../model/polling.js'
 import {type HttpClient, path} from '../http/client.js'
-import {markDuplicateNames} from './connections/index.js'
+import {listFromStatistics} from './connections/statistics.js'
 
 export interface Channel {
   /** Such as `10.0.0.5:50123 -> 10.0.0.1:5672 (1)`. */
@@ -25,21 +25,19 @@ export interface Channel {
   connection_details?: {name: string}
   /** Added by `connections.withClientNames`. */
   user_provided_name?: string
-  /** Whether another node has a connection of the same name. Added by `connections.markDuplicateNames`. */
+  /** Whether another node has a connection of the same name. Added by `connections.listWithSharedNames`. */
   isShared?: boolean
 }
 
 /**
- * Lists the channels of the cluster: `GET /api/channels`.
+ * Lists channels: `GET /api/channels` or `GET /api/vhosts/{vhost}/channels`.
  *
  * @param fields the response fields to request
+ * @param vhost defaults to all virtual hosts
  * @param sampling the query parameters that select the period of rates
  */
-export const list = async (client: HttpClient, fields: string[], sampling = {}) =>
-  markDuplicateNames(
-    await client.list<Channel>('/channels', {columns: fields.join(','), ...sampling}, {name: 'string'}),
-    ({connection_details: connection}) => connection?.name,
-  )
+export const list = (client: HttpClient, fields: string[], vhost?: string, sampling?: object) =>
+  listFromStatistics<Channel>(client, 'channels', {vhost, fields, sampling}, {name: 'string'})
 
 /** Fetches the columns and samples of a channel that a query selects: `GET /api/channels/{name}`. */
 export const getChannel = (client: HttpClient, name: string, query: Record<string, string>) =>

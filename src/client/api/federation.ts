@@ -2,6 +2,7 @@ import pRetry from 'p-retry'
 import {HttpError, translateStatus} from '../../lib/errors.js'
 import {LinkNotFound, PluginDisabled} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
+import {toListPath} from './vhosts.js'
 
 /** A link from a federated exchange or queue to its upstream. */
 export interface FederationLink {
@@ -26,13 +27,14 @@ export interface FederationLink {
 }
 
 /**
- * Lists the federation links of the cluster: `GET /api/federation-links[/state/down/]`.
+ * Lists the federation links of the cluster: `GET /api/federation-links[/{vhost}][/state/down/]`.
  *
  * @param scope `down` selects the links that are neither running nor starting
+ * @param vhost must exist and be accessible; defaults to all
  * @throws PluginDisabled (69) if rabbitmq_federation_management is disabled
  */
-export async function list(client: HttpClient, scope: 'all' | 'down'): Promise<FederationLink[]> {
-  const requestPath = scope === 'all' ? '/federation-links' : '/federation-links/state/down/'
+export async function list(client: HttpClient, scope: 'all' | 'down', vhost?: string): Promise<FederationLink[]> {
+  const requestPath = toListPath('federation-links', vhost) + (scope === 'all' ? '' : '/state/down/')
   const request = retryOn500(() => client.list<FederationLink>(requestPath, {}, {status: 'string?'}))
   return request.catch(
     translateStatus({404: () => new PluginDisabled('federation links', 'rabbitmq_federation_management')}),

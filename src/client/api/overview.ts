@@ -33,6 +33,22 @@ export async function countObjects(client: HttpClient, kind: 'queues' | 'exchang
   return Number(totals?.[kind])
 }
 
+/** Beyond this number of objects, a cluster-wide listing approaches the limits of 60 seconds and 100 MB. */
+const maxClusterWideObjects = 20_000
+
+/**
+ * Whether the cluster is known to have so many objects of some kinds, taken together, that they must be listed by virtual
+ * host: `GET /api/overview`. Only users with the monitoring tag see the number of connections.
+ */
+export async function isLarge(
+  client: HttpClient,
+  ...kinds: ('queues' | 'exchanges' | 'connections')[]
+): Promise<boolean> {
+  const query = {columns: 'object_totals', ...noStatistics}
+  const {object_totals: totals} = await client.get<Pick<ClusterTotals, 'object_totals'>>('/overview', query)
+  return kinds.reduce((sum, kind) => sum + (totals?.[kind] ?? 0), 0) > maxClusterWideObjects
+}
+
 /** Cluster-wide totals. The statistics are absent if the broker does not collect them. */
 export interface ClusterTotals {
   cluster_name: string

@@ -53,13 +53,14 @@ export function parseTermination(reason: string): Termination {
 }
 
 /**
- * Lists the shovels of all nodes: `GET /api/shovels`.
+ * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`.
  *
+ * @param vhost must exist and be accessible; by default, those of all virtual hosts and the static ones are listed
  * @throws PluginDisabled (69) if rabbitmq_shovel_management is disabled
  */
-export async function list(client: HttpClient): Promise<Shovel[]> {
+export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]> {
   return client
-    .list<Shovel>('/shovels', {}, {name: 'string', vhost: 'string?', node: 'string'})
+    .list<Shovel>(vhosts.toListPath('shovels', vhost), {}, {name: 'string', vhost: 'string?', node: 'string'})
     .catch(translateStatus({404: () => new PluginDisabled('shovels', 'rabbitmq_shovel_management')}))
 }
 
@@ -84,11 +85,19 @@ export async function listInaccessibleVhosts(client: HttpClient): Promise<string
  * @returns `undefined` if it is unknown whether the user may see the missing statuses
  * @throws HttpError (77) without the policymaker tag
  */
-export async function listUnstarted(client: HttpClient, statuses: readonly Shovel[]): Promise<ShovelRef[] | undefined> {
+export async function listUnstarted(
+  client: HttpClient,
+  statuses: readonly Shovel[],
+  vhost?: string,
+): Promise<ShovelRef[] | undefined> {
   const toKey = ({vhost, name}: Partial<ShovelRef>) => JSON.stringify([vhost, name])
   const startedKeys = new Set(statuses.map(toKey))
   const shape = {vhost: 'string', name: 'string'} as const
-  const defined = await client.list<ShovelRef>('/parameters/shovel', {columns: 'vhost,name'}, shape)
+  const defined = await client.list<ShovelRef>(
+    `/parameters${vhosts.toListPath('shovel', vhost)}`,
+    {columns: 'vhost,name'},
+    shape,
+  )
   const missing = defined.filter((shovel) => !startedKeys.has(toKey(shovel)))
   // Only administrators see the parameters of virtual hosts whose statuses are hidden from them.
   if (missing.length === 0 || !session.isAdministrator(await session.whoami(client))) return missing

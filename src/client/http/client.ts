@@ -27,7 +27,7 @@ import {
   proxyBlockedError,
   toResponseError,
 } from './response.js'
-import {isTooExpensiveToParse} from './response_size.js'
+import {isTooExpensiveToParse, limitHeapGrowth} from './response_size.js'
 import {StatisticsWait} from './statistics_wait.js'
 import {type ChangeOutcome, recoverChange, toUnknownOutcome} from './unknown_outcomes.js'
 import {type ResponseShape, validateList, validateObject} from './validate.js'
@@ -259,6 +259,7 @@ export class HttpClient {
       return this.#getJson(path, query)
     const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength
+    if (response.text.length > 5 * smallJsonLength) limitHeapGrowth()
     if (isLarge && isTooExpensiveToParse(response.text)) {
       throw new UnexpectedResponse({
         summary: `${source} with more data than rmqctl can read`,

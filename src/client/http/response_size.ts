@@ -1,4 +1,4 @@
-import {getHeapStatistics} from 'node:v8'
+import {getHeapStatistics, setFlagsFromString} from 'node:v8'
 
 /**
  * More than RabbitMQ sends in 100 MB. Distinct field names are counted separately, because each costs more memory than
@@ -29,3 +29,9 @@ export function isTooExpensiveToParse(text: string): boolean {
     estimatedValueCount > Math.min(maxCounts.values, getHeapStatistics().heap_size_limit / bytesPerValue)
   )
 }
+
+/**
+ * Makes V8 collect garbage more often, from now on. On a machine with much memory, it lets the heap grow to four times the
+ * live data, which is most of the memory of a command that reads large responses.
+ */
+export const limitHeapGrowth = (): void => setFlagsFromString('--heap-growing-percent=15')

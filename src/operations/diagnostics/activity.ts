@@ -1,6 +1,6 @@
 import type {MetricDetails} from '../../client/api/statistics.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {countPolls, findPollingChannels} from '../../model/polling.js'
+import {countPolls} from '../../model/polling.js'
 import {isAvailable} from '../../model/queue_counts.js'
 import {addChannelHistories, addQueueHistories, type QueueSnapshot} from '../snapshot/history.js'
 import type {Snapshot} from '../snapshot/snapshot.js'
@@ -52,7 +52,7 @@ export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean 
   const {message_stats: stats} = queue
   if (countPolls(queue) === 0) return false
   const takesMessages = sumRecentIncreases(stats?.get_no_ack ? stats.deliver_get_details : stats?.ack_details) > 0
-  const pollers = findPollingChannels(queue, cluster.snapshot.channels)
+  const pollers = cluster.findPollingChannels(queue)
   // Such a worker is busy with a message, or has nothing to do.
   return (
     takesMessages || (pollers.length > 0 && (queue.messages_ready === 0 || queue.messages_ready !== queue.messages))

@@ -9,12 +9,12 @@ import {
   type PolicyRules,
   resolveEffectivePolicy,
 } from '../../model/effective_policy.js'
-import {findPollingChannels} from '../../model/polling.js'
+import {countPolls, findPollingChannels} from '../../model/polling.js'
 import {isAvailable} from '../../model/queue_counts.js'
 import type {Retention} from '../../model/retention.js'
 import {keyOf} from '../../model/topology.js'
 import {VhostState} from '../../model/vhost_state.js'
-import type {QueueSnapshot} from '../snapshot/history.js'
+import type {ChannelSnapshot, QueueSnapshot} from '../snapshot/history.js'
 import type {Snapshot} from '../snapshot/snapshot.js'
 import {groupByApplication} from '../state/clients.js'
 import type {ResourceRef} from '../state/counts.js'
@@ -26,6 +26,8 @@ export class ClusterView {
   readonly #queues: Map<string, QueueSnapshot>
   readonly #states = new Map<string, VhostState>()
   readonly #policies = new Map<string, PolicyRules>()
+  readonly #groups = new Map<object, Map<string, object[]>>()
+  #pollingChannels: ChannelSnapshot[] | undefined
   /** The consumers of each queue. */
   readonly #consumers: Map<string, Snapshot['consumers'][number][]>
 
@@ -67,10 +69,16 @@ export class ClusterView {
     return this.#connections.get(name ?? '')
   }
 
+  /** Returns the channels that may poll a queue. */
+  findPollingChannels(queue: QueueSnapshot): ChannelSnapshot[] {
+    this.#pollingChannels ??= this.snapshot.channels.filter((channel) => countPolls(channel) > 0)
+    return findPollingChannels(queue, this.inVhost(this.#pollingChannels, queue.vhost))
+  }
+
   /** Returns the applications that consume from a queue, or else those that may poll it. */
   findWorkers(queue: QueueSnapshot): ClientApplication[] {
     if (queue.consumers) return this.findConsumingApplications([queue])
-    const channels = findPollingChannels(queue, this.snapshot.channels)
+    const channels = this.findPollingChannels(queue)
     return this.findApplications(channels.map(({connection_details: connection}) => connection?.name))
   }
 
@@ -96,12 +104,16 @@ export class ClusterView {
     return this.deadLetterRoute(queue)?.queues.flatMap((name) => this.findQueue({vhost: queue.vhost, name}) ?? []) ?? []
   }
 
+  /** Selects the items of a virtual host from a list of the snapshot, in constant time after the first call. */
+  inVhost<T extends {vhost: string}>(items: readonly T[], vhost: string): T[] {
+    return (getOrCompute(this.#groups, items, () => groupBy(items, (item) => item.vhost)).get(vhost) ?? []) as T[]
+  }
+
   /** Returns the model of a virtual host. The policies of its queues are resolved, since the user may not see them. */
   state(vhost: string): VhostState {
     return getOrCompute(this.#states, vhost, () => {
-      const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
       const {exchanges, bindings, version} = this.snapshot
-      const queues = [...new Set([...this.snapshot.queues, ...this.queues])].filter(isInVhost)
+      const queues = [...new Set([...this.inVhost(this.snapshot.queues, vhost), ...this.inVhost(this.queues, vhost)])]
       const downQueues = queues.filter((queue) => queue.type === 'classic' && !isAvailable(queue))
       const resolve = (queue: QueueSnapshot) =>
         queue.effective_policy_definition ?? this.resolvePolicy(queue).definition
@@ -113,8 +125,8 @@ export class ClusterView {
         hasAllQueues: true,
         consumers: new Map(queues.map(({name, consumers}) => [name, consumers ?? 'unknown'])),
         topology: {
-          exchanges: exchanges.filter(isInVhost),
-          bindings: bindings.filter(isInVhost),
+          exchanges: this.inVhost(exchanges, vhost),
+          bindings: this.inVhost(bindings, vhost),
           queuesWithUnknownBindings: supports(version, 'bindingsOfDownQueues') ? [] : downQueues.map(({name}) => name),
         },
       })

@@ -93,6 +93,18 @@ export const runRules = <Input>(rules: readonly DiagnosticRule<Input>[], input: 
     find(input).map((finding) => ({category, severity: severities[category], rule: name, clients: [], ...finding})),
   )
 
+/**
+ * Combines the findings of the snapshots of `mapSnapshots`, in the order of the rules. A finding about a node or the
+ * cluster is in several of them, each time with other clients.
+ */
+export function mergeFindings(parts: readonly Finding[][], rules: readonly {name: string}[]): Finding[] {
+  if (parts.length === 1) return parts.flat()
+  const rank = ({rule}: Finding) => rules.findIndex(({name}) => name === rule)
+  return groupValues(parts.flat(), ({rule, message, objects}) => JSON.stringify([rule, message, objects]))
+    .map((group) => ({...group[0], clients: group.flatMap(({clients}) => clients)}))
+    .sort((a, b) => rank(a) - rank(b))
+}
+
 /** Whether a finding fails the command that reports it. */
 export const isError = ({severity}: Finding): boolean => severity === 'error'
 

@@ -47,7 +47,7 @@ export interface ConsumerDescription {
 }
 
 /** Describes a queue, including the findings of `queueRules`. Sends no requests. */
-export function describeQueue(snapshot: Snapshot, details: QueueDetails, collectsRates: boolean): QueueDescription {
+export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueDescription {
   const {vhost, name, type} = details
   const hasKnownActivity = isAvailable(details) && !snapshot.lacksStatistics
   const hasStatistics = details.message_stats !== undefined || details.consumers !== undefined
@@ -70,7 +70,7 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails, collect
   return {
     queue: details,
     hasKnownActivity,
-    hasKnownRates: hasKnownActivity && hasStatistics && collectsRates,
+    hasKnownRates: hasKnownActivity && hasStatistics && !snapshot.lacksRates,
     retention: cluster.retention(queue),
     growth: computeGrowthRate(details),
     policy: policy?.name,

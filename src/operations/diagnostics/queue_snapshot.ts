@@ -9,7 +9,7 @@ import {countPolls} from '../../model/polling.js'
 import {isAvailable, QueueUnavailable} from '../../model/queue_counts.js'
 import {addChannelHistories, isStalled, type QueueSnapshot} from '../snapshot/history.js'
 import {findDetails, type QueueDetails} from '../snapshot/queue_details.js'
-import {createSnapshotLists, type Snapshot, takeBaseSnapshot, takeSnapshot} from '../snapshot/snapshot.js'
+import {addObjects, createSnapshotLists, type Snapshot, takeNodeSnapshot} from '../snapshot/snapshot.js'
 import {addHistories} from './activity.js'
 import {ClusterView} from './cluster_view.js'
 import {noConsumerRule} from './health/backlog.js'
@@ -21,23 +21,25 @@ class NeedsFullSnapshot extends Error {}
  * queue, its dead-letter route and its clients. docs/internals/performance.md says when the whole virtual host is read instead.
  */
 export async function takeQueueSnapshot(client: HttpClient, queue: QueueDetails): Promise<Snapshot> {
+  const base = await takeNodeSnapshot(client)
   try {
-    return await takePartialSnapshot(client, queue)
+    return await takePartialSnapshot(client, base, queue)
   } catch (error) {
     // Only a listing has a queue named `..`, or before 3.13 one that is down.
     if (![NeedsFullSnapshot, InvalidName, QueueUnavailable].some((kind) => error instanceof kind)) throw error
-    return addHistories(client, await takeSnapshot(client, queue.vhost), queue.name)
+    return addHistories(client, await addObjects(client, base, queue.vhost), queue.name)
   }
 }
 
-async function takePartialSnapshot(client: HttpClient, subject: QueueDetails): Promise<Snapshot> {
+async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: QueueDetails): Promise<Snapshot> {
   const {vhost} = subject
-  const hidden: string[] = []
+  const hidden = [...base.hidden]
   const list = createSnapshotLists(client, vhost, hidden)
   const requestedQueues = new Set([subject.name])
   /** The exchanges whose bindings have been requested. */
   const requestedSources = new Set([''])
-  let snapshot: Snapshot = {...(await takeBaseSnapshot(client, vhost, hidden)), isPartial: true}
+  const [policies, operatorPolicies] = await Promise.all([list.policies(), list.operatorPolicies()])
+  let snapshot: Snapshot = {...base, queues: [], policies, operatorPolicies, isPartial: true}
 
   function addQueue({bindings, consumer_details: consumers = [], ...queue}: QueueDetails): void {
     const {name} = queue

@@ -8,13 +8,12 @@ import {clock} from '../../lib/clock.js'
 import {groupValues} from '../../lib/collections.js'
 import {formatList} from '../../lib/text.js'
 import {supports} from '../../model/capabilities.js'
-import {type Finding, isError, runRules} from '../diagnostics/finding.js'
-import {fetchPreUpgradeState} from '../diagnostics/upgrade/cluster_state.js'
-import {runUpgradeRules} from '../diagnostics/upgrade/index.js'
+import {type Finding, isError} from '../diagnostics/finding.js'
+import {checkUpgrade} from '../diagnostics/upgrade/index.js'
 import {prematureKhepriRule} from '../diagnostics/upgrade/nodes.js'
 import {unsynchronisedMirrorsRule} from '../diagnostics/upgrade/queues.js'
 import {readinessRules} from '../diagnostics/upgrade/readiness.js'
-import {findSingleStepObstacle, findUpgradePath, matchesTarget} from '../diagnostics/upgrade/versions.js'
+import {findSingleStepObstacle, matchesTarget} from '../diagnostics/upgrade/versions.js'
 import type {Requirements} from '../preflight.js'
 import {describeJournal, listJournals} from '../recreate/journal.js'
 import {type CurrentNode, listInterrupted, listUnverified, type Progress, type StoredJournal} from './journal.js'
@@ -225,8 +224,6 @@ async function findUpgradeBlockers(
   to: string,
   {enablesFeatureFlags}: RestartOptions,
 ): Promise<Finding[]> {
-  const state = await fetchPreUpgradeState(client)
-  const upgrade = {...state, to, path: findUpgradePath(state.from, to)}
-  const findings = [...runUpgradeRules(upgrade), ...runRules(enablesFeatureFlags ? [prematureKhepriRule] : [], upgrade)]
+  const findings = await checkUpgrade(client, to, enablesFeatureFlags ? [prematureKhepriRule] : [])
   return findings.filter((finding) => isError(finding) && handledRules.every(({name}) => name !== finding.rule))
 }

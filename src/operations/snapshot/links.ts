@@ -4,30 +4,52 @@ import type {HttpClient} from '../../client/http/client.js'
 import {poll} from '../../lib/poll.js'
 import {filterByVhost, findIfVisible, listIfVisible, type Snapshot} from './snapshot.js'
 
+type Links = Pick<Snapshot, 'shovels' | 'links' | 'hidden'>
+
 /**
- * Adds shovels and federation links to a snapshot: `GET /api/shovels`, `/api/parameters/shovel` and
- * `/api/federation-links`. Polls for up to five seconds while any is starting.
+ * Lists shovels and federation links: `GET /api/shovels`, `/api/parameters/shovel` and `/api/federation-links`, each
+ * with `/{vhost}` if there is one. Polls for up to five seconds while any is starting.
  *
- * @param vhost defaults to all virtual hosts visible to the user
+ * @param vhost defaults to all virtual hosts visible to the user, and the static shovels
  */
-export async function addLinks(client: HttpClient, snapshot: Snapshot, vhost?: string): Promise<Snapshot> {
-  const hidden = [...snapshot.hidden]
-  const listShovels = async () => filterByVhost(await listAllShovels(client, hidden), vhost)
-  const listLinks = async () => filterByVhost(await federation.list(client, 'all'), vhost)
-  const settledShovels = pollWhileStarting(listShovels, ({state}) => state)
-  const settledLinks = pollWhileStarting(listLinks, ({status}) => status)
+export async function fetchLinks(client: HttpClient, vhost?: string): Promise<Links> {
+  const hidden: string[] = []
+  const settledShovels = pollWhileStarting(
+    () => listAllShovels(client, vhost, hidden),
+    ({state}) => state,
+  )
+  const settledLinks = pollWhileStarting(
+    () => federation.list(client, 'all', vhost),
+    ({status}) => status,
+  )
   const [shovelStatuses, links] = await Promise.all([
     listIfVisible('shovels', settledShovels, hidden),
     listIfVisible('federation links', settledLinks, hidden),
   ])
-  return {...snapshot, shovels: shovelStatuses, links, hidden: [...new Set(hidden)].sort()}
+  return {shovels: shovelStatuses, links, hidden}
 }
 
+/** Adds the links of a virtual host, or of all, to a snapshot. */
+export const withLinks = (
+  snapshot: Snapshot,
+  {shovels, links, hidden}: Links,
+  vhost: string | undefined,
+): Snapshot => ({
+  ...snapshot,
+  shovels: filterByVhost(shovels, vhost),
+  links: filterByVhost(links, vhost),
+  hidden: [...new Set([...snapshot.hidden, ...hidden])].sort(),
+})
+
 /** Includes the shovels that are only defined, with the state `not started`. */
-async function listAllShovels(client: HttpClient, hidden: string[]): Promise<Snapshot['shovels']> {
+async function listAllShovels(
+  client: HttpClient,
+  vhost: string | undefined,
+  hidden: string[],
+): Promise<Snapshot['shovels']> {
   const resource = 'shovels that have not started'
-  const statuses = await shovels.list(client)
-  const unstarted = await findIfVisible(resource, shovels.listUnstarted(client, statuses), hidden)
+  const statuses = await shovels.list(client, vhost)
+  const unstarted = await findIfVisible(resource, shovels.listUnstarted(client, statuses, vhost), hidden)
   if (!unstarted) hidden.push(resource)
   return [...statuses, ...(unstarted ?? []).map((shovel) => ({...shovel, state: 'not started'}))]
 }

@@ -11,11 +11,13 @@ import {listUnsynchronised} from '../../client/api/queues/mirrors.js'
 import * as session from '../../client/api/session/index.js'
 import type * as shovels from '../../client/api/shovels.js'
 import {hasRates, hasStatistics} from '../../client/api/statistics.js'
-import {listVisible, toListPath, type VhostResource} from '../../client/api/vhosts.js'
+import {listNames, listVisible, toListPath, type VhostResource} from '../../client/api/vhosts.js'
 import {PluginDisabled} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {countBy} from '../../lib/collections.js'
+import {compareBytes} from '../../lib/byte_order.js'
+import {countBy, groupBy} from '../../lib/collections.js'
 import {HttpError, StatisticsDisabled, UnsupportedFeature} from '../../lib/errors.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import type {NamedPolicy} from '../../model/policy.js'
 import {pollFields} from '../../model/polling.js'
 import type {Queue} from '../../model/queue.js'
@@ -23,6 +25,7 @@ import {isAvailable} from '../../model/queue_counts.js'
 import {bindingFields} from '../../model/routing.js'
 import {type Binding, type Exchange, keyOf} from '../../model/topology.js'
 import {applicationFields} from '../state/clients.js'
+import {listDeadLetterBindings} from './bindings.js'
 import {
   awaitChannelCounts,
   type ChannelSnapshot,
@@ -44,11 +47,11 @@ export interface Snapshot {
   channels: ChannelSnapshot[]
   connections: Connection[]
   exchanges: ExchangeSnapshot[]
-  /** Explicit bindings. Empty unless a queue or policy sets a dead letter exchange. */
+  /** Explicit bindings. See `listDeadLetterBindings` for which. */
   bindings: BindingSnapshot[]
   policies: NamedPolicy[]
   operatorPolicies: NamedPolicy[]
-  /** Filled in by `addLinks`, like `links`. */
+  /** Filled in by `withLinks`, like `links`. */
   shovels: Pick<shovels.Shovel, 'vhost' | 'name' | 'state' | 'reason'>[]
   links: federation.FederationLink[]
   /** The limits of virtual hosts and users. Filled in by `addLimits`. */
@@ -63,6 +66,8 @@ export interface Snapshot {
   lacksRates?: boolean
   /** Whether it has only what concerns one queue, and so may lack the queues that dead-letter to that one. */
   isPartial?: boolean
+  /** Whether it is one of several that `mapSnapshots` takes of a large cluster. */
+  isSplit?: boolean
 }
 
 /** A limit of a virtual host or a user, and how much of it is in use. */
@@ -80,13 +85,18 @@ type BindingSnapshot = Binding & {vhost: string}
 
 export type ExchangeSnapshot = Exchange & {vhost: string; message_stats?: RateStats<'publish_in' | 'publish_out'>}
 
+/** The channels of a large cluster have only `rate`. */
+const channelRates = ['publish', 'drop_unroutable'].flatMap((name) =>
+  ['avg_rate', 'rate'].map((rate) => `message_stats.${name}_details.${rate}`),
+)
+
 const columns = {
   queues: 'vhost,name,type,state,node,members,online,durable,exclusive,auto_delete,arguments,messages,messages_ready',
-  consumers: 'queue.vhost,queue.name,ack_required,prefetch_count,channel_details',
+  consumers: 'queue.vhost,queue.name,prefetch_count,channel_details.name,channel_details.connection_name',
   exchanges:
     'vhost,name,type,auto_delete,arguments,policy,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
   bindings: ['vhost', ...bindingFields].join(),
-  channels: `vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.publish_details.avg_rate,message_stats.drop_unroutable_details.avg_rate,message_stats.ack_details.rate,${pollFields.join()}`,
+  channels: `vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.ack_details.rate,${[...channelRates, ...pollFields].join()}`,
   connections: ['vhost', 'type', 'protocol', 'state', 'channels', 'channel_max', 'frame_max', ...applicationFields],
   nodes:
     'name,type,running,being_drained,applications.name,applications.version,enabled_plugins,mem_used,mem_limit,disk_free,disk_free_limit,partitions,fd_used,fd_total,proc_used,proc_total',
@@ -117,20 +127,21 @@ export const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: st
   items.filter((item) => vhost === undefined || (item.vhost ?? vhost) === vhost)
 
 /**
- * Creates the functions that list the parts of a snapshot, each with one `GET /api/{resource}[/{vhost}]`. If the user
- * may not see a resource, its list is empty and its name is appended to `hidden`.
+ * Creates the functions that list the parts of a snapshot, each with one request. If the user may not see a resource, its
+ * list is empty and its name is appended to `hidden`.
  */
 export function createSnapshotLists(client: HttpClient, vhost: string | undefined, hidden: string[]) {
-  const listClusterWide = async <T extends object>(resource: string, request: Promise<T[]>) =>
-    filterByVhost(await listIfVisible(resource, request, hidden), vhost)
   const listInVhost = <T>(resource: VhostResource, query: Record<string, string> = {}) =>
     listIfVisible(resource.replace('-', ' '), listVisible<T>(client, resource, vhost, query), hidden)
   return {
     consumers: () => listInVhost<ConsumerSnapshot>('consumers', {columns: columns.consumers}),
-    channels: () =>
-      listClusterWide<ChannelSnapshot>('channels', listChannels(client, columns.channels.split(','), recentRatesQuery)),
-    connections: () => listClusterWide('connections', listAllProtocols(client, columns.connections)),
-    nodes: () => listIfVisible('nodes', listNodes<MonitoredNode>(client, columns.nodes.split(',')), hidden),
+    channels: (sampling: object = recentRatesQuery) =>
+      listIfVisible<ChannelSnapshot>(
+        'channels',
+        listChannels(client, columns.channels.split(','), vhost, sampling),
+        hidden,
+      ),
+    connections: () => listIfVisible('connections', listAllProtocols(client, columns.connections, vhost), hidden),
     exchanges: (query: Record<string, string>) =>
       listInVhost<ExchangeSnapshot>('exchanges', {columns: columns.exchanges, ...query}),
     policies: () => listInVhost<NamedPolicy>('policies'),
@@ -144,50 +155,93 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
 }
 
 /**
- * Takes a snapshot of a cluster in about a dozen requests:
- * `GET /api/overview`, `/api/nodes`, `/api/connections`, `/api/channels` and `/api/health/checks/alarms`, and
- * `GET /api/{resource}[/{vhost}]` for queues, consumers, exchanges, policies and operator policies. Bindings are
- * requested only if dead lettering is in use.
+ * Takes a snapshot of a cluster or a virtual host and converts it, in about a dozen requests: `GET /api/overview`,
+ * `/api/nodes` and `/api/health/checks/alarms`, and the connections, channels, queues, consumers, exchanges, policies and
+ * operator policies. See `listDeadLetterBindings` for the bindings.
+ *
+ * A large cluster would fit neither into those responses nor into memory. For an administrator, there is then one
+ * snapshot for each virtual host, and all have the same nodes and alarms.
  *
  * @param vhost defaults to all virtual hosts visible to the user
+ * @param convert gets the virtual host of the snapshot, if it has only one
  */
-export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<Snapshot> {
-  const snapshot = await takeBaseSnapshot(client, vhost)
-  const {hidden, lacksStatistics} = snapshot
+export async function mapSnapshots<T>(
+  client: HttpClient,
+  vhost: string | undefined,
+  convert: (snapshot: Snapshot, vhost: string | undefined) => Promise<T>,
+): Promise<T[]> {
+  const [nodeSnapshot, isLarge] = await Promise.all([
+    takeNodeSnapshot(client),
+    vhost === undefined && overview.isLarge(client, 'queues', 'exchanges', 'connections'),
+  ])
+  const isSplit = isLarge && session.isAdministrator(await session.whoami(client))
+  return mapConcurrently(isSplit ? (await listNames(client)).sort(compareBytes) : [vhost], async (name) => {
+    const snapshot = await addObjects(client, {...nodeSnapshot, hidden: [...nodeSnapshot.hidden], isSplit}, name)
+    return convert(snapshot, name)
+  })
+}
+
+/** Takes a snapshot that has only what belongs to no virtual host. */
+export async function takeNodeSnapshot(client: HttpClient): Promise<Snapshot> {
+  const hidden: string[] = []
+  const [{rabbitmq_version: version}, caller, hasStats, collectsRates, nodes, alarms] = await Promise.all([
+    overview.get(client),
+    session.whoami(client),
+    hasStatistics(client),
+    hasRates(client),
+    listIfVisible('nodes', listNodes<MonitoredNode>(client, columns.nodes.split(',')), hidden),
+    listIfVisible('alarms', health.listAlarms(client), hidden),
+  ])
+  if (!session.canMonitor(caller)) hidden.push('connections of other users')
+  return {
+    ...createEmptySnapshot(version),
+    nodes,
+    alarms,
+    hidden,
+    lacksStatistics: !hasStats,
+    lacksRates: !collectsRates,
+  }
+}
+
+/** Adds the objects and clients of a virtual host, or of all, to the result of `takeNodeSnapshot`. */
+export async function addObjects(client: HttpClient, base: Snapshot, vhost: string | undefined): Promise<Snapshot> {
+  const {hidden, lacksStatistics, isSplit} = base
   const isAdministrator = session.isAdministrator(await session.whoami(client))
   const list = createSnapshotLists(client, vhost, hidden)
-  // First, so that the consumers and connections are not older than the counts of their channels.
-  const channels = await awaitChannelCounts(list.channels)
-  const [consumers, listed, connections, exchanges, alarms, collectsRates] = await Promise.all([
+  // First, so that the consumers and connections are not older than the counts of their channels. For average rates,
+  // the broker would go through all channels again for each virtual host.
+  const channels = await awaitChannelCounts(() => list.channels(isSplit ? {} : recentRatesQuery))
+  const [consumers, listed, connections, exchanges, policies, operatorPolicies] = await Promise.all([
     list.consumers(),
     listIfVisible('queues', fetchQueues(client, vhost, !lacksStatistics && !isAdministrator), hidden),
     list.connections(),
     list.exchanges(recentRatesQuery),
-    listIfVisible('alarms', health.listAlarms(client), hidden),
-    hasRates(client),
-  ])
-  const queues = !lacksStatistics && isAdministrator ? withConsumerCounts(listed, consumers) : listed
-  const policies = [...snapshot.policies, ...snapshot.operatorPolicies]
-  if (usesDeadLettering(queues, policies)) snapshot.bindings = await list.bindings(exchanges)
-  if (snapshot.nodes.length !== 1 && policies.some(({definition}) => 'ha-mode' in definition))
-    snapshot.unsynchronisedQueues = filterByVhost(await listUnsynchronised(client), vhost)
-  hidden.sort()
-  return {...snapshot, alarms, queues, consumers, channels, connections, exchanges, lacksRates: !collectsRates}
-}
-
-/** Takes a snapshot that has only the nodes and policies. What the user may not see is appended to `hidden`. */
-export async function takeBaseSnapshot(client: HttpClient, vhost?: string, hidden: string[] = []): Promise<Snapshot> {
-  const list = createSnapshotLists(client, vhost, hidden)
-  const [{rabbitmq_version: version}, caller, hasStats, nodes, policies, operatorPolicies] = await Promise.all([
-    overview.get(client),
-    session.whoami(client),
-    hasStatistics(client),
-    list.nodes(),
     list.policies(),
     list.operatorPolicies(),
   ])
-  if (!session.canMonitor(caller)) hidden.push('connections of other users')
-  return {...createEmptySnapshot(version), nodes, policies, operatorPolicies, hidden, lacksStatistics: !hasStats}
+  const queues = !lacksStatistics && isAdministrator ? withConsumerCounts(listed, consumers) : listed
+  const snapshot = {...base, queues, consumers, channels, connections, exchanges, policies, operatorPolicies}
+  snapshot.bindings = await listBindings(client, snapshot)
+  if (base.nodes.length !== 1 && [...policies, ...operatorPolicies].some(({definition}) => 'ha-mode' in definition))
+    snapshot.unsynchronisedQueues = await listUnsynchronised(client, vhost)
+  hidden.sort()
+  return snapshot
+}
+
+/** Reads one virtual host at a time, since the list of all bindings takes the broker longer than all of those together. */
+async function listBindings(client: HttpClient, {queues, exchanges, policies, operatorPolicies, hidden}: Snapshot) {
+  const groupByVhost = <T extends {vhost: string}>(items: T[]) => groupBy(items, ({vhost}) => vhost)
+  const [queuesByVhost, policiesByVhost] = [groupByVhost(queues), groupByVhost([...policies, ...operatorPolicies])]
+  const lists = await mapConcurrently(groupByVhost(exchanges), async ([vhost, inVhost]) => {
+    const objects = {
+      exchanges: inVhost,
+      queues: queuesByVhost.get(vhost) ?? [],
+      policies: policiesByVhost.get(vhost) ?? [],
+    }
+    const bindings = await listIfVisible('bindings', listDeadLetterBindings(client, vhost, objects), hidden)
+    return bindings.map((binding) => Object.assign(binding, {vhost}))
+  })
+  return lists.flat()
 }
 
 /** Creates the snapshot of a cluster that has nothing. */
@@ -222,11 +276,6 @@ async function fetchQueues(
   if (usesStatistics) return listAtPath(client, requestPath, [...fields, 'consumers', 'effective_policy_definition'])
   return addBlockedCounts(client, requestPath, await listAtPath(client, requestPath, fields, {source: 'queue'}))
 }
-
-/** Listing bindings costs the broker as much as listing queues, and they are needed only to follow dead letters. */
-const usesDeadLettering = (queues: readonly QueueSnapshot[], policies: readonly NamedPolicy[]) =>
-  policies.some(({definition}) => 'dead-letter-exchange' in definition) ||
-  queues.some(({arguments: args}) => 'x-dead-letter-exchange' in args)
 
 /**
  * Whether a monitoring user lacks permissions in some virtual hosts: `GET /api/overview`. Such a user sees the total

@@ -22,7 +22,8 @@ export interface ClientFacts {
 
 /**
  * Fetches the activity of the queues of a virtual host, keyed by name, and its rules for declarations:
- * `GET /api/consumers/{vhost}`, `/api/connections`, `/api/channels` and `/api/vhosts`. New clients appear within five seconds.
+ * `GET /api/consumers/{vhost}`, `/api/vhosts/{vhost}` and its `connections` and `channels`. New clients appear within five
+ * seconds.
  *
  * @param state has all queues and routes
  * @throws StatisticsDisabled (69)
@@ -31,8 +32,8 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
   const {vhost, rules} = state.facts
   const [receivers, connections, liveChannels, liveVhosts, hasRelaxedChecks] = await Promise.all([
     clients.listReceiversByQueue(client, vhost),
-    clients.listConnections(client),
-    channels.list(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
+    clients.listConnections(client, vhost),
+    channels.list(client, ['name', 'connection_details.name', 'global_prefetch_count'], vhost),
     vhosts.list(client, ['default_queue_type', 'metadata']),
     fetchHasRelaxedChecks(client),
   ])

@@ -28,14 +28,16 @@ export const applicationFields = [
   'name',
   'user',
   'user_provided_name',
-  'client_properties',
+  ...['product', 'version', 'product_version', 'connection_name', 'client_id'].map(
+    (name) => `client_properties.${name}`,
+  ),
   'container_id',
   'peer_host',
 ] as const
 
-/** Lists the connections of all protocols, with `applicationFields`: `GET /api/connections`. */
-export const listConnections = (client: HttpClient): Promise<Connection[]> =>
-  listAllProtocols(client, ['type', 'protocol', 'vhost', ...applicationFields])
+/** Lists the connections of all protocols, with `applicationFields`: `GET /api[/vhosts/{vhost}]/connections`. */
+export const listConnections = (client: HttpClient, vhost?: string): Promise<Connection[]> =>
+  listAllProtocols(client, ['type', 'protocol', 'vhost', ...applicationFields], vhost)
 
 /** Groups connections by client-provided name, client library, user and host. */
 export function groupByApplication(connections: readonly Connection[]): ClientApplication[] {
@@ -92,7 +94,7 @@ async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<
 
 /**
  * Lists the clients that receive messages from each queue of a virtual host, keyed by queue name: its consumers, and
- * those that may poll it. Requests `GET /api/consumers/{vhost}`, `GET /api/channels`, and `GET /api/queues/{vhost}` if
+ * those that may poll it. Requests `GET /api/consumers/{vhost}`, `GET /api/vhosts/{vhost}/channels`, and `GET /api/queues/{vhost}` if
  * a channel polls.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
@@ -100,11 +102,9 @@ async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<
 export async function listReceiversByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
   const [receivers, allChannels] = await Promise.all([
     listConsumersByQueue(client, vhost),
-    channels.list(client, [...channelFields, ...pollFields]),
+    channels.list(client, [...channelFields, ...pollFields], vhost),
   ])
-  const pollingChannels = allChannels.filter(
-    (channel) => channel.vhost === vhost && countPolls(channel) > 0 && isRealUser(channel.user),
-  )
+  const pollingChannels = allChannels.filter((channel) => countPolls(channel) > 0 && isRealUser(channel.user))
   if (pollingChannels.length === 0) return receivers
   for (const queue of await queues.list(client, vhost, ['name', ...pollFields])) {
     const pollers = findPollingChannels({...queue, vhost}, pollingChannels).map(toQueueClient)
@@ -122,15 +122,15 @@ const toQueueClient = ({user, name, connection_details: connection}: Channel): Q
 
 /**
  * Lists the clients that may be publishing to the default exchange of a virtual host:
- * `GET /api/exchanges/{vhost}/amq.default` and `GET /api/channels`. The API does not report the target queue. Returns
+ * `GET /api/exchanges/{vhost}/amq.default` and `GET /api/vhosts/{vhost}/channels`. The API does not report the target queue. Returns
  * an empty array if the exchange has not been used. If the broker collects no message rates, every client may.
  */
 export async function listDefaultExchangePublishers(client: HttpClient, vhost: string): Promise<QueueClient[]> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}
   const isUsed = Boolean(stats?.publish_in)
   if (!isUsed && (await hasRates(client))) return []
-  return (await channels.list(client, [...channelFields, 'message_stats.publish']))
-    .filter((channel) => channel.vhost === vhost && isRealUser(channel.user))
+  return (await channels.list(client, [...channelFields, 'message_stats.publish'], vhost))
+    .filter((channel) => isRealUser(channel.user))
     .filter((channel) => !isUsed || channel.message_stats?.publish)
     .map(toQueueClient)
 }

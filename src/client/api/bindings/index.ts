@@ -31,7 +31,7 @@ function fetchBindings<T extends Binding>(client: HttpClient, requestPath: strin
 }
 
 /** Above this number of exchanges, one request for all bindings is cheaper than one request per exchange. */
-const maxPerExchangeRequests = 50
+const maxPerExchangeRequests = 10
 
 /**
  * Lists the explicit bindings of a virtual host, omitting the implicit ones of the default exchange:

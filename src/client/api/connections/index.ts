@@ -7,8 +7,10 @@ import {supports} from '../../../model/capabilities.js'
 import {ConnectionNotFound, ignoreNotFound} from '../../broker_errors.js'
 import {collectionDelayMs, selectFields} from '../../data_sources.js'
 import {type HttpClient, path} from '../../http/client.js'
+import {isLoopback} from '../../http/options.js'
 import {assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
-import {nodeSupports} from '../versions.js'
+import {countNodes, nodeSupports} from '../versions.js'
+import {listFromStatistics} from './statistics.js'
 import {findOtherProtocolPorts, listTracked, type TrackedConnection} from './tracked.js'
 
 /** Some fields are absent without statistics, without TLS or for some protocols. */
@@ -43,37 +45,57 @@ export interface Connection extends TrackedConnection {
   send_oct?: number
   send_cnt?: number
   send_pend?: number
-  /** Whether another node has a connection of the same name. Added by `markDuplicateNames`. */
+  /** Whether another node has a connection of the same name. Added by `listWithSharedNames`. */
   isShared?: boolean
 }
 
 const connectionShape = {protocol: 'string?'} as const
 
-/**
- * Sets `isShared` on items whose connection name also exists on another node, which happens when clients connect to
- * localhost. The API closes connections by name, so it might close the wrong one.
- */
+/** Sets `isShared` on items whose connection name also exists on another node. */
 export function markDuplicateNames<T extends {node: string}>(items: T[], nameOf: (item: T) => string | undefined): T[] {
   const shared = groupValues(items, nameOf).filter((group) => group.some(({node}) => node !== group[0].node))
   const duplicates = new Set(shared.map(([first]) => nameOf(first)))
   return duplicates.size === 0 ? items : items.map((item) => ({...item, isShared: duplicates.has(nameOf(item))}))
 }
 
-/** Lists the connections of all protocols, including direct ones: `GET /api/connections`. */
-export const listAllProtocols = (client: HttpClient, fields: string[]): Promise<Connection[]> =>
-  client.list<Connection>('/connections', {columns: fields.join()}, {name: 'string'})
+/**
+ * Lists connections or channels, and sets `isShared` on those whose connection name also exists on another node. The API
+ * closes connections by name, so it might close the wrong one. That happens only in a cluster whose clients connect to
+ * localhost, and the other connection may be in any virtual host.
+ *
+ * @param list lists the items of a virtual host, or of all, with `node` and `vhost`
+ */
+export async function listWithSharedNames<T extends {node: string; vhost: string}>(
+  client: HttpClient,
+  vhost: string | undefined,
+  list: (vhost: string | undefined) => Promise<T[]>,
+  nameOf: (item: T) => string | undefined,
+): Promise<T[]> {
+  const items = await list(vhost)
+  const isLocal = (item: T) => isLoopback(/ -> (\S+):\d+$/.exec(nameOf(item) ?? '')?.[1] ?? '')
+  if (vhost === undefined || !items.some(isLocal) || (await countNodes(client)) === 1)
+    return markDuplicateNames(items, nameOf)
+  return markDuplicateNames(await list(undefined), nameOf).filter((item) => item.vhost === vhost)
+}
+
+/**
+ * Lists the connections of all protocols, including direct ones: `GET /api/connections` or
+ * `GET /api/vhosts/{vhost}/connections`.
+ */
+export const listAllProtocols = (client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> =>
+  listFromStatistics<Connection>(client, 'connections', {vhost, fields}, {name: 'string'})
 
 const keyOf = ({node, name}: Connection) => JSON.stringify([node, name])
 const deduplicate = (connections: Connection[]) => [...new Map(connections.map((each) => [keyOf(each), each])).values()]
 
 /** Lists the connections in the statistics, and the client connections that are not there yet, which have no `protocol`. */
-async function listKnown(client: HttpClient, fields: string[]): Promise<Connection[]> {
-  const query = {columns: [...new Set([...fields, 'protocol', 'name', 'node'])].join()}
+async function listKnown(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
+  const request = {vhost, fields: [...new Set([...fields, 'protocol', 'name', 'node'])]}
   const [listed, tracked] = await Promise.all([
-    client.list<Connection>('/connections', query, connectionShape),
-    listTracked(client),
+    listFromStatistics<Connection>(client, 'connections', request, connectionShape),
+    listTracked(client, vhost),
   ])
-  if (!tracked && (await client.awaitStatistics())) return listKnown(client, fields)
+  if (!tracked && (await client.awaitStatistics())) return listKnown(client, fields, vhost)
   const reported = listed.filter((connection) => !isUnreported(connection))
   if (!tracked && reported.length === 0) await assertStatistics(client, 'connections')
   const reportedKeys = new Set(reported.map(keyOf))
@@ -87,13 +109,13 @@ const isUnreported = ({protocol}: Connection) => protocol === undefined
  * Like `listKnown`, but waits for the first statistics of the connections that are already open, which takes up to five
  * seconds. Only those reveal the protocol.
  */
-async function fetchConnections(client: HttpClient, fields: string[]): Promise<Connection[]> {
-  let connections = await listKnown(client, fields)
+async function awaitKnown(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
+  let connections = await listKnown(client, fields, vhost)
   const pendingKeys = new Set(connections.filter(isUnreported).map(keyOf))
   if (pendingKeys.size > 0 && (await hasStatistics(client))) {
     // Later connections are omitted, or the wait would never end on a busy broker.
     const refetch = async () =>
-      (await listKnown(client, fields)).filter((each) => !isUnreported(each) || pendingKeys.has(keyOf(each)))
+      (await listKnown(client, fields, vhost)).filter((each) => !isUnreported(each) || pendingKeys.has(keyOf(each)))
     const until = (listed: Connection[]) => !listed.some(isUnreported)
     // Part of a short --timeout is left for the last poll and the rest of the command.
     const timeoutMs = Math.min(collectionDelayMs, client.remainingMs - 3000)
@@ -102,18 +124,27 @@ async function fetchConnections(client: HttpClient, fields: string[]): Promise<C
     )
     if (!until(connections)) client.warn('some connections have no statistics yet, so the result is incomplete.')
   }
-  return markDuplicateNames(connections, ({name}) => name)
+  return connections
 }
+
+const fetchConnections = (client: HttpClient, fields: string[], vhost?: string) =>
+  listWithSharedNames(
+    client,
+    vhost,
+    (scope) => awaitKnown(client, fields, scope),
+    ({name}) => name,
+  )
 
 /**
  * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`, and the requests of `listTracked`. Stream,
  * MQTT and direct connections are omitted.
  *
- * @param fields the response fields to request
+ * @param fields the response fields to request, including `vhost` if one is given
+ * @param vhost defaults to all virtual hosts
  * @throws StatisticsDisabled (69) if only the statistics have one of the fields
  */
-export async function list(client: HttpClient, fields: string[]): Promise<Connection[]> {
-  const connections = await fetchConnections(client, [...fields, 'protocol', 'type'])
+export async function list(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
+  const connections = await fetchConnections(client, [...fields, 'protocol', 'type'], vhost)
   const [statisticsField] = selectFields('connections', fields, 'firstStatistics', 'statistics')
   if (statisticsField && connections.every(isUnreported))
     await assertStatistics(client, `the field ${statisticsField} of connections`)
@@ -144,13 +175,14 @@ export async function listOpen(client: HttpClient, scope: {vhost: string} | {nod
   return connections.filter(isInScope).map(({name}) => name)
 }
 
-/** Adds the client-provided name of each item's connection, which only `GET /api/connections` reports. */
+/** Adds the client-provided name of each item's connection, which only `listAllProtocols` reports. */
 export async function withClientNames<T extends {user_provided_name?: string}>(
   client: HttpClient,
   items: readonly T[],
   connectionOf: (item: T) => string | undefined,
+  vhost: string | undefined,
 ): Promise<T[]> {
-  const connections = await listAllProtocols(client, ['name', 'user_provided_name'])
+  const connections = await listAllProtocols(client, ['name', 'user_provided_name'], vhost)
   const clientNames = new Map(connections.map(({name, user_provided_name: clientName}) => [name, clientName]))
   return items.map((item) => {
     const clientName = clientNames.get(connectionOf(item) ?? '')
@@ -270,8 +302,13 @@ export async function closeForUser(client: HttpClient, username: string, {header
  *
  * @param protocol tested against the protocol name and version, such as `MQTT 3.1.1`
  */
-export async function listByProtocol(client: HttpClient, protocol: RegExp, fields: string[]): Promise<Connection[]> {
-  const connections = await fetchConnections(client, fields)
+export async function listByProtocol(
+  client: HttpClient,
+  protocol: RegExp,
+  fields: string[],
+  vhost?: string,
+): Promise<Connection[]> {
+  const connections = await fetchConnections(client, fields, vhost)
   if (connections.every(isUnreported)) await assertStatistics(client, 'the protocols of connections')
   return connections.filter((connection) => connection.protocol !== undefined && protocol.test(connection.protocol))
 }
@@ -293,8 +330,8 @@ export async function countOnNode(client: HttpClient, node: string, version: str
  * Lists AMQP 1.0 connections: `GET /api/connections`. Before 4.0 the API returns one item per session, each with the
  * name of the connection, so the items are deduplicated.
  */
-export async function listAmqp10(client: HttpClient, fields: string[]): Promise<Connection[]> {
-  return deduplicate(await listByProtocol(client, /^AMQP 1[.-]0$/, fields))
+export async function listAmqp10(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
+  return deduplicate(await listByProtocol(client, /^AMQP 1[.-]0$/, fields, vhost))
 }
 
 export interface MonitoredConnection extends Partial<Connection> {

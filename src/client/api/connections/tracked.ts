@@ -1,9 +1,11 @@
 import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
 import {Atom, type Term, Tuple} from '../../../lib/erlang/term.js'
 import {InvalidName, ignoreError} from '../../../lib/errors.js'
+import {VhostNotFound} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
 import * as health from '../health.js'
 import * as environment from '../nodes/environment.js'
+import * as permissions from '../permissions/index.js'
 import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
@@ -28,30 +30,43 @@ const maxUserCount = 24
  * the statistics, so it sends `GET /api/connections/username/{username}` for each user instead, which omits the broker's
  * own connections.
  *
+ * @param vhost restricts the list to client connections, and avoids the first request if it has few users
  * @returns `undefined` from 4.3 on, if the users are unknown or too many
  */
-export async function listTracked(client: HttpClient): Promise<TrackedConnection[] | undefined> {
+export async function listTracked(client: HttpClient, vhost?: string): Promise<TrackedConnection[] | undefined> {
   const query = {...noStatistics, columns: 'name,vhost,user,node'}
   const request = (requestPath: string) => client.list<TrackedConnection>(requestPath, query, {name: 'string'})
-  if (await nodeSupports(client, 'trackedConnections')) return (await request('/connections')).map(withAddresses)
-  const requests = (await listUsernames(client))?.map(async (name) => request(path`/connections/username/${name}`))
-  const lists = requests && (await Promise.all(requests).catch(ignoreError(InvalidName)))
-  return lists?.flat().map(withAddresses)
+  const listByUser = async () => {
+    const requests = (await listUsernames(client, vhost))?.map(async (name) =>
+      request(path`/connections/username/${name}`),
+    )
+    return (requests && (await Promise.all(requests).catch(ignoreError(InvalidName))))?.flat()
+  }
+  const hasList = await nodeSupports(client, 'trackedConnections')
+  const prefersUsers = !hasList || (vhost !== undefined && (await nodeSupports(client, 'closingByUser')))
+  const listed =
+    (prefersUsers ? await listByUser() : undefined) ?? (hasList ? await request('/connections') : undefined)
+  return listed?.filter((connection) => (vhost ?? connection.vhost) === connection.vhost).map(withAddresses)
 }
 
 /** Lists the owners of all connections that the user may see, if that is possible. */
-async function listUsernames(client: HttpClient): Promise<string[] | undefined> {
+async function listUsernames(client: HttpClient, vhost: string | undefined): Promise<string[] | undefined> {
   const caller = await session.whoami(client)
   if (!session.canMonitor(caller)) return [caller.name]
   if (!session.isAdministrator(caller)) return undefined
-  const query = {columns: 'name', page: '1', page_size: `${maxUserCount + 1}`}
-  const [{items: users}, backends] = await Promise.all([
-    client.get<{items: {name: string}[]}>('/users', query, {items: 'list'}),
+  const listAll = async () => {
+    const query = {columns: 'name', page: '1', page_size: `${maxUserCount + 1}`}
+    return (await client.get<{items: {name: string}[]}>('/users', query, {items: 'list'})).items.map(({name}) => name)
+  }
+  // A new connection needs permissions. Older ones are in the statistics.
+  const listPermitted = async (name: string) =>
+    ((await permissions.listInVhost(client, name).catch(ignoreError(VhostNotFound))) ?? []).map(({user}) => user)
+  const [names, backends] = await Promise.all([
+    vhost === undefined ? listAll() : listPermitted(vhost),
     environment.findSetting(client, 'auth_backends'),
   ])
   const isInternal = (backend: Term) => backend instanceof Atom && backend.name === 'rabbit_auth_backend_internal'
-  if (users.length > maxUserCount || !Array.isArray(backends) || !backends.every(isInternal)) return undefined
-  return users.map(({name}) => name)
+  return names.length <= maxUserCount && Array.isArray(backends) && backends.every(isInternal) ? names : undefined
 }
 
 /** A connection inside the broker is named after its process, and has no addresses. */

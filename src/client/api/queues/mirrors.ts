@@ -7,11 +7,16 @@ import {type HttpClient, path} from '../../http/client.js'
 import * as overview from '../overview.js'
 import {noStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
+import {toListPath} from '../vhosts.js'
 
-/** Lists the mirrored queues that have an unsynchronised mirror: `GET /api/queues`. */
-export async function listUnsynchronised(client: HttpClient): Promise<Queue[]> {
+/** Lists the mirrored queues that have an unsynchronised mirror: `GET /api/queues[/{vhost}]`. */
+export async function listUnsynchronised(client: HttpClient, vhost?: string): Promise<Queue[]> {
   const columns = 'vhost,name,slave_nodes,synchronised_slave_nodes'
-  const queues = await client.list<Queue>('/queues', {columns, ...noStatistics}, {vhost: 'string', name: 'string'})
+  const queues = await client.list<Queue>(
+    toListPath('queues', vhost),
+    {columns, ...noStatistics},
+    {vhost: 'string', name: 'string'},
+  )
   return queues.filter(({slave_nodes: mirrors = [], synchronised_slave_nodes: synchronised = []}) =>
     mirrors.some((node) => !synchronised.includes(node)),
   )

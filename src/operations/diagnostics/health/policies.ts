@@ -67,7 +67,7 @@ function explainIneffectivePolicy(
 ): RuleFinding | undefined {
   const {vhost, name} = policy
   const rules = cluster.policyRules(vhost)
-  const findBlocker = (queue: QueueSnapshot) => queue.vhost === vhost && findPolicyBlocker(policy, queue, rules)
+  const findBlocker = (queue: QueueSnapshot) => findPolicyBlocker(policy, queue, rules)
   // A policy is a fallback for queues that no other policy matches if the winning policy has a higher priority and
   // matches fewer queues.
   const isFallbackFor = (winningPolicy: NamedPolicy) =>
@@ -75,7 +75,7 @@ function explainIneffectivePolicy(
     winningPolicy.pattern !== policy.pattern &&
     (queuesByPolicy.get(winningPolicy) ?? []).every(findBlocker)
   const intendedWinners = new Set<NamedPolicy>()
-  for (const queue of cluster.snapshot.queues) {
+  for (const queue of cluster.inVhost(cluster.snapshot.queues, vhost)) {
     const blocker = findBlocker(queue)
     if (!blocker) continue
     if ('policy' in blocker && (intendedWinners.has(blocker.policy) || isFallbackFor(blocker.policy))) {

@@ -2,6 +2,7 @@ import {formatCount, formatQuantity} from '../../../lib/numbers.js'
 import {selectPlural} from '../../../lib/text.js'
 import {countsFromStatistics} from '../../../model/queue.js'
 import {countSpareMembers, describeState, isAvailable} from '../../../model/queue_counts.js'
+import type {QueueSnapshot} from '../../snapshot/history.js'
 import {
   hasBeenDrainedByPolling,
   hasHadConsumer,
@@ -90,14 +91,23 @@ export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluste
 )
 
 /** New queues have no statistics for a few seconds. Exclusive ones come and go all the time. */
-export const uncheckedQueuesRule = healthRule('unchecked-queues', 'unknown', ({queues, snapshot}) => {
+export const uncheckedQueuesRule = healthRule('unchecked-queues', 'unknown', (cluster) => {
+  const {queues, snapshot} = cluster
   if (snapshot.lacksStatistics) return []
+  // Only with the strategy `at-least-once` does a queue hold dead letters, which count toward its length limit.
+  const lacksDeadLetterCount = (queue: QueueSnapshot) =>
+    queue.type === 'quorum' &&
+    Boolean(queue.messages) &&
+    queue.messages_dlx === undefined &&
+    cluster.retention(queue).get('dead-letter-strategy') === 'at-least-once'
   const unchecked = queues.filter(
     (queue) =>
       isAvailable(queue) &&
       !queue.exclusive &&
       queue.type !== 'stream' &&
-      ([queue.messages, queue.messages_ready, queue.consumers].includes(undefined) || queue.lacksHistory),
+      ([queue.messages, queue.messages_ready, queue.consumers].includes(undefined) ||
+        queue.lacksHistory ||
+        lacksDeadLetterCount(queue)),
   )
   return findingsByVhost('queue', unchecked, (group) => ({
     message: `${selectPlural(group, 'has', 'have')} no statistics yet, and could not be fully checked: try again in a few seconds`,

@@ -1,3 +1,4 @@
+import type {MetricDetails} from '../../../client/api/statistics.js'
 import {groupBy} from '../../../lib/collections.js'
 import {formatPerSecond} from '../../../lib/numbers.js'
 import type {ChannelSnapshot} from '../../snapshot/history.js'
@@ -6,7 +7,8 @@ import {type ClusterView, healthRule} from '../cluster_view.js'
 import {subjectsOrVhost} from '../finding.js'
 import {mayBeCelery} from './clients.js'
 
-const dropRate = ({message_stats: stats}: ChannelSnapshot) => Number(stats?.drop_unroutable_details?.avg_rate ?? 0)
+const toRate = (details: MetricDetails | undefined) => Number(details?.avg_rate ?? details?.rate ?? 0)
+const dropRate = ({message_stats: stats}: ChannelSnapshot) => toRate(stats?.drop_unroutable_details)
 
 /** Less than 1, because rates that are sampled at different times differ slightly. */
 const minDropRatio = 0.8
@@ -21,7 +23,7 @@ export const unroutableRule = healthRule('unroutable', 'data-loss', (cluster) =>
   const droppingChannels = cluster.snapshot.channels.filter(
     (channel) =>
       dropRate(channel) > 0 &&
-      dropRate(channel) >= minDropRatio * Number(channel.message_stats?.publish_details?.avg_rate ?? 0) &&
+      dropRate(channel) >= minDropRatio * toRate(channel.message_stats?.publish_details) &&
       !cluster.findConnection(channel.connection_details?.name)?.protocol?.startsWith('MQTT'),
   )
   return [...groupBy(droppingChannels, ({vhost}) => vhost)].flatMap(([vhost, vhostChannels]) => {

@@ -6,6 +6,10 @@ import {gainsCapability, type UpgradeRule} from './rule.js'
 /** Definitions files omit these. */
 const builtInTopicExchanges = ['amq.topic', 'amq.rabbitmq.trace', 'amq.rabbitmq.event', 'amq.rabbitmq.log']
 
+/** Whether a topic exchange of 4.3.5 or later would reject a binding. */
+export const hasTooManyWildcards = ({routing_key: key}: {routing_key: string}) =>
+  key.split('.').filter((word) => word === '#').length > 2
+
 export const topicWildcardsRule: UpgradeRule = {
   name: 'topic-wildcards',
   source: 'release notes of 4.3.5, seen on 4.3.6',
@@ -13,8 +17,8 @@ export const topicWildcardsRule: UpgradeRule = {
     if (!gainsCapability(upgrade, 'topicWildcardLimit')) return []
     const {exchanges, bindings} = upgrade.cluster.snapshot
     const topics = new Set(exchanges.filter(({type}) => type === 'topic').map(keyOf))
-    const rejected = bindings
-      .filter(({routing_key: key}) => key.split('.').filter((word) => word === '#').length > 2)
+    const rejected = (upgrade.wildcardBindings ?? bindings)
+      .filter(hasTooManyWildcards)
       .map(({vhost, source, routing_key: key}) => ({vhost, name: source, key}))
       .filter((source) => topics.has(keyOf(source)) || builtInTopicExchanges.includes(source.name))
     return groupValues(rejected, keyOf).map((group) => {

@@ -1,3 +1,4 @@
+import * as bindings from '../../../client/api/bindings/index.js'
 import {listDeprecated, listFlags} from '../../../client/api/features.js'
 import * as environment from '../../../client/api/nodes/environment.js'
 import * as overview from '../../../client/api/overview.js'
@@ -9,66 +10,78 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
 import {Atom, type Term, TermMap} from '../../../lib/erlang/term.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {formatList} from '../../../lib/text.js'
 import {supports} from '../../../model/capabilities.js'
-import {createSnapshotLists, findIfVisible, takeSnapshot} from '../../snapshot/snapshot.js'
+import {filterByVhost, findIfVisible, listIfVisible, mapSnapshots, type Snapshot} from '../../snapshot/snapshot.js'
 import {ClusterView} from '../cluster_view.js'
+import type {Finding} from '../finding.js'
+import {hasTooManyWildcards} from './bindings.js'
 import type {UpgradeContext} from './rule.js'
+import {gainsCapability} from './rule.js'
 
 /** The part of `UpgradeContext` that does not depend on the target version. */
 export type PreUpgradeState = Omit<UpgradeContext, 'to' | 'path'>
 
 /**
- * Fetches the state of a running cluster that the upgrade rules need. What the user is not allowed to see is reported
- * in `skippedChecks`.
+ * Fetches the state of a running cluster that the upgrade rules need, and checks it. A large cluster is checked in parts;
+ * see `mapSnapshots`. What the user is not allowed to see is reported in `skippedChecks`.
+ *
+ * @param to the target version
+ * @returns the findings of each part, for `mergeFindings`
  */
-export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgradeState> {
-  const inaccessible: string[] = []
+export async function checkPreUpgradeState(
+  client: HttpClient,
+  to: string,
+  check: (state: PreUpgradeState) => Finding[],
+): Promise<Finding[][]> {
+  const hiddenSettings: string[] = []
   const [from = ''] = await versions.list(client)
-  const [snapshot, runtime, featureFlags, deprecatedFeatures, environmentText, grants, allVhosts, currentUser] =
+  const [{node}, runtime, featureFlags, deprecatedFeatures, environmentText, grants, allVhosts, currentUser] =
     await Promise.all([
-      takeSnapshot(client),
+      overview.get(client),
       overview.getRuntime(client),
-      findIfVisible('the feature flags', listFlags(client), inaccessible),
+      findIfVisible('the feature flags', listFlags(client), hiddenSettings),
       supports(from, 'deprecatedFeatures')
-        ? findIfVisible('deprecated features', listDeprecated(client, 'used'), inaccessible)
+        ? findIfVisible('deprecated features', listDeprecated(client, 'used'), hiddenSettings)
         : undefined,
       environment.findText(client),
-      findIfVisible('permissions', permissions.list(client), inaccessible),
+      findIfVisible('permissions', permissions.list(client), hiddenSettings),
       vhosts.list(client, ['name', 'metadata']),
       session.whoami(client),
     ])
-  const {node} = await overview.get(client)
   const settings = environmentText === undefined ? undefined : {node, environment: parseTerm(environmentText)}
-  // Without dead lettering, a snapshot has no bindings.
-  if (snapshot.bindings.length === 0 && !supports(from, 'topicWildcardLimit')) {
-    const topics = snapshot.exchanges.filter(({type}) => type === 'topic')
-    snapshot.bindings = await createSnapshotLists(client, undefined, inaccessible).bindings(topics)
-  }
-  inaccessible.push(...snapshot.hidden)
-  if (!session.isAdministrator(currentUser)) inaccessible.unshift('virtual hosts that it has no access to')
-  const cluster = new ClusterView(snapshot)
-  const skippedChecks = [
-    inaccessible.length > 0 &&
-      `user '${currentUser.name}' cannot see ${formatList(inaccessible)}: check again with the administrator tag`,
-    snapshot.lacksStatistics &&
-      `applications, plugins, mirrors and the versions of other nodes were not checked: ${statisticsDisabledReason}`,
-    snapshot.channels.some(({isOverdue}) => isOverdue) &&
-      'some channels have no statistics yet, so their prefetch settings were not checked',
-    cluster.unknownMaintenanceReason,
-  ]
-  return {
-    cluster,
-    from,
-    erlangVersion: runtime.erlang_version,
-    featureFlags,
-    usedDeprecatedFeatures: deprecatedFeatures?.map(({name}) => name),
-    settings,
-    permittedFeatures: settings && listPermittedFeatures(settings.environment),
-    grants,
-    vhosts: allVhosts,
-    skippedChecks: skippedChecks.filter((reason) => typeof reason === 'string'),
-  }
+  if (!session.isAdministrator(currentUser)) hiddenSettings.unshift('virtual hosts that it has no access to')
+  const checksKeys = gainsCapability({from, to}, 'topicWildcardLimit')
+
+  return mapSnapshots(client, undefined, async (snapshot, vhost) => {
+    const wildcardBindings = checksKeys ? await listWildcardBindings(client, snapshot) : []
+    const inaccessible = [...hiddenSettings, ...snapshot.hidden]
+    const cluster = new ClusterView(snapshot)
+    const skippedChecks = [
+      inaccessible.length > 0 &&
+        `user '${currentUser.name}' cannot see ${formatList(inaccessible)}: check again with the administrator tag`,
+      snapshot.lacksStatistics &&
+        `applications, plugins, mirrors and the versions of other nodes were not checked: ${statisticsDisabledReason}`,
+      snapshot.channels.some(({isOverdue}) => isOverdue) &&
+        'some channels have no statistics yet, so their prefetch settings were not checked',
+      cluster.unknownMaintenanceReason,
+    ]
+    return check({
+      cluster,
+      from,
+      erlangVersion: runtime.erlang_version,
+      featureFlags,
+      // They reveal uses that the user cannot see, but an administrator sees each in one of the parts.
+      usedDeprecatedFeatures: snapshot.isSplit ? undefined : deprecatedFeatures?.map(({name}) => name),
+      settings,
+      permittedFeatures: settings && listPermittedFeatures(settings.environment),
+      grants: grants && filterByVhost(grants, vhost),
+      wildcardBindings,
+      vhosts: allVhosts.filter(({name}) => (vhost ?? name) === name),
+      skippedChecks: skippedChecks.filter((reason) => typeof reason === 'string'),
+    })
+  })
 }
 
 function listPermittedFeatures(environment: Term): Set<string> {
@@ -77,4 +90,13 @@ function listPermittedFeatures(environment: Term): Set<string> {
   return new Set(
     entries.flatMap(([name, isPermitted]) => (name instanceof Atom && isPermitted === true ? [name.name] : [])),
   )
+}
+
+/** Reads one virtual host at a time, and keeps only the bindings that the rule is about. */
+async function listWildcardBindings(client: HttpClient, {exchanges, hidden}: Snapshot) {
+  const listInVhost = async (vhost: string) => {
+    const listed = await listIfVisible('bindings', bindings.list(client, vhost, ['source', 'routing_key']), hidden)
+    return listed.filter(hasTooManyWildcards).map((binding) => ({...binding, vhost}))
+  }
+  return (await mapConcurrently(new Set(exchanges.map(({vhost}) => vhost)), listInVhost)).flat()
 }

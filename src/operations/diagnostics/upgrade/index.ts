@@ -1,10 +1,10 @@
 import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {isAtLeast} from '../../../model/capabilities.js'
-import {type Finding, runRules} from '../finding.js'
+import {type DiagnosticRule, type Finding, mergeFindings, runRules} from '../finding.js'
 import * as bindings from './bindings.js'
 import * as clients from './clients.js'
-import {fetchPreUpgradeState} from './cluster_state.js'
+import {checkPreUpgradeState, type PreUpgradeState} from './cluster_state.js'
 import * as mirroring from './mirroring.js'
 import * as nodes from './nodes.js'
 import * as permissions from './permissions.js'
@@ -14,6 +14,7 @@ import {readinessRules, tooFewMembersRule, unfinishedUpgradeRule} from './readin
 import {crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
 import * as settings from './settings.js'
 import * as unknown from './unknown.js'
+import {findUpgradePath} from './versions.js'
 
 const inCategory = (category: Finding['category'], rules: UpgradeRule[]) => rules.map((rule) => ({...rule, category}))
 
@@ -107,7 +108,25 @@ const applicationRules: readonly UpgradeRule[] = [
 export async function findApplicationChanges(oldClient: HttpClient, to: string): Promise<Finding[]> {
   const [from = ''] = await versions.list(oldClient)
   if (isAtLeast(from, to)) return []
-  const state = await fetchPreUpgradeState(oldClient)
   // What the old cluster permits says nothing about the new one.
-  return runApplicable(applicationRules, {...state, permittedFeatures: undefined, to, path: [to]})
+  const check = (state: PreUpgradeState) =>
+    runApplicable(applicationRules, {...state, permittedFeatures: undefined, to, path: [to]})
+  return mergeFindings(await checkPreUpgradeState(oldClient, to, check), upgradeRules)
+}
+
+/**
+ * Runs the upgrade rules on a running cluster.
+ *
+ * @param extraRules run after the others
+ */
+export async function checkUpgrade(
+  client: HttpClient,
+  to: string,
+  extraRules: readonly DiagnosticRule<UpgradeContext>[] = [],
+): Promise<Finding[]> {
+  const check = (state: PreUpgradeState) => {
+    const upgrade = {...state, to, path: findUpgradePath(state.from, to)}
+    return [...runUpgradeRules(upgrade), ...runRules(extraRules, upgrade)]
+  }
+  return mergeFindings(await checkPreUpgradeState(client, to, check), [...upgradeRules, ...extraRules])
 }

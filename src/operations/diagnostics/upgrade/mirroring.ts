@@ -77,7 +77,8 @@ function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'co
     message: hasMirrors
       ? 'convert the mirrored queues first, then remove the ha-* keys, which stops all mirroring immediately'
       : 'remove the ha-* keys',
-    command: [removeCommand],
+    // The queues of the other virtual hosts are in other snapshots.
+    command: cluster.snapshot.isSplit ? ['diagnostics', 'list_policies_with_classic_queue_mirroring'] : [removeCommand],
   }
 }
 

@@ -25,6 +25,8 @@ export interface UpgradeContext {
   settings?: {node: string; environment: Term} | undefined
   /** The permissions of all internal users. */
   grants?: readonly Grant[] | undefined
+  /** The bindings whose keys may have too many wildcards; by default, those of the snapshot. */
+  wildcardBindings?: readonly {vhost: string; source: string; routing_key: string}[]
   vhosts?: readonly {name: string; metadata?: unknown}[] | undefined
   /** Sentences that describe what could not be checked. */
   skippedChecks: readonly string[]

@@ -3,7 +3,7 @@ import type {Connection} from '../../../../src/client/api/connections/index.js'
 import type {NamedPolicy} from '../../../../src/model/policy.js'
 import type {Exchange} from '../../../../src/model/topology.js'
 import {ClusterView} from '../../../../src/operations/diagnostics/cluster_view.js'
-import {runRules} from '../../../../src/operations/diagnostics/finding.js'
+import {mergeFindings, runRules} from '../../../../src/operations/diagnostics/finding.js'
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
 import {formatFindingSentence, formatFindings} from '../../../../src/operations/diagnostics/text.js'
 import type {ChannelSnapshot, QueueSnapshot} from '../../../../src/operations/snapshot/history.js'
@@ -370,5 +370,34 @@ describe('the text of findings', () => {
     expect(text(false)).toMatch(/ … and 2 more similar findings: use --verbose to show all\n$/)
     expect(text(true)).toContain('queue "g"')
     expect(formatFindings([], {width: 80, colorize: (category) => category, isVerbose: true})).toBe('')
+  })
+})
+
+describe('a quorum queue that may hold dead letters', () => {
+  const args = {...deadLetterTo('failed'), 'x-dead-letter-strategy': 'at-least-once', 'x-overflow': 'reject-publish'}
+  const findRules = (fields: Partial<QueueSnapshot>) => {
+    const source = queue('orders', {type: 'quorum', arguments: args, messages: 5, consumers: 1, ...fields})
+    return find({queues: [source, queue('failed')]}).map(({rule}) => rule)
+  }
+
+  it('is unchecked until it reports how many', () => {
+    expect(findRules({})).toEqual(['unchecked-queues'])
+    expect(findRules({messages_dlx: 0})).toEqual([])
+  })
+})
+
+describe('the findings of several snapshots', () => {
+  it('are in the order of the rules, with one for each alarm and the clients of all', () => {
+    const findInVhost = (vhost: string) =>
+      find({
+        alarms: [{node: 'a', resource: 'disk'}],
+        connections: [{name: vhost, vhost, user: vhost, node: 'a', state: 'blocked'}],
+        queues: [queue('jobs', {vhost, messages: 1, messages_ready: 1})],
+      })
+    expect(mergeFindings(['shop', 'web'].map(findInVhost), healthRules)).toMatchObject([
+      {rule: 'alarm', clients: [{user: 'shop'}, {user: 'web'}]},
+      {rule: 'no-consumer', objects: [{vhost: 'shop'}]},
+      {rule: 'no-consumer', objects: [{vhost: 'web'}]},
+    ])
   })
 })

@@ -1,0 +1,49 @@
+import {InvalidName, ignoreError, ignoreStatus} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
+import {type HttpClient, path} from '../../http/client.js'
+import type {ResponseShape} from '../../http/validate.js'
+import * as overview from '../overview.js'
+import * as session from '../session/index.js'
+import {hasStatistics} from '../statistics.js'
+import * as vhosts from '../vhosts.js'
+
+/** With no more columns, a list fits into one response even for several hundred thousand items. */
+const maxNarrowColumns = 7
+
+interface StatisticsRequest {
+  /** `undefined` for all virtual hosts. */
+  vhost: string | undefined
+  fields: readonly string[]
+  /** The query parameters that select the period of rates. */
+  sampling?: object | undefined
+}
+
+/**
+ * Lists the connections or channels in the statistics: `GET /api/vhosts/{vhost}/{resource}`, or `GET /api/{resource}` for
+ * all virtual hosts. A wide list of a large cluster is split by virtual host. The broker builds the whole list for each
+ * of those requests, but caches it unless there is `sampling`.
+ */
+export async function listFromStatistics<T extends {vhost: string}>(
+  client: HttpClient,
+  resource: 'connections' | 'channels',
+  {vhost, fields, sampling}: StatisticsRequest,
+  shape: ResponseShape<T>,
+): Promise<T[]> {
+  const list = (listPath: string, columns: readonly string[]) =>
+    client.list<T>(listPath, {columns: [...new Set(columns)].join(), ...sampling}, shape)
+  const listInVhost = async (name: string) => list(path`/vhosts/${name}/${resource}`, fields)
+  if (vhost !== undefined) {
+    // A monitoring user sees the clients of a virtual host without permissions only in the list of all.
+    const items = await listInVhost(vhost)
+      .catch(ignoreStatus(401, 403, 404, 500))
+      .catch(ignoreError(InvalidName))
+    // Without statistics, only that list has the tracked connections.
+    if (items && (items.length > 0 || (await hasStatistics(client)))) return items
+    return (await list(`/${resource}`, [...fields, 'vhost'])).filter((item) => item.vhost === vhost)
+  }
+  const isLarge = !sampling && fields.length > maxNarrowColumns && (await overview.isLarge(client, 'connections'))
+  if (!isLarge || !session.isAdministrator(await session.whoami(client)) || !(await hasStatistics(client)))
+    return list(`/${resource}`, fields)
+  const listIfExists = async (name: string) => (await listInVhost(name).catch(ignoreStatus(404))) ?? []
+  return (await mapConcurrently(await vhosts.listNames(client), listIfExists)).flat()
+}
