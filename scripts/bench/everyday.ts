@@ -1,5 +1,4 @@
 import {execFileSync} from 'node:child_process'
-import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 
 import {statisticsDelayMs} from '../../src/client/data_sources.js'
@@ -9,7 +8,7 @@ import {findRabbitmqadminV2} from '../../test/helpers/rabbitmqadmin_v2.js'
 import {type Timing, type TimingOptions, timeCommands} from './hyperfine.js'
 import {measurePeakMemoryMb, measureUsage} from './peak_memory.js'
 import {majorVersion, type NodejsRuntime} from './runtimes.js'
-import {buildEnv, buildRabbitmqctlArgv, declareQueues, formatAuthorization, program} from './subjects.js'
+import {buildEnv, buildRabbitmqctlArgv, builds, declareQueues, formatAuthorization, program} from './subjects.js'
 import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
 
 /** Each command line, its closest counterpart in rabbitmqadmin v2, and the object to delete before each run. */
@@ -34,9 +33,6 @@ const commands: [rmqctl: string, rabbitmqadmin: string, createdPath?: string][] 
   ['diagnostics check_local_alarms', 'health_check local_alarms'],
 ]
 
-/** With RMQCTL_BENCH_BEFORE, the directory of another built checkout, each cell shows `before → after`. */
-const {RMQCTL_BENCH_BEFORE: beforeDirectory} = process.env
-const builds = beforeDirectory ? [join(beforeDirectory, 'bin/run.cjs'), program] : [program]
 const formatBuilds = (format: (build: string) => string) => builds.map(format).join(' → ')
 
 /** Returns no command line if rabbitmqadmin v2 is not installed. */

@@ -2,7 +2,6 @@ import {execFileSync} from 'node:child_process'
 import {readFileSync, writeFileSync} from 'node:fs'
 import {cpus, release, totalmem, type} from 'node:os'
 import {join} from 'node:path'
-
 import {type Broker, startBroker} from '../../test/helpers/broker/index.js'
 import {measureChanges} from './changes.js'
 import {measureConversion} from './conversion.js'
@@ -11,6 +10,7 @@ import {measureDescribeQueue, measureEveryday} from './everyday.js'
 import {getHyperfineVersion} from './hyperfine.js'
 import {measureListing, measureStubListing} from './listing.js'
 import {locateRuntime, majorVersion, type NodejsRuntime} from './runtimes.js'
+import {measureScale} from './scale.js'
 import {measureStartup} from './startup.js'
 
 const pagePath = join(import.meta.dirname, '../../docs/internals/performance.md')
@@ -48,6 +48,10 @@ export async function bench(filters: readonly string[]): Promise<number> {
       () => measureDefinitions(broker, defaultRuntime.file, 10_000),
     ],
     ['Large list from a simulated broker', () => measureStubListing(broker, runtimes, 100_000)],
+    [
+      `Scale, Node.js ${majorVersion(oldestRuntime)}`,
+      () => measureOnDedicatedBroker((dedicated) => measureScale(dedicated, oldestRuntime.file)),
+    ],
     ['Conversion to quorum queues', () => measureConversionOnDedicatedBroker(defaultRuntime)],
   ]
   try {

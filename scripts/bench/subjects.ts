@@ -7,6 +7,11 @@ import type {Broker} from '../../test/helpers/broker/index.js'
 
 export const program = join(import.meta.dirname, '../../bin/run.cjs')
 
+const {RMQCTL_BENCH_BEFORE: beforeDirectory} = process.env
+
+/** With RMQCTL_BENCH_BEFORE, the directory of another built checkout, each cell shows `before → after`. */
+export const builds = beforeDirectory ? [join(beforeDirectory, 'bin/run.cjs'), program] : [program]
+
 export const undiciPath = createRequire(import.meta.url).resolve('undici')
 
 /** The request that `list_queues name messages` sends. */
