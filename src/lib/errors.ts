@@ -281,6 +281,13 @@ export class NoResponse extends ToolError {
   }
 }
 
+/** A request got no response within the broker's own limit (75). The broker may still be working on it. */
+export class ResponseOverdue extends TimedOut {
+  constructor(message: Explanation) {
+    super('idle', message)
+  }
+}
+
 /** A change was sent but no response arrived, so it may have taken effect. `cause` is the underlying failure. */
 export class UnknownOutcome extends ToolError {
   override readonly summary: string

@@ -3,6 +3,7 @@ import {
   rabbitmqadminExitCodes as exitCodes,
   HttpError,
   LoginRefused,
+  ResponseOverdue,
   TimedOut,
   ToolError,
   UnknownOutcome,
@@ -57,7 +58,7 @@ export function translateError(error: unknown, requestPath: string, requestTimeo
   if (HttpError.is(error, 404)) return new AdminCommandError(`Not found: ${requestPath}`)
   if (HttpError.is(error, 405)) return new AdminCommandError(`Method not allowed: ${error.reason}`)
   if (HttpError.is(error, 400) && error.reason !== '') return new AdminCommandError(error.reason)
-  if (error instanceof TimedOut && error.limit === 'idle')
+  if (error instanceof TimedOut && error.limit === 'idle' && !(error instanceof ResponseOverdue))
     return new AdminCommandError(`Timed out getting HTTP response (request timeout: ${requestTimeout} seconds)`)
   // Only socket errors have a cause.
   const isConnectionError = !(error instanceof HttpError) && error.cause !== undefined

@@ -30,12 +30,12 @@ type ProbeResult = 'kept' | 'altered' | 'refused' | 'failed'
 
 /**
  * Classifies the response to a probe: `kept` if the path reached the broker unaltered, `refused` for 401, 403 or 407,
- * `failed` for 408, 429 or 5xx, and otherwise `altered`.
+ * `failed` for 408 or 5xx, and otherwise `altered`.
  */
 export function classifyProbeResponse({status}: Probe, response: HttpResponse): ProbeResult {
   if (response.status === status && !isHtml(response)) return 'kept'
   if ([401, 403, 407].includes(response.status)) return 'refused'
-  return [408, 429].includes(response.status) || response.status >= 500 ? 'failed' : 'altered'
+  return response.status === 408 || response.status >= 500 ? 'failed' : 'altered'
 }
 
 /** Requests an exchange that every broker predeclares in the virtual host `/`. */

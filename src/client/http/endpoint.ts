@@ -3,7 +3,7 @@ import {promisify} from 'node:util'
 
 import type {Dispatcher} from 'undici'
 import {clock} from '../../lib/clock.js'
-import {NoResponse, TimedOut} from '../../lib/errors.js'
+import {NoResponse, ResponseOverdue, TimedOut} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
 import {findErrorCode, proxyAuthError, translateConnectionError} from './connection_errors.js'
@@ -16,7 +16,14 @@ import {
   findProbes,
 } from './encoded_slashes.js'
 import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
-import {type HttpResponse, isFromStoppingNode, type RequestAttempt, toResponseError} from './response.js'
+import {RateLimitQueue} from './rate_limit.js'
+import {
+  type HttpResponse,
+  isFromStoppingNode,
+  isGatewayError,
+  type RequestAttempt,
+  toResponseError,
+} from './response.js'
 import {type RequestCallbacks, roundTrip} from './round_trip.js'
 import {createPool} from './transport.js'
 
@@ -27,6 +34,12 @@ export const defaultLimits: ConnectionLimits = {
   idleMs: 60_000,
   maxResponseBytes: 100_000_000,
 }
+
+/**
+ * RabbitMQ closes a connection 60 seconds after a request that it has not answered, and keeps working on it. Many reverse
+ * proxies have the same limit. The margin allows for imprecise timers.
+ */
+const overdueMs = 58_000
 
 /** A request to the management API, independent of the endpoint that serves it. */
 export interface HttpRequest {
@@ -39,6 +52,8 @@ export interface HttpRequest {
   body?: string | undefined
   /** See `HttpClient.withResponseTimeout`. */
   responseTimeoutMs?: number | Promise<number> | undefined
+  /** The number of retries after a 429. By default there are none. */
+  retries?: number | undefined
 }
 
 /** One management API URL and its connection pool. */
@@ -54,6 +69,7 @@ export class Endpoint {
   readonly #label: string
   /** The paths of the probes that reached the broker unaltered. */
   readonly #unalteredPaths = new Set<string>()
+  readonly #rateLimitQueue = new RateLimitQueue()
   #dispatcher: Promise<Dispatcher> | undefined
   #passphrase: string | undefined
 
@@ -91,7 +107,7 @@ export class Endpoint {
   }
 
   /**
-   * Sends a request once, without retries. Failures are returned in the attempt rather than thrown. If a reverse proxy
+   * Sends a request, and repeats it only after a 429. Failures are returned in the attempt rather than thrown. If a reverse proxy
    * alters the path, a mutating request is not sent and the response to a GET is discarded.
    *
    * @param budget `undefined` for no deadline
@@ -123,11 +139,13 @@ export class Endpoint {
     credentials: Credentials,
   ): Promise<RequestAttempt | undefined> {
     const startMs = clock.now()
-    const sendProbe = (probe: HttpRequest) => this.#sendOnce(probe, subtractElapsed(startMs, budget), credentials)
+    const sendProbe = (probe: HttpRequest) =>
+      this.#sendOnce({...probe, retries: request.retries}, subtractElapsed(startMs, budget), credentials)
     for (const probe of findProbes(request)) {
       if (this.#unalteredPaths.has(probe.path)) continue
       const attempt = await sendProbe(probe)
       if (!attempt.response) return {...attempt, wasSent: false}
+      if (attempt.response.status === 429) return attempt
       if (isFromStoppingNode(attempt.response) || attempt.response.status === 403) {
         const diagnosis = await diagnoseProbeFailure(probe, async (followUp) => (await sendProbe(followUp)).response)
         if (diagnosis === 'stopping') return attempt
@@ -146,8 +164,14 @@ export class Endpoint {
   }
 
   #sendOnce(request: HttpRequest, budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt> {
-    const send = () => this.#attempt(request, budget, credentials)
-    const description = `Waiting for ${this.#label} to respond to ${request.method} ${request.path.replace(/\?.*/, '')}`
+    const startMs = clock.now()
+    const getBudget = () => {
+      const rest = subtractElapsed(startMs, budget)
+      return rest && this.hasResponded ? {...rest, endpointMs: rest.remainingMs} : rest
+    }
+    const limits = {retries: request.retries ?? 0, maxWaitMs: () => getBudget()?.remainingMs ?? defaultLimits.idleMs}
+    const send = () => this.#rateLimitQueue.send(() => this.#attempt(request, getBudget(), credentials), limits)
+    const description = `Waiting for ${this.#label} to respond to ${formatRequest(request)}`
     return this.#hooks.onRequest?.(description, send) ?? send()
   }
 
@@ -160,11 +184,14 @@ export class Endpoint {
     const deadline = new Deadline(budget)
     const progress = {wasSent: false, hasHeaders: false}
     const hasRespondedBefore = this.hasResponded
+    let sentAtMs = Number.POSITIVE_INFINITY
+    const isOverdue = () => clock.now() - sentAtMs >= overdueMs
     let outcome: string | number = 'failed'
     try {
       const response = await this.#dispatch(request, credentials, deadline, {
         onSend: () => {
           progress.wasSent = true
+          sentAtMs = clock.now()
           // A change that has been sent never fails over, so this endpoint may use all the remaining time.
           if (request.method !== 'GET') deadline.extend()
           if (request.responseTimeoutMs) void deadline.limitResponse(request.responseTimeoutMs)
@@ -179,11 +206,13 @@ export class Endpoint {
       outcome = response.status
       const {proxy} = this.target
       if (response.status === 407 && proxy) return {error: proxyAuthError(proxy), wasSent: false}
+      if (isGatewayError(response) && isOverdue()) return this.#toOverdueAttempt(request, sentAtMs)
       return {response}
     } catch (thrown) {
       const isTimedOut = deadline.isExpired
       outcome = isTimedOut ? 'timeout' : (findErrorCode(thrown) ?? outcome)
       if (deadline.isResponseOverdue) throw new NoResponse(`${this.#label} did not respond to GET ${request.path}.`)
+      if (!isTimedOut && !progress.hasHeaders && isOverdue()) return this.#toOverdueAttempt(request, sentAtMs)
       const context = {...this.target, label: this.#label, limits: this.#limits, hasRespondedBefore, ...progress}
       const error = isTimedOut
         ? new TimedOut('deadline', `${this.#label} did not respond within ${formatSeconds(deadline.limitMs)}.`)
@@ -195,6 +224,14 @@ export class Endpoint {
         `${request.method} ${this.url}${request.path} ${outcome} ${Math.round(clock.now() - startMs)} ms`,
       )
     }
+  }
+
+  #toOverdueAttempt(request: HttpRequest, sentAtMs: number): RequestAttempt {
+    const seconds = Math.round((clock.now() - sentAtMs) / 1000)
+    const summary = `${this.#label} did not respond to ${formatRequest(request)} within ${seconds} seconds`
+    const detail =
+      'RabbitMQ and many reverse proxies allow 60 seconds for a response, whatever --timeout is. The broker may be overloaded, or a queue or node unresponsive: run doctor.'
+    return {error: new ResponseOverdue({summary, detail}), wasSent: true}
   }
 
   /** Closes the connections. Requests in flight fail. */
@@ -259,5 +296,7 @@ export class Endpoint {
     return proxy ? (await import('./proxied.js')).connectThroughProxy(server, proxy) : createPool(server)
   }
 }
+
+const formatRequest = ({method, path}: HttpRequest) => `${method} ${path.replace(/\?.*/, '')}`
 
 const formatSeconds = (ms: number) => pluralize(Math.round(ms / 100) / 10, 'second')

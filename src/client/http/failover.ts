@@ -1,5 +1,5 @@
 import {clock} from '../../lib/clock.js'
-import {ConfigError, isTimeoutOrRateLimit, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
+import {ConfigError, isTimeoutOrRateLimit, ResponseOverdue, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
 import type {Credentials} from './auth.js'
 import {ChangeTracker} from './changes.js'
 import type {TimeBudget} from './deadline.js'
@@ -21,7 +21,7 @@ export interface ClientOptions {
   targets: Target[]
   /** The timeout for all requests together, in seconds. */
   timeout?: number
-  /** The maximum number of retries of an idempotent request. */
+  /** The maximum number of retries of a request that is idempotent, or was not processed. */
   retries: number
   hooks?: ClientHooks
   /** If set, the client waits for the statistics to refresh before it first reads them. */
@@ -138,7 +138,7 @@ export class Failover {
    */
   async send(request: HttpRequest, credentials?: Credentials): Promise<HttpResponse> {
     const failures: Failures = new Map()
-    const tryEndpoints = () => this.#tryEndpoints(request, failures, credentials)
+    const tryEndpoints = () => this.#tryEndpoints({...request, retries: this.retries}, failures, credentials)
     let attempt = await tryEndpoints()
     if (this.retries > 0 && isRetryable(request, attempt, failures)) {
       const {retryRequest} = await import('./retry.js')
@@ -191,7 +191,9 @@ export class Failover {
       const probe: Send = (sender) => endpoint.send({method: 'GET', path: '/api/whoami'}, probeBudget, sender)
       const attempt = await (credentials ? send(credentials) : endpoint.target.login.send(send, probe))
       const isLast = --endpointsLeft === 0
-      const shouldFailOver = canFailOver(request, attempt)
+      // The request would be as slow on another node, unless this one no longer responds to anything.
+      const mayBeFrozen = !isLast && request.method === 'GET' && attempt.error instanceof ResponseOverdue
+      const shouldFailOver = mayBeFrozen ? isSilent(await probe(endpointCredentials)) : canFailOver(request, attempt)
       if (shouldFailOver) failures.set(endpoint, attempt)
       else if (isDropped(attempt)) this.#cluster.current = this.#orderEndpoints(endpoint)[1] ?? endpoint
       else this.#cluster.current = endpoint
@@ -244,13 +246,14 @@ export class Failover {
 /**
  * Whether a request may be sent to the next endpoint. A GET may if it got no response, or only a gateway error from a
  * reverse proxy. A change may if it was not sent. Both may if the node is shutting down. Certificate and configuration
- * errors do not fail over, because the user must correct them. Nor does an oversized response.
+ * errors do not fail over, because the user must correct them. Nor does an oversized or overdue response.
  */
 function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
   if (attempt.response)
     return isFromStoppingNode(attempt.response) || (method === 'GET' && isGatewayError(attempt.response))
   const {error, wasSent} = attempt
-  if (!(error instanceof ToolError) || error instanceof ConfigError || error instanceof TooLarge) return false
+  if (!(error instanceof ToolError) || [ConfigError, TooLarge, ResponseOverdue].some((kind) => error instanceof kind))
+    return false
   return method === 'GET' || !wasSent
 }
 
@@ -261,11 +264,12 @@ function isDropped(attempt: RequestAttempt): boolean {
   return error instanceof ToolError && ![ConfigError, TimedOut, TooLarge].some((kind) => error instanceof kind)
 }
 
+const isSilent = ({response}: RequestAttempt) => !response || isGatewayError(response)
+
 const isTimedOut = (attempt: RequestAttempt | undefined) => attempt?.error instanceof TimedOut
 
-/** A GET is retried after a 429. Any request that can fail over is retried, unless all its attempts timed out. */
+/** Any request that can fail over is retried, unless all its attempts timed out. */
 function isRetryable(request: HttpRequest, attempt: RequestAttempt, failures: Failures): boolean {
-  if (attempt.response?.status === 429) return request.method === 'GET'
   return canFailOver(request, attempt) && ![...failures.values()].every(isTimedOut)
 }
 

@@ -121,7 +121,7 @@ export class Login {
       const attempt = await send(await this.getCredentials())
       const {response} = attempt
       if (!response || !isFailedLogin(response)) {
-        if (response && response.status < 500) this.#acceptedAt = clock.now()
+        if (response && response.status < 500 && response.status !== 429) this.#acceptedAt = clock.now()
         return attempt
       }
       if (isRepeated) return attempt

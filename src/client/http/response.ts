@@ -93,6 +93,13 @@ export const hasBrokerHeaders = ({header}: HttpResponse): boolean =>
 export const isFromStoppingNode = (response: HttpResponse): boolean =>
   response.status === 404 && /json/i.test(response.contentType) && !hasBrokerHeaders(response)
 
+/** Reads the `Retry-After` header, which holds seconds or a date. Returns 0 if it is absent or invalid. */
+export function readRetryAfterMs({response}: RequestAttempt): number {
+  const header = response?.header('retry-after') ?? ''
+  if (/^\d+$/.test(header)) return Number(header) * 1000
+  return Math.max(Date.parse(header) - Date.now(), 0) || 0
+}
+
 const failedLoginPattern = /^(Login failed|Not_Authorized)$/i
 
 /**

@@ -1,6 +1,6 @@
 import pRetry from 'p-retry'
 import {clock} from '../../lib/clock.js'
-import type {RequestAttempt} from './response.js'
+import {type RequestAttempt, readRetryAfterMs} from './response.js'
 
 interface RetryOptions {
   retries: number
@@ -32,7 +32,7 @@ export async function retryRequest(
       minTimeout: 50,
       randomize: true,
       shouldRetry: async ({error}) => {
-        const waitMs = parseRetryAfterMs(lastAttempt.response?.header('retry-after') ?? '')
+        const waitMs = readRetryAfterMs(lastAttempt)
         if (error !== retrySignal || waitMs >= options.maxWaitMs()) return false
         await clock.sleep(waitMs)
         return true
@@ -42,10 +42,4 @@ export async function retryRequest(
     if (error !== retrySignal) throw error
   })
   return lastAttempt
-}
-
-/** Parses a `Retry-After` header, which holds seconds or a date. Returns 0 if it is absent or invalid. */
-function parseRetryAfterMs(header: string): number {
-  if (/^\d+$/.test(header)) return Number(header) * 1000
-  return Math.max(Date.parse(header) - Date.now(), 0) || 0
 }

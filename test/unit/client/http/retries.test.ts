@@ -1,6 +1,7 @@
 import type {RequestListener} from 'node:http'
 
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
+import {mapConcurrently} from '../../../../src/lib/parallel.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 import {findUnusedPort} from '../../../helpers/servers.js'
@@ -139,5 +140,87 @@ describe('Retry-After', () => {
   it('without a valid value is ignored', async () => {
     await open(await flaky(1, replies(429, {'retry-after': 'soon'})), {retries: 1}).get('/x')
     expect(times).toHaveLength(2)
+  })
+})
+
+describe('a rate limiter', () => {
+  /** Starts a server that accepts one request in each interval. */
+  async function limited(intervalMs: number, headers: Record<string, string> = {}) {
+    const accepted: string[] = []
+    let acceptedAt = Number.NEGATIVE_INFINITY
+    const port = await servers.decodingProxy((request, response) => {
+      if (Date.now() - acceptedAt < intervalMs) return void response.writeHead(429, headers).end()
+      acceptedAt = Date.now()
+      if (request.url?.endsWith('whoami%2F')) return void response.writeHead(400).end()
+      accepted.push(`${request.url}`)
+      response.writeHead(200, brokerHeaders).end('{}')
+    })
+    return {url: `http://127.0.0.1:${port}`, accepted}
+  }
+
+  it.each([
+    [100, {}],
+    [5000, {}],
+    [1000, {'retry-after': '1'}],
+  ])('that allows a request every %d ms, with %j, gets each concurrent write once', async (intervalMs, headers) => {
+    const {url, accepted} = await limited(intervalMs, headers)
+    const client = open(url, {retries: 2})
+    const paths = Array.from({length: 30}, (_, index) => `/queues/%2F/${index}`)
+    await mapConcurrently(paths, (path) => client.post(path, {}))
+    expect(accepted.toSorted()).toEqual(paths.map((path) => `/api${path}`).sort())
+  })
+
+  it('lets a read through whose path needs a probe', async () => {
+    expect(await open((await limited(500)).url, {retries: 2}).get('/queues/%2F/a')).toEqual({})
+  })
+
+  it('that rejects everything is waited for once, not by each request', async () => {
+    const client = open(await flaky(999, replies(429)), {retries: 2})
+    const errors = await Promise.all(['/a', '/b', '/c'].map((path) => expectToolError(client.put(path, {}))))
+    expect(errors).toMatchObject(Array(3).fill({status: 429, exit: 'temporary'}))
+    expect(sleeps).toEqual([100, 200, 400, 800, 1600, 3200])
+  })
+
+  it('is not waited for without retries', async () => {
+    await expectToolError(open(await flaky(1, replies(429)), {retries: 0}).put('/x', {}))
+    expect(times).toHaveLength(1)
+  })
+})
+
+describe('a request without a response for 60 seconds', () => {
+  const afterLimit =
+    (fail: RequestListener): RequestListener =>
+    (request, response) => {
+      vi.advanceTimersByTime(60_000)
+      fail(request, response)
+    }
+
+  for (const [name, fail] of Object.entries({closed: resets, 502: replies(502), 504: replies(504)})) {
+    it.each([{}, {timeout: 300}])(`is neither retried nor sent to another URL: ${name}, %j`, async (extra) => {
+      const other = vi.fn(replies(200, brokerHeaders, '{}'))
+      const urls = [await flaky(1, afterLimit(fail)), `http://127.0.0.1:${await servers.http(other)}`]
+      const error = await expectToolError(open(urls, {retries: 2, ...extra}).get('/queues/a', {columns: 'name'}))
+      expect(error.exit).toBe('temporary')
+      expect(error.message).toMatch(/did not respond to GET \/api\/queues\/a within 60 seconds: RabbitMQ/)
+      expect(other).not.toHaveBeenCalled()
+    })
+  }
+
+  it("is reported in the same way if the client's own limit comes first", async () => {
+    const url = await flaky(9, afterLimit(vi.fn()))
+    const error = await expectToolError(open(url, {retries: 2}, {idleMs: 200}).get('/x'))
+    expect(error.message).toMatch(/did not respond to GET \/api\/x within 60 seconds/)
+    expect(times).toHaveLength(1)
+  })
+
+  it('is not sent again if it is a change', async () => {
+    const error = await expectToolError(open(await flaky(9, afterLimit(resets)), {retries: 2}).put('/x', {}))
+    expect(error.message).toMatch(/may have taken effect/)
+    expect(times).toHaveLength(1)
+  })
+
+  it('fails over if the node responds to nothing else either', async () => {
+    const healthy = `http://127.0.0.1:${await servers.http(replies(200, brokerHeaders, '{}'))}`
+    expect(await open([await flaky(9, afterLimit(replies(504))), healthy], {retries: 0}).get('/x')).toEqual({})
   })
 })

@@ -1,0 +1,65 @@
+import {clock} from '../../lib/clock.js'
+import {type RequestAttempt, readRetryAfterMs} from './response.js'
+
+/** The first wait after a 429. It doubles with each further one. */
+const minWaitMs = 100
+/** A shorter wait only adapts to the permitted rate, and does not count as a retry. */
+const countedWaitMs = 1000
+/** A rate limiter rejects a request at once, so one that takes this long no longer delays the others. */
+const admissionMs = 1000
+
+interface RetryLimits {
+  retries: number
+  /** Returns the longest wait. A longer one ends the retries. */
+  maxWaitMs: () => number
+}
+
+const isRejected = ({response}: RequestAttempt) => response?.status === 429
+
+/**
+ * Repeats the requests that one endpoint rejects with 429. That is safe for any method, because they were not processed.
+ * While one is waiting, all requests are sent in turn: otherwise they would use up each other's retries.
+ */
+export class RateLimitQueue {
+  /** The turn of the last request in the queue. It resolves to whether that request was still rejected in the end. */
+  #lastTurn: Promise<boolean> | undefined
+
+  /** @returns the first attempt that was not rejected, or the last one */
+  async send(send: () => Promise<RequestAttempt>, {retries, maxWaitMs}: RetryLimits): Promise<RequestAttempt> {
+    let attempt = this.#lastTurn && retries > 0 ? undefined : await send()
+    if (attempt && (!isRejected(attempt) || retries === 0)) return attempt
+    let rejectedAt = clock.now()
+    const {hasPreviousFailed, endTurn} = await this.#takeTurn()
+    const sendInTurn = async () => {
+      const result = await send().finally(clock.setTimer(() => endTurn(false), admissionMs))
+      rejectedAt = clock.now()
+      return result
+    }
+    try {
+      attempt ??= await sendInTurn()
+      let retriesLeft = hasPreviousFailed ? 0 : retries
+      for (let backoffMs = minWaitMs; isRejected(attempt) && retriesLeft > 0; backoffMs *= 2) {
+        const waitMs = Math.max(readRetryAfterMs(attempt), backoffMs)
+        if (waitMs >= maxWaitMs()) break
+        if (waitMs >= countedWaitMs) retriesLeft--
+        await clock.sleep(Math.max(0, rejectedAt + waitMs - clock.now()))
+        attempt = await sendInTurn()
+      }
+      return attempt
+    } finally {
+      endTurn(attempt !== undefined && isRejected(attempt))
+    }
+  }
+
+  async #takeTurn() {
+    const previous = this.#lastTurn
+    let resolveTurn = (_hasFailed: boolean) => {}
+    const turn = new Promise<boolean>((resolve) => (resolveTurn = resolve))
+    this.#lastTurn = turn
+    const endTurn = (hasFailed: boolean) => {
+      if (this.#lastTurn === turn) this.#lastTurn = undefined
+      resolveTurn(hasFailed)
+    }
+    return {hasPreviousFailed: await previous, endTurn}
+  }
+}
