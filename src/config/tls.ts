@@ -8,7 +8,7 @@ import {readSystemCa, splitCertificates} from './system_ca.js'
 
 /**
  * Reads and validates the CA certificates, client certificate and private key. Without a CA file, the system's CAs
- * are trusted.
+ * are trusted, unless nothing is verified.
  *
  * @throws ConfigError (78) if a file is unreadable or invalid, or the key does not match the certificate
  */
@@ -18,7 +18,7 @@ export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOpt
   if (cacert) {
     tls.ca = readSettingFile(cacert)
     parseCertificates(cacert, tls.ca)
-  } else {
+  } else if (!insecure) {
     tls.getSystemCa = () => readSystemCa(context.env)
   }
   if (cert && key) {

@@ -6,7 +6,7 @@ export interface TlsOptions {
   rejectUnauthorized: boolean
   /** CA certificates in PEM format. */
   ca?: string
-  /** Reads the CA certificates of the system, in PEM format. Absent if `ca` replaces them. */
+  /** Reads the CA certificates of the system, in PEM format. Absent if `ca` replaces them, or with --insecure. */
   getSystemCa?: () => string[]
   cert?: string
   key?: string

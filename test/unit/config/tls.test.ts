@@ -109,3 +109,7 @@ describe('TLS', () => {
     })
   }
 })
+
+it("does not read the system's CA certificates with --insecure", async () => {
+  expect(await loadTls({insecure: true}, createTestContext())).toEqual({rejectUnauthorized: false})
+})
