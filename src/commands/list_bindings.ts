@@ -17,6 +17,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
   static override args = columnArgs
   static override flags = {...vhost, ...timeout}
   static override printsRowByRow = true
+  static override growsWithTopology = true
   static override columns = {
     source_name: column<Binding>(['source'], ({source}) => source),
     source_kind: column<Binding>([], () => atom('exchange')),
@@ -35,7 +36,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
     return this.query.isAllVhosts ? super.banner() : `Listing bindings for vhost ${this.flags.vhost}...`
   }
 
-  protected override items(requiredFields: string[]) {
-    return bindings.list(this.client, this.flags.vhost, requiredFields)
+  protected override items(requiredFields: string[], vhost: string | undefined) {
+    return bindings.list(this.client, vhost, requiredFields)
   }
 }

@@ -39,6 +39,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   static override args = columnArgs
   static override flags = {...vhost, ...timeout}
   static override printsRowByRow = true
+  static override growsWithTopology = true
   static override columns = consumerColumns
   static override defaultColumns =
     'queue_name channel_pid consumer_tag ack_required prefetch_count active arguments'.split(' ')
@@ -53,8 +54,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
     return this.query.isAllVhosts ? super.banner() : `Listing consumers in vhost ${this.flags.vhost} ...`
   }
 
-  protected override async items(fields: string[]) {
-    const {vhost} = this.flags
+  protected override async items(fields: string[], vhost: string | undefined) {
     if (!fields.includes('user_provided_name')) return consumers.list(this.client, vhost, fields)
     const items = await consumers.list(this.client, vhost, [...fields, 'channel_details.connection_name'])
     return withClientNames(this.client, items, ({channel_details: {connection_name: name}}) => name, vhost)
@@ -62,7 +62,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
 
   /** rabbitmqctl always prints the columns in this order, whatever order is requested. */
   protected override row(names: readonly string[], item: Consumer) {
-    const ordered = Object.keys(consumerColumns).filter((name) => names.includes(name))
+    const ordered = Object.keys(this.query.columns).filter((name) => names.includes(name))
     return super.row(ordered, item)
   }
 

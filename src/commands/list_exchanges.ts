@@ -14,6 +14,7 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges, Exc
   static override args = columnArgs
   static override flags = {...vhost, ...timeout}
   static override printsRowByRow = true
+  static override growsWithTopology = true
   static override columns = exchangeColumns
   static override defaultColumns = ['name', 'type']
 
@@ -21,7 +22,7 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges, Exc
     return {subject: 'exchanges', vhost: this.flags.vhost}
   }
 
-  protected override items(requiredFields: string[]) {
-    return exchanges.list(this.client, this.flags.vhost, requiredFields)
+  protected override items(requiredFields: string[], vhost: string | undefined) {
+    return exchanges.list(this.client, vhost, requiredFields)
   }
 }

@@ -18,7 +18,7 @@ export default class ListOperatorPolicies extends ListCommand<typeof ListOperato
     return {subject: 'operator policy overrides', vhost: `"${this.flags.vhost}"`}
   }
 
-  protected override async items() {
-    return stringifyDefinitions(await policies.listInVhost(this.client, 'operator-policies', this.flags.vhost))
+  protected override async items(_fields: string[], vhost: string | undefined) {
+    return stringifyDefinitions(await policies.listInVhost(this.client, 'operator-policies', vhost))
   }
 }

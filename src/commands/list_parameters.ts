@@ -22,7 +22,8 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
     return {subject: 'runtime parameters', vhost: `"${this.flags.vhost}"`}
   }
 
-  protected override async items() {
-    return stringifyField(await parameters.listInVhost(this.client, this.flags.vhost), 'value')
+  protected override async items(_fields: string[], vhost: string | undefined) {
+    const items = vhost === undefined ? parameters.list(this.client) : parameters.listInVhost(this.client, vhost)
+    return stringifyField(await items, 'value')
   }
 }

@@ -19,7 +19,7 @@ export default class ListPermissions extends ListCommand<typeof ListPermissions,
     return {subject: 'permissions', vhost: `"${this.flags.vhost}"`}
   }
 
-  protected override items() {
-    return permissions.listInVhost(this.client, this.flags.vhost)
+  protected override items(_fields: string[], vhost: string | undefined) {
+    return vhost === undefined ? permissions.list(this.client) : permissions.listInVhost(this.client, vhost)
   }
 }

@@ -18,7 +18,7 @@ export default class ListPolicies extends ListCommand<typeof ListPolicies, Liste
     return {subject: 'policies', vhost: `"${this.flags.vhost}"`}
   }
 
-  protected override async items() {
-    return stringifyDefinitions(await policies.listInVhost(this.client, 'policies', this.flags.vhost))
+  protected override async items(_fields: string[], vhost: string | undefined) {
+    return stringifyDefinitions(await policies.listInVhost(this.client, 'policies', vhost))
   }
 }

@@ -4,6 +4,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
 import {nodeSupports} from '../client/api/versions.js'
+import {groupBy} from '../lib/collections.js'
 import {type Row, TermMap} from '../lib/erlang/term.js'
 import {describeUnknownCounts, isAvailable} from '../model/queue_counts.js'
 
@@ -28,6 +29,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   }
   static override defaultTimeout = 60
   static override printsRowByRow = true
+  static override growsWithTopology = true
   static override columns = queueColumns
   static override defaultColumns = ['name', 'messages']
 
@@ -43,11 +45,13 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     return `Timeout: ${this.flags.timeout?.toFixed(1)} seconds ...\n${super.banner()}`
   }
 
-  protected override async items(requiredFields: string[]) {
-    const listed = await this.#listFiltered(requiredFields)
-    const warning = describeUnknownCounts(listed, this.flags.vhost)
+  protected override async items(requiredFields: string[], vhost: string | undefined) {
+    const listed = await this.#listFiltered(vhost === undefined ? [...requiredFields, 'vhost'] : requiredFields, vhost)
     const hasCounts = requiredFields.some((field) => /^(message|consumer|memory)/.test(field))
-    if (warning && hasCounts && !requiredFields.includes('state')) this.warn(warning)
+    for (const [name, group] of groupBy(listed, (queue) => vhost ?? queue.vhost)) {
+      const warning = describeUnknownCounts(group, name)
+      if (warning && hasCounts && !requiredFields.includes('state')) this.warn(warning)
+    }
     if (requiredFields.includes('effective_policy_definition') && !this.printer.isObjectFormat)
       this.#printsEmptyPolicyAsList = await nodeSupports(this.client, 'cliEmptyPolicyList')
     return queues.withLeaders(this.client, listed, requiredFields)
@@ -62,8 +66,8 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     return row.map(([name, value]) => [name, /^(messages|consumers)/.test(name) ? queue.state : value])
   }
 
-  async #listFiltered(requiredFields: string[]) {
-    const {online, offline, local, vhost} = this.flags
+  async #listFiltered(requiredFields: string[], vhost: string | undefined) {
+    const {online, offline, local} = this.flags
     if (local) {
       const node = await this.node.getName()
       const all = await queues.list(this.client, vhost, [...requiredFields, 'node', 'leader'])

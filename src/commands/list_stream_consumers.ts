@@ -39,8 +39,8 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   }
   protected readonly listing = {subject: 'stream consumers'}
 
-  protected override items(requiredFields: string[]) {
-    return streams.listConsumers(this.client, this.flags.vhost, requiredFields)
+  protected override items(requiredFields: string[], vhost: string | undefined) {
+    return streams.listConsumers(this.client, vhost, requiredFields)
   }
 
   /** rabbitmqctl streams one list per connection. */

@@ -46,8 +46,8 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   }
   protected readonly listing = {subject: 'stream publishers'}
 
-  protected override items(requiredFields: string[]) {
-    return streams.listPublishers(this.client, this.flags.vhost, requiredFields)
+  protected override items(requiredFields: string[], vhost: string | undefined) {
+    return streams.listPublishers(this.client, vhost, requiredFields)
   }
 
   /** rabbitmqctl streams one list per connection. */

@@ -19,7 +19,7 @@ export default class ListTopicPermissions extends ListCommand<typeof ListTopicPe
     return {subject: 'topic permissions', vhost: `"${this.flags.vhost}"`}
   }
 
-  protected override items() {
-    return permissions.listTopicsInVhost(this.client, this.flags.vhost)
+  protected override items(_fields: string[], vhost: string | undefined) {
+    return vhost === undefined ? permissions.listTopics(this.client) : permissions.listTopicsInVhost(this.client, vhost)
   }
 }

@@ -35,11 +35,8 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
     await this.printer.printValue(vhostLimits ? await this.node.wrapResult(await stringify(vhostLimits)) : [])
   }
 
-  protected override itemsInAllVhosts() {
-    return this.items()
-  }
-
-  protected override async items() {
-    return stringifyField(await limits.listForVhosts(this.client), 'limits')
+  protected override async items(_fields: string[], vhost: string | undefined) {
+    const all = await stringifyField(await limits.listForVhosts(this.client), 'limits')
+    return this.query.isAllVhosts && vhost !== undefined ? all.filter((item) => item.vhost === vhost) : all
   }
 }

@@ -38,6 +38,22 @@ export async function mapConcurrently<T, U>(items: Iterable<T>, map: (item: T) =
 }
 
 /**
+ * Like `mapConcurrently`, but yields each result as soon as those before it have been used. Only a few are in memory at
+ * a time.
+ */
+export async function* mapInOrder<T, U>(items: Iterable<T>, map: (item: T) => Promise<U>): AsyncGenerator<U> {
+  const pending: Promise<U>[] = []
+  for (const item of items) {
+    const result = map(item)
+    // The error is thrown when its turn comes.
+    result.catch(() => {})
+    pending.push(result)
+    if (pending.length === concurrency) yield pending.shift() as Promise<U>
+  }
+  while (pending.length > 0) yield pending.shift() as Promise<U>
+}
+
+/**
  * Waits for all concurrent writes to settle. `Promise.all` would reject while others are still in flight, so that they
  * would race with cleanup and be missing from the report.
  *

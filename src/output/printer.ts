@@ -1,7 +1,7 @@
 import {type Row, type Term, Tuple, termMap} from '../lib/erlang/term.js'
 import {type ExitName, ToolError} from '../lib/errors.js'
 import type {CheckResult} from './check_result.js'
-import type {AlignedListOptions, FormatOptions} from './formatters/formatter.js'
+import type {AlignedListOptions, FormatOptions, ListPart} from './formatters/formatter.js'
 import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
 import type {Io} from './io.js'
 import {finishCheck} from './nagios.js'
@@ -108,13 +108,18 @@ export class Printer {
     return this.printValue(this.isObjectFormat ? termMap(object) : message)
   }
 
-  printRows(rows: Iterable<Row>): Promise<void> {
-    return this.printRedactedRows(this.#io.redactor.rows(rows))
+  /** Whether the format of a row does not depend on the other rows, so that `printRows` accepts a part of a list. */
+  get canPrintInParts(): boolean {
+    return ['table', 'csv', 'json', 'json_stream'].includes(this.formatterName)
+  }
+
+  printRows(rows: Iterable<Row>, part?: ListPart): Promise<void> {
+    return this.printRedactedRows(this.#io.redactor.rows(rows), part)
   }
 
   /** Like `printRows`, for values that are already redacted. */
-  async printRedactedRows(rows: Iterable<Row>): Promise<void> {
-    this.#io.printRedacted((await loadFormatter(this.formatterName)).formatRows(rows, this.formatOptions))
+  async printRedactedRows(rows: Iterable<Row>, part?: ListPart): Promise<void> {
+    this.#io.printRedacted((await loadFormatter(this.formatterName)).formatRows(rows, {...this.formatOptions, ...part}))
   }
 
   /** Whether the formatter shows the groups in which rabbitmqctl streams some lists. */

@@ -190,7 +190,13 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     if (!this.connection?.isOpen) throw error
     const {explainError} = await import('../errors/explain_error.js')
     const {errorTexts, verifyWith} = this.statics
-    throw await explainError(error, {command: this, errorTexts, verifyWith, timeoutError: () => this.timeoutError()})
+    const timeoutError = () => this.timeoutError()
+    throw await explainError(error, {command: this, errorTexts, verifyWith, timeoutError, sizeAdvice: this.sizeAdvice})
+  }
+
+  /** The ways to avoid a response that is too large, as imperative clauses. */
+  protected get sizeAdvice(): string[] {
+    return usesExtension(this.invocation) ? [] : ["use the node's CLI tool with --via and --via-always"]
   }
 
   override async finally(): Promise<void> {

@@ -9,6 +9,7 @@ import {UsageError} from '../../lib/errors.js'
 import type {Capability} from '../../model/capabilities.js'
 import {type Columns, toRow} from '../../output/columns.js'
 import type {Context} from '../../output/context.js'
+import type {ListPart} from '../../output/formatters/formatter.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
 import {type ListFlags, ListQuery} from '../lists/list_query.js'
 import type {Effect} from '../parser/command_class.js'
@@ -42,8 +43,11 @@ interface Listing {
   vhost?: string
 }
 
+/** Beyond this number, items are printed while others are still being read, if the order and the format allow it. */
+const maxHeldItems = 10_000
+
 /** A command that prints a table. Its class names the columns and fetches the items. */
-export abstract class ListCommand<T extends typeof Command, R> extends ApiCommand<T> {
+export abstract class ListCommand<T extends typeof Command, R extends object> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override defaultFormatter: FormatterName = 'table'
   static override flags: FlagInput = timeout
@@ -61,6 +65,9 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
    * Whether rabbitmqctl prints row by row. If so, an empty list prints no output; otherwise it prints an empty result.
    */
   static printsRowByRow = false
+
+  /** Whether the list is long if there are many queues or exchanges, so that --all-vhosts may have to split it. */
+  static growsWithTopology = false
 
   /** The default columns on a terminal, if `defaultColumns` include some that the API lacks. */
   static interactiveColumns?: string[]
@@ -110,6 +117,10 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     return `${clause} in ${this.query.isAllVhosts ? 'any virtual host' : `vhost ${vhost}`}.`
   }
 
+  protected override get sizeAdvice(): string[] {
+    return [...(this.statics.args?.column ? ['request fewer columns'] : []), ...super.sizeAdvice]
+  }
+
   /** The columns to print. @param requested the columns on the command line, which are ignored with `-V` */
   protected async chooseColumns(requested?: string[]): Promise<string[]> {
     const isVerbose = this.invocation.options.has('verbose')
@@ -136,7 +147,18 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     const fields = query.getRequiredFields(names)
     // Load the formatter while the request is in flight.
     setImmediate(() => loadFormatter(printer.formatterName))
-    const all = query.sortByKey(query.filter(await (isAllVhosts ? this.itemsInAllVhosts(fields) : this.items(fields))))
+    const canPrintEarly = !this.collect && query.isNaturalOrder && printer.canPrintInParts
+    const all: R[] = []
+    let isContinued = false
+    for await (const batch of this.#fetchBatches(fields)) {
+      for (const item of query.sortByKey(query.filter(batch))) {
+        if (canPrintEarly && all.length === maxHeldItems) {
+          await this.#printItems(names, all.splice(0), {isContinued, isUnfinished: true})
+          isContinued = true
+        }
+        all.push(item)
+      }
+    }
     if (this.collect) return this.collect(all)
 
     const items = query.sortAndLimit(all)
@@ -146,30 +168,28 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
       const isPrinted = await explainEmptyList(this, {
         vhost: statics.flags?.vhost && !isAllVhosts ? this.flags.vhost : undefined,
         explicitVhost: this.explicitVhost,
-        listIn: async (vhost) => query.filter(await this.#itemsIn(vhost, fields)),
+        listIn: async (vhost) => query.filter(await this.items(fields, vhost)),
       })
       if (!isPrinted) return
       if (!statics.printsRowByRow) return printer.printValue([])
     } else if (unavailable) this.warn(`the management API ${unavailable}; the values are left empty.`)
-    await this.#printItems(names, items)
+    await this.#printItems(names, items, {isContinued})
   }
 
-  /** Fetches the items. @param fields the response fields that the columns and the sort order read */
-  protected abstract items(fields: string[]): Promise<R[]>
+  /**
+   * Fetches the items.
+   *
+   * @param fields the response fields that the columns and the sort order read
+   * @param vhost for a list with --vhost. If it is `undefined`, the items are those of all virtual hosts, from cluster-wide
+   *   requests, and each has a `vhost` field.
+   */
+  protected abstract items(fields: string[], vhost: string | undefined): Promise<R[]>
 
-  protected async itemsInAllVhosts(fields: string[]): Promise<R[]> {
+  async *#fetchBatches(fields: string[]): AsyncGenerator<R[]> {
+    const list = (vhost: string | undefined) => this.items(fields, vhost)
+    if (!this.query.isAllVhosts) return yield await list(this.flags.vhost)
     const {listInAllVhosts} = await import('../lists/all_vhosts.js')
-    return listInAllVhosts(this.client, this.io, (vhost) => this.#itemsIn(vhost, fields))
-  }
-
-  async #itemsIn(vhost: string, fields: string[]): Promise<R[]> {
-    const {flags} = this
-    this.flags = {...flags, vhost}
-    try {
-      return await this.items(fields)
-    } finally {
-      this.flags = flags
-    }
+    yield* listInAllVhosts(this, {list, growsWithTopology: this.statics.growsWithTopology})
   }
 
   protected row(names: readonly string[], item: R): Row {
@@ -179,9 +199,9 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   /** Names the group of an item, if rabbitmqctl streams one list per group. */
   protected groupOf?(item: R): string
 
-  #printItems(names: readonly string[], items: readonly R[]): Promise<void> {
+  #printItems(names: readonly string[], items: readonly R[], part: ListPart = {}): Promise<void> {
     const toItemRow = (item: R) => this.row(names, item)
-    if (!this.groupOf || !this.printer.showsGroups) return this.printer.printRows(mapLazily(items, toItemRow))
+    if (!this.groupOf || !this.printer.showsGroups) return this.printer.printRows(mapLazily(items, toItemRow), part)
     const groups = groupValues(items, this.groupOf.bind(this))
     return this.printer.printGroups(groups.map((group) => group.map(toItemRow).map(rowToTerm)))
   }

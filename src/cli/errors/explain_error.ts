@@ -2,7 +2,15 @@ import * as vhosts from '../../client/api/vhosts.js'
 import {NodeNotRunning, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
-import {BrokerError, NothingChanged, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
+import {
+  BrokerError,
+  NothingChanged,
+  TimedOut,
+  TooLarge,
+  ToolError,
+  UnexpectedResponse,
+  UnknownOutcome,
+} from '../../lib/errors.js'
 import type {CommandNode} from '../connection/command_node.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 import type {ErrorTexts} from './error_texts.js'
@@ -13,6 +21,8 @@ interface ErrorContext {
   errorTexts: ErrorTexts
   verifyWith: string | undefined
   timeoutError: () => ToolError
+  /** The ways to make the responses of this command line smaller, as imperative clauses. */
+  sizeAdvice: string[]
 }
 
 /** Converts an error to rabbitmqctl's message for this command, and adds advice. */
@@ -22,6 +32,8 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   const unknownOutcome = UnknownOutcome.findInCauses(error)
   if (unknownOutcome) return withRetryAdvice(error as ToolError, unknownOutcome, context)
   if (isTimeout(error)) return context.timeoutError()
+  if (error instanceof TooLarge && error.detail === undefined && context.sizeAdvice.length > 0)
+    return new TooLarge({summary: error.summary, detail: `${context.sizeAdvice.join(', or ')}.`}, {cause: error})
   if (error instanceof NothingChanged && client.changes.effectiveCount > 0)
     return new ToolError(`the command stopped after it had made changes: ${error.reason}`, 'partial', {cause: error})
   if (!(error instanceof ToolError) && client.recentRequests.length > 0) return toUnexpectedResponse(error, client)

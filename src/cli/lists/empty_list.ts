@@ -2,6 +2,7 @@ import {describeMissingAccess} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {mapInOrder} from '../../lib/parallel.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 
 const maxVhostsToSearch = 20
@@ -42,7 +43,7 @@ async function findHint(client: HttpClient, {vhost, explicitVhost, listIn}: Empt
   const missingAccess = await describeMissingAccess(client, vhost)
   if (missingAccess !== undefined || vhost === undefined || explicitVhost !== undefined) return missingAccess
   const others = (await vhosts.listNames(client)).filter((name) => name !== vhost)
-  for (const name of others.slice(0, maxVhostsToSearch))
-    if ((await listIn(name).catch(() => [])).length > 0) return 'To include other virtual hosts, add --all-vhosts.'
+  for await (const items of mapInOrder(others.slice(0, maxVhostsToSearch), (name) => listIn(name).catch(() => [])))
+    if (items.length > 0) return 'To include other virtual hosts, add --all-vhosts.'
   return undefined
 }

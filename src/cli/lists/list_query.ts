@@ -21,7 +21,7 @@ export type ListFlags = InferredFlags<typeof listFlags>
 /** Which rows and columns of a list the command line asks for, and in which order. */
 export class ListQuery {
   readonly columns: Columns<never>
-  /** Whether --all-vhosts applies, which lists each virtual host in turn. */
+  /** Whether --all-vhosts applies, which extends a list of one virtual host to all. */
   readonly isAllVhosts: boolean
   /** The value of --vhost, if it filters a list that spans all virtual hosts. */
   readonly vhostFilter: string | undefined
@@ -103,6 +103,12 @@ export class ListQuery {
     const order = items.map((_, index) => index)
     order.sort((one, other) => compareKeys(keys[one] as string, keys[other] as string))
     return order.map((index) => items[index] as R)
+  }
+
+  /** Whether all items are printed in the order of `sortByKey`. */
+  get isNaturalOrder(): boolean {
+    const {sort, reverse, limit} = this.#flags
+    return sort === undefined && !reverse && limit === undefined
   }
 
   /** Applies --sort, --reverse and --limit. @param items in their natural order, which breaks ties */

@@ -26,21 +26,24 @@ export interface Consumer {
  * Lists the consumers of a virtual host: `GET /api/consumers/{vhost}`, and `GET /api/queues/{vhost}` for the queue
  * types. Like rabbitmqctl, omits consumers of streams and returns an empty array for an unknown virtual host.
  *
+ * @param vhost `undefined` for all virtual hosts
  * @param fields the response fields to request; must include `queue.name`
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export async function list(client: HttpClient, vhost: string, fields: string[]): Promise<Consumer[]> {
+export async function list(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Consumer[]> {
   const consumers = await listWithStreams(client, vhost, fields)
   // An empty list can also mean that the user has no access: up to 4.0 for all but administrators, later for monitoring
   // users.
   if (consumers.length === 0 && session.isAdministrator(await session.whoami(client))) return []
-  const queueTypes = new Map((await queues.list(client, vhost, ['name', 'type'])).map(({name, type}) => [name, type]))
-  return consumers.filter(({queue}) => queueTypes.get(queue.name) !== 'stream')
+  const keyOf = (queue: Consumer['queue']) => `${vhost ?? queue.vhost}\0${queue.name}`
+  const listed = await queues.list(client, vhost, vhost === undefined ? ['vhost', 'name', 'type'] : ['name', 'type'])
+  const streams = new Set(listed.filter(({type}) => type === 'stream').map(keyOf))
+  return consumers.filter(({queue}) => !streams.has(keyOf(queue)))
 }
 
 const consumerShape = {queue: 'object', channel_details: 'object'} as const
 
-function listWithStreams(client: HttpClient, vhost: string, fields: string[]): Promise<Consumer[]> {
+function listWithStreams(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Consumer[]> {
   const fetchConsumers = (path: string, ...queueFields: string[]) => {
     const columns = [...fields, ...queueFields.map((field) => `queue.${field}`)].join()
     return client.list<Consumer>(path, {columns}, consumerShape)

@@ -267,17 +267,22 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
  * Lists the objects of one resource in a virtual host: `GET /api/{resource}/{vhost}`. If the name is not a valid path
  * segment, filters them from `GET /api/{resource}`. There are none if the RabbitMQ version lacks the resource.
  *
+ * @param name `undefined` for all virtual hosts that the user can access; each item then has a `vhost` field
  * @param fetchItems requests the items at a path, with any additional fields
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listContents<T>(
   client: HttpClient,
-  name: string,
+  name: string | undefined,
   resource: string,
   fetchItems: (path: string, ...fields: string[]) => Promise<T[]>,
   vhostOf = (item: T) => (item as {vhost?: string}).vhost,
 ): Promise<T[]> {
+  if (name === undefined) {
+    const items = await emptyIfUnsupported(fetchItems(`/${resource}`, 'vhost'))
+    return items.map((item) => ({...item, vhost: vhostOf(item)}))
+  }
   try {
     return await fetchItems(path`/${resource}/${name}`)
   } catch (error) {

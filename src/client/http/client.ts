@@ -3,6 +3,7 @@ import {
   InvalidName,
   ignoreStatus,
   isTransient,
+  TooLarge,
   ToolError,
   UnexpectedResponse,
   UnknownOutcome,
@@ -260,12 +261,8 @@ export class HttpClient {
     const source = `${response.label} responded to GET ${request.path}`
     const isLarge = response.text.length > smallJsonLength
     if (response.text.length > 5 * smallJsonLength) limitHeapGrowth()
-    if (isLarge && isTooExpensiveToParse(response.text)) {
-      throw new UnexpectedResponse({
-        summary: `${source} with more data than rmqctl can read`,
-        detail: 'request fewer columns or one vhost.',
-      })
-    }
+    if (isLarge && isTooExpensiveToParse(response.text))
+      throw new TooLarge({summary: `${source} with more data than rmqctl can read`})
     try {
       const body = (await parse(response.text)) as Json
       const isAmbiguous = response.text.includes('"undefined"') && hasAmbiguousTable(body)

@@ -9,6 +9,8 @@ export interface ConnectionErrorContext {
   /** The URL and any proxy, as shown in messages. */
   label: string
   proxy?: HttpProxy
+  /** Such as `GET /api/queues`. */
+  requestLine?: string
   /** Whether the endpoint has responded to an earlier request. */
   hasRespondedBefore: boolean
   /** Whether the request may have been sent. */
@@ -129,8 +131,8 @@ function translateNetworkError(cause: SocketError, code: string, context: Connec
   if (/^(HEADERS|BODY)_TIMEOUT$/.test(code))
     return new TimedOut('idle', `${label} sent nothing for ${limits.idleMs / 1000} seconds.`, {cause})
   if (tooLargeCodes.test(code)) {
-    const summary = `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in one response`
-    return new TooLarge({summary, detail: 'request fewer columns or one vhost.'}, {cause})
+    const summary = `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in response to ${context.requestLine ?? 'a request'}`
+    return new TooLarge({summary}, {cause})
   }
   return code.startsWith('HPE_') && !context.hasHeaders ? notHttpError(cause, context) : undefined
 }

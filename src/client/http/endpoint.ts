@@ -213,7 +213,14 @@ export class Endpoint {
       outcome = isTimedOut ? 'timeout' : (findErrorCode(thrown) ?? outcome)
       if (deadline.isResponseOverdue) throw new NoResponse(`${this.#label} did not respond to GET ${request.path}.`)
       if (!isTimedOut && !progress.hasHeaders && isOverdue()) return this.#toOverdueAttempt(request, sentAtMs)
-      const context = {...this.target, label: this.#label, limits: this.#limits, hasRespondedBefore, ...progress}
+      const context = {
+        ...this.target,
+        label: this.#label,
+        limits: this.#limits,
+        requestLine: formatRequest(request),
+        hasRespondedBefore,
+        ...progress,
+      }
       const error = isTimedOut
         ? new TimedOut('deadline', `${this.#label} did not respond within ${formatSeconds(deadline.limitMs)}.`)
         : translateConnectionError(thrown, context)

@@ -19,7 +19,7 @@ export function formatRows(tableRows: Iterable<Row>, options: FormatOptions): st
   const formatLine = (terms: readonly Term[]) => `${terms.map((item) => quote(toText(item, options))).join()}\n`
   const lines: string[] = []
   for (const row of tableRows) {
-    if (lines.length === 0) lines.push(formatLine(row.map(([column]) => column)))
+    if (lines.length === 0 && !options.isContinued) lines.push(formatLine(row.map(([column]) => column)))
     lines.push(formatLine(row.map(([, item]) => item)))
   }
   return lines.join('')

@@ -1,7 +1,15 @@
 import type {Row, Term} from '../../lib/erlang/term.js'
 import type {Columns} from '../columns.js'
 
-export interface FormatOptions {
+/** Where some rows belong in a list that is printed in several parts. */
+export interface ListPart {
+  /** Whether rows have been printed before. */
+  isContinued?: boolean
+  /** Whether more rows follow. */
+  isUnfinished?: boolean
+}
+
+export interface FormatOptions extends ListPart {
   /** Whether to print the column names. Only `table` can omit them. */
   headers: boolean
   /** Whether to pad each cell to the length of its column name. Only for `table`. */

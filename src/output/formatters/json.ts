@@ -11,6 +11,8 @@ export function formatValue(term: Term, options: FormatOptions): string {
 }
 
 export function formatRows(tableRows: Iterable<Row>, options: FormatOptions): string {
-  const lines = Array.from(tableRows, (row, index) => `${index === 0 ? '' : ','}${formatJsonRow(row, options)}\n`)
-  return `[\n${lines.join('')}]\n`
+  const {isContinued, isUnfinished} = options
+  const formatLine = (row: Row, index: number) =>
+    `${index > 0 || isContinued ? ',' : ''}${formatJsonRow(row, options)}\n`
+  return `${isContinued ? '' : '[\n'}${Array.from(tableRows, formatLine).join('')}${isUnfinished ? '' : ']\n'}`
 }

@@ -18,7 +18,7 @@ export function formatRows(tableRows: Iterable<Row>, options: FormatOptions): st
   const lines: string[] = []
   const text = ([column, term]: Row[number]) => pad(escapeCell(formatCell(term), options), column)
   for (const row of tableRows) {
-    if (lines.length === 0 && options.headers)
+    if (lines.length === 0 && options.headers && !options.isContinued)
       lines.push(formatLine(row.map(([column]) => escapeCell(column, options))))
     lines.push(formatLine(row.map(text)))
   }

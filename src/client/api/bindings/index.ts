@@ -17,10 +17,11 @@ import * as vhosts from '../vhosts.js'
  * Lists the bindings of a virtual host: `GET /api/bindings/{vhost}`. Like rabbitmqctl, returns an empty array for an
  * unknown virtual host.
  *
+ * @param vhost `undefined` for all virtual hosts
  * @param fields the response fields to request
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export const list = (client: HttpClient, vhost: string, fields: string[]) =>
+export const list = (client: HttpClient, vhost: string | undefined, fields: string[]) =>
   vhosts.listContentsOrEmpty(client, vhost, 'bindings', (requestPath, ...extraFields) =>
     fetchBindings<Binding>(client, requestPath, [...fields, ...extraFields]),
   )

@@ -13,10 +13,11 @@ import * as deletionMarks from './deletion_marks.js'
  * Lists the exchanges of a virtual host: `GET /api/exchanges/{vhost}`. Like rabbitmqctl, returns an empty array for an
  * unknown virtual host.
  *
+ * @param vhost `undefined` for all virtual hosts
  * @param fields the response fields to request
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export function list(client: HttpClient, vhost: string, fields: string[]): Promise<Exchange[]> {
+export function list(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Exchange[]> {
   const fetchExchanges = (path: string, ...extraFields: string[]) =>
     client.list<Exchange>(path, {columns: [...fields, ...extraFields].join(), ...noStatistics}, {name: 'string'})
   return vhosts.listContentsOrEmpty(client, vhost, 'exchanges', fetchExchanges)

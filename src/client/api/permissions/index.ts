@@ -43,6 +43,9 @@ type Resource = 'permissions' | 'topic-permissions'
 /** Lists the permissions of all users in all virtual hosts: `GET /api/permissions` (administrators only). */
 export const list = (client: HttpClient) => client.list<Grant>('/permissions')
 
+/** Lists the topic permissions of all users in all virtual hosts: `GET /api/topic-permissions` (administrators only). */
+export const listTopics = (client: HttpClient) => emptyIfUnsupported(client.list<TopicGrant>('/topic-permissions'))
+
 /**
  * Lists the permissions in a virtual host: `GET /api/vhosts/{vhost}/permissions`.
  *

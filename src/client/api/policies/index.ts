@@ -44,10 +44,11 @@ export async function removeMirroring(client: HttpClient, kind: PolicyKind): Pro
 /**
  * Lists the policies of a virtual host: `GET /api/policies/{vhost}` or `GET /api/operator-policies/{vhost}`.
  *
+ * @param vhost `undefined` for all virtual hosts
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export const listInVhost = (client: HttpClient, kind: PolicyKind, vhost: string) =>
+export const listInVhost = (client: HttpClient, kind: PolicyKind, vhost: string | undefined) =>
   vhosts.listContents(client, vhost, kind, (path) => client.list<NamedPolicy>(path, {}, policyShape))
 
 /**

@@ -1,5 +1,6 @@
 import {ignoreStatus} from '../../../lib/errors.js'
 import {type HttpClient, path} from '../../http/client.js'
+import {noStatistics} from '../statistics.js'
 import * as session from './index.js'
 
 /**
@@ -24,4 +25,10 @@ export async function hasAccess(client: HttpClient, vhost: string | undefined): 
   const requestPath = vhost === undefined ? '/exchanges' : path`/exchanges/${vhost}`
   const exchanges = await client.list(requestPath, {columns: 'name'}).catch(ignoreStatus(401, 403, 404))
   return exchanges !== undefined && exchanges.length > 0
+}
+
+/** Lists the virtual hosts whose contents the user can see, by their built-in exchanges: `GET /api/exchanges`. */
+export async function listAccessibleVhosts(client: HttpClient): Promise<Set<string>> {
+  const exchanges = await client.list<{vhost: string}>('/exchanges', {columns: 'vhost', ...noStatistics})
+  return new Set(exchanges.map(({vhost}) => vhost))
 }

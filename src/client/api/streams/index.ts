@@ -56,21 +56,21 @@ export const listConnections = async (client: HttpClient, fields: string[]) =>
   )
 
 /**
- * Lists the stream consumers of a virtual host: `GET /api/stream/consumers`. Returns an empty array for an unknown
+ * Lists the stream consumers of a virtual host, or of all: `GET /api/stream/consumers`. Returns an empty array for an unknown
  * virtual host.
  *
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
-export const listConsumers = (client: HttpClient, vhost: string, fields: string[]) =>
+export const listConsumers = (client: HttpClient, vhost: string | undefined, fields: string[]) =>
   listInVhost<StreamConsumer>(client, '/stream/consumers', vhost, fields)
 
 /**
- * Lists the stream publishers of a virtual host: `GET /api/stream/publishers`. Returns an empty array for an unknown
+ * Lists the stream publishers of a virtual host, or of all: `GET /api/stream/publishers`. Returns an empty array for an unknown
  * virtual host.
  *
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
-export const listPublishers = (client: HttpClient, vhost: string, fields: string[]) =>
+export const listPublishers = (client: HttpClient, vhost: string | undefined, fields: string[]) =>
   listInVhost<StreamPublisher>(client, '/stream/publishers', vhost, fields)
 
 /**
@@ -86,10 +86,11 @@ export async function countSubscriptions(client: HttpClient): Promise<Map<string
 async function listInVhost<T extends StreamClient>(
   client: HttpClient,
   path: string,
-  vhost: string,
+  vhost: string | undefined,
   fields: string[],
 ): Promise<T[]> {
   const items = await list<T>(client, path, [...fields, 'queue.vhost'])
+  if (vhost === undefined) return items.map((item) => ({...item, vhost: item.queue.vhost}))
   return items.filter(({queue}) => queue.vhost === vhost)
 }
 

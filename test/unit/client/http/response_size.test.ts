@@ -40,7 +40,7 @@ describe('a response that would take a minute and gigabytes to read', () => {
       const {user, system} = process.cpuUsage(start)
       expect(error).toMatchObject({
         exit: 'unavailable',
-        message: expect.stringMatching(/with more data than rmqctl can read: request fewer columns or one vhost\.$/),
+        message: expect.stringMatching(/with more data than rmqctl can read\.$/),
       })
       expect((user + system) / 1e6).toBeLessThan(5)
     })
