@@ -22,6 +22,7 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
   static override args = {
     file_path: Args.string({required: true, description: 'File to write, or - for standard output'}),
   }
+  static override readsAllVhostsByDefault = true
   static override flags = {...vhost, ...formatFlag, ...timeout}
   static override writesFile = true
   static override limits = {idleMs: 0}

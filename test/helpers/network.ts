@@ -75,6 +75,7 @@ const healthyBroker: [path: string | RegExp, query: Record<string, string>, body
     {node: 'rabbit@one', rabbitmq_version: '4.3.6'},
   ],
   ['/channels/none', {}, {error: 'Object Not Found', reason: 'Not Found'}, 404],
+  ['/overview', {columns: 'object_totals', disable_stats: 'true'}, {object_totals: {queues: 0, exchanges: 7}}],
   ['/nodes', {columns: 'running,applications.name,applications.version'}, []],
   ['/nodes', {columns: 'name,running,being_drained', disable_stats: 'true'}, []],
   [/\/exchanges\/[^/]+\/amq\.default$/, {disable_stats: 'true', columns: 'name'}, {name: ''}],

@@ -25,6 +25,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   static actsOnNode = false
   /** Whether it acts on all virtual hosts, so that --vhost would be misleading. */
   static isForAllVhosts = false
+  /** Whether it reads all virtual hosts, unless --vhost is on the command line. */
+  static readsAllVhostsByDefault = false
   /** In seconds, for commands that time out by default in rabbitmqctl. */
   static defaultTimeout?: number
   /** For commands that need longer timeouts or more sockets than the defaults. */
@@ -45,6 +47,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   get client(): HttpClient {
     return this.connection.client
+  }
+
+  /** For a command whose limits depend on its options. */
+  protected get limits(): Partial<ConnectionLimits> {
+    return this.statics.limits
   }
 
   /** Whether the node's CLI tool would do something else, such as read a file on its own machine. */
@@ -104,7 +111,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   protected override async prepare(): Promise<void> {
     const {vhost, node, timeout = this.statics.defaultTimeout} = this.connection.settings
     this.flags = {...this.flags, vhost, node: node?.name, timeout}
-    this.connection.open(this.io, timeout, this.statics.limits)
+    this.connection.open(this.io, timeout, this.limits)
     if (!this.connection.isShared) this.reportInterruption()
     this.assertTimeLeft()
     // A dry run of RabbitMQ's CLI tools does not contact the node.
@@ -196,7 +203,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The ways to avoid a response that is too large, as imperative clauses. */
   protected get sizeAdvice(): string[] {
-    return usesExtension(this.invocation) ? [] : ["use the node's CLI tool with --via and --via-always"]
+    const canSelectVhost = this.statics.readsAllVhostsByDefault && this.explicitVhost === undefined
+    return [
+      ...(canSelectVhost ? ['select one virtual host with --vhost'] : []),
+      ...(usesExtension(this.invocation) ? [] : ["use the node's CLI tool with --via and --via-always"]),
+    ]
   }
 
   override async finally(): Promise<void> {

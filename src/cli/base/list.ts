@@ -118,7 +118,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   protected override get sizeAdvice(): string[] {
-    return [...(this.statics.args?.column ? ['request fewer columns'] : []), ...super.sizeAdvice]
+    const {isAllVhosts, isNaturalOrder, selection} = this.query
+    // The node's CLI tool lacks these options.
+    const isPlain = !isAllVhosts && isNaturalOrder && !selection
+    return [...(this.statics.args?.column ? ['request fewer columns'] : []), ...(isPlain ? super.sizeAdvice : [])]
   }
 
   /** The columns to print. @param requested the columns on the command line, which are ignored with `-V` */

@@ -198,7 +198,10 @@ describe('option aliases from other tools', () => {
       expect((await runAs('rmqctl', {}, 'list_vhosts', ...format)).stdout).toBe('[\n{"name":"orders"}\n]\n')
     }
     vhosts()
-    queues({name: 'q', messages: 1, ...known})
+    management()
+      .get('/api/queues')
+      .query(true)
+      .reply(200, [{vhost: 'orders', name: 'q', messages: 1, ...known}])
     expect((await runAs('rmqctl', {}, '-q', 'list_queues', '-A', '--formatter', 'table')).stdout).toBe(
       'vhost\tname\tmessages\norders\tq\t1\n',
     )

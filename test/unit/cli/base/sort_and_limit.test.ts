@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management} from '../../../helpers/management.js'
+import {management, mockWhoami} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
@@ -14,14 +14,24 @@ const queues = (vhost: string, items: object[]) =>
     .query(true)
     .reply(200, items)
 
-const vhosts = (...names: string[]) =>
+function allQueues(queuesByVhost: Record<string, object[]>) {
+  const entries = Object.entries(queuesByVhost)
+  mockWhoami(['administrator'])
   management()
     .get('/api/vhosts')
-    .query({columns: 'name', disable_stats: 'true'})
+    .query(true)
     .reply(
       200,
-      names.map((name) => ({name})),
+      entries.map(([name]) => ({name})),
     )
+  management()
+    .get('/api/queues')
+    .query(true)
+    .reply(
+      200,
+      entries.flatMap(([vhost, items]) => items.map((item) => ({...item, vhost}))),
+    )
+}
 
 const list = async (...argv: string[]) => {
   const {exitCode, stdout, stderr} = await run('list_queues', '-s', ...argv)
@@ -59,16 +69,12 @@ describe('a list', () => {
   }
 
   it('is collected from all virtual hosts', async () => {
-    vhosts('orders', '/')
-    queues('/', [queue('a', 1)])
-    queues('orders', [queue('a', 5), queue('b', 0)])
+    allQueues({orders: [queue('a', 5), queue('b', 0)], '/': [queue('a', 1)]})
     expect(await list('--all-vhosts')).toEqual(['/\ta\t1', 'orders\ta\t5', 'orders\tb\t0'])
   })
 
   it('is sorted over all virtual hosts', async () => {
-    vhosts('/', 'orders')
-    queues('/', [queue('a', 1)])
-    queues('orders', [queue('a', 5), queue('b', 0)])
+    allQueues({orders: [queue('a', 5), queue('b', 0)], '/': [queue('a', 1)]})
     const argv = ['--all-vhosts', '--sort', 'messages', '--reverse', '--limit', '2', 'vhost', 'messages']
     expect(await list(...argv)).toEqual(['orders\t5', '/\t1'])
   })
@@ -100,9 +106,7 @@ describe('a list', () => {
   }
 
   it('of all virtual hosts can be selected by the virtual host too', async () => {
-    vhosts('orders', '/')
-    queues('/', [queue('a', 1)])
-    queues('orders', [queue('a', 5), queue('b', 0)])
+    allQueues({orders: [queue('a', 5), queue('b', 0)], '/': [queue('a', 1)]})
     expect(await list('--all-vhosts', '--match', 'a', '--where', 'vhost=orders')).toEqual(['orders\ta\t5'])
   })
 
