@@ -2,8 +2,9 @@ import {existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {requireProgram} from '../helpers/programs.js'
@@ -80,7 +81,7 @@ for (const [name, {argv, prompt, load}] of Object.entries(shells)) {
   describe(`tab completion in ${name}`, () => {
     let terminal: Terminal
 
-    async function open(url: string, tool = 'rmqctl') {
+    async function open(url: string, tool = 'rmqctl', tabMs = '20000') {
       requireProgram(name)
       const {stdout} = await runRmqctl(broker, ['completion', name], {link: createToolLink(tool)})
       const script = join(directory, `${tool}.${name}`)
@@ -89,7 +90,7 @@ for (const [name, {argv, prompt, load}] of Object.entries(shells)) {
         HOME: directory,
         PATH: `${directory}/bin:${process.env.PATH}`,
         RMQCTL_URL: url,
-        RMQCTL_TAB_MS: '20000',
+        RMQCTL_TAB_MS: tabMs,
       }
       terminal = await Terminal.open(argv, {env})
       await terminal.type(`cd ${directory}; ${prompt}; ${load(script)}; clear\n`)
@@ -134,6 +135,32 @@ for (const [name, {argv, prompt, load}] of Object.entries(shells)) {
       await terminal.waitFor(/=json/)
       await terminal.press('Enter')
       await terminal.waitFor(/"name":"tab ä"/)
+    })
+
+    it('does not wait for a slow broker, and has its names the next time', async () => {
+      const proxy = new InterceptingProxy(broker.url)
+      onTestFinished(proxy.close)
+      let respond = () => {}
+      const gate = new Promise<void>((resolve) => (respond = resolve))
+      const url = await proxy.http(async (...args) => {
+        await gate
+        await passThrough(...args)
+      })
+      await open(url, 'rmqctl', '1')
+      await terminal.type('rmqctl --password guest delete_vhost ta')
+      await terminal.press('Tab', 'Tab', 'C-u')
+      await terminal.type('clear; echo went on\n')
+      await terminal.waitFor(/^went on$/m)
+      await expect.poll(() => proxy.requestCount, {timeout: 8000}).toBeGreaterThan(0)
+      respond()
+      const complete = async () => {
+        await terminal.press('C-u')
+        await terminal.type('rmqctl delete_vhost ta')
+        await terminal.press('Tab')
+        await terminal.type('#')
+        return terminal.waitFor(/#/)
+      }
+      await expect.poll(complete, {timeout: 30_000, interval: 1000}).toMatch(/tab\\ ä/)
     })
 
     it('gives up if the broker never responds', async () => {

@@ -2,7 +2,7 @@ import {listNames, type NameKind} from '../../client/api/names.js'
 import {connect} from '../../config/connect.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'
-import {withNameCache} from './name_cache.js'
+import {failureBackoffMs, type NameSource, refreshCache, withNameCache} from './name_cache.js'
 
 /** The total time that a user waits after pressing Tab. `RMQCTL_TAB_MS` overrides it. */
 const defaultTimeoutMs = 500
@@ -15,20 +15,53 @@ interface NameQuery {
   context: Context
 }
 
+/** The request of the background process ends before another may start, with time to spare for its startup. */
+const backgroundTimeoutMs = failureBackoffMs - 2000
+
 /**
- * Fetches the names of objects on the broker that begin with a prefix. Falls back to the cache if the request fails.
+ * Fetches the names of objects on the broker that begin with a prefix. Falls back to the cache if the request fails. If it
+ * is too slow, a background process fills the cache for the next completion.
  *
  * @throws ToolError for unusable settings, including a password that requires a prompt or a command
  */
-export async function fetchNames(kind: NameKind, {prefix, flags, context}: NameQuery): Promise<readonly string[]> {
-  const {io, env} = context
+export async function fetchNames(kind: NameKind, query: NameQuery): Promise<readonly string[]> {
+  const {env, io} = query.context
+  // A program that has called `main` with streams in memory cannot be started again.
+  const refresh = io.stdout.fd === undefined ? undefined : () => startRefresh(kind, query)
+  return withNameCache(env, await createSource(kind, query, () => getTimeLeftMs(env)), refresh)
+}
+
+const getTimeLeftMs = (env: NodeJS.ProcessEnv) =>
+  Math.max((Number(env.RMQCTL_TAB_MS) || defaultTimeoutMs) - performance.now(), minTimeoutMs)
+
+/** The flags may include a password, so they are passed in the environment, which other users cannot read. */
+async function startRefresh(kind: NameKind, {prefix, flags, context}: NameQuery): Promise<void> {
+  const {spawnProgram} = await import('../../config/executables.js')
+  const env = {...context.env, RMQCTL_TAB_REFRESH: JSON.stringify({kind, prefix, flags})}
+  const args = [...process.execArgv, `${process.argv[1]}`, '__complete']
+  const child = spawnProgram(process.execPath, args, {env, detached: true, stdio: 'ignore', windowsHide: true})
+  child.on('error', () => {}).unref()
+}
+
+/** The work of the background process. @param job the value of `RMQCTL_TAB_REFRESH` @throws ToolError */
+export async function refreshNames(context: Context, job: string): Promise<void> {
+  const {kind, ...query} = JSON.parse(job) as NameQuery & {kind: NameKind}
+  const source = await createSource(kind, {...query, context}, () => backgroundTimeoutMs)
+  await refreshCache(context.env, source, getTimeLeftMs(context.env))
+}
+
+async function createSource(
+  kind: NameKind,
+  {prefix, flags, context}: NameQuery,
+  getTimeoutMs: () => number,
+): Promise<NameSource> {
   const settings = await resolveSettings(flags, context, true)
-  return withNameCache(env, await buildCacheKey(settings, kind), prefix, async () => {
-    const timeout = Math.max((Number(env.RMQCTL_TAB_MS) || defaultTimeoutMs) - performance.now(), minTimeoutMs) / 1000
-    const client = connect(io, {...settings, retries: 0, timeout})
+  const request = async () => {
+    const client = connect(context.io, {...settings, retries: 0, timeout: getTimeoutMs() / 1000})
     // Closing is not awaited: an unresponsive broker would keep the socket open for too long.
     return listNames(client, kind, settings.vhost, prefix).finally(() => void client.close())
-  })
+  }
+  return {cacheKey: await buildCacheKey(settings, kind), prefix, request}
 }
 
 /** The key includes the user, because different users see different names. */

@@ -2,11 +2,13 @@ import {createHash} from 'node:crypto'
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
 import {locateXdgDirectory} from '../../config/profiles.js'
+import {isTimeoutOrRateLimit} from '../../lib/errors.js'
 import {findTrustProblem} from '../../lib/file_owners.js'
 import {readTextFile} from '../../output/input.js'
 
 const ttlMs = 30_000
-const failureBackoffMs = 10_000
+/** No other request is sent for this long after a failure, or while one is in the background. */
+export const failureBackoffMs = 10_000
 const maxFileAgeMs = 24 * 3600 * 1000
 
 /** The names that begin with a prefix, and when they were fetched, in milliseconds since the epoch. */
@@ -18,37 +20,73 @@ interface CachedResponse {
 interface CacheEntry {
   /** The responses, by prefix. */
   responses: Record<string, CachedResponse>
-  /** When a request last failed, in milliseconds since the epoch. */
+  /** When a request last failed or was left to the background, in milliseconds since the epoch. */
   failedAt: number
+  /** Whether the broker takes too long for the user to wait. */
+  isSlow?: boolean
 }
 
 /** The number of responses cached for each kind of object. */
 const maxResponses = 50
 
+/** Where the names come from. */
+export interface NameSource {
+  /** Everything that the responses depend on, except the prefix. Only its hash is stored. */
+  cacheKey: string
+  prefix: string
+  /** @throws ToolError (75) if it takes too long */
+  request(): Promise<readonly string[]>
+}
+
 /**
- * Caches the names of one kind of object on the broker, in a file that only the user can read.
+ * Returns names from a cache file that only the user can read. They are requested unless they are recent, or a request
+ * has just failed.
  *
- * @param cacheKey everything that the responses depend on, except the prefix; only its hash is stored
- * @param request is skipped if the cached names are recent, or a request has just failed
+ * @param startRefresh runs `refreshCache` in another process, for a slow broker. The cached names are then returned.
  */
 export async function withNameCache(
   env: NodeJS.ProcessEnv,
-  cacheKey: string,
-  prefix: string,
-  request: () => Promise<readonly string[]>,
+  {cacheKey, prefix, request}: NameSource,
+  startRefresh: (() => Promise<void>) | undefined,
 ): Promise<readonly string[]> {
+  const cache = await openCache(env, cacheKey)
+  if (!cache) return request().catch(() => [])
+  const {entry, write} = cache
+  const isFresh = isWithin(ttlMs, entry.responses[prefix]?.fetchedAt ?? 0)
+  if (isFresh || isWithin(failureBackoffMs, entry.failedAt)) return findNames(entry, prefix)
+  let isSlow = Boolean(entry.isSlow && startRefresh)
+  try {
+    const names = isSlow ? undefined : await request()
+    if (names) return await write(addResponse(entry, prefix, names)).then(() => names)
+  } catch (error) {
+    isSlow = isTimeoutOrRateLimit(error)
+  }
+  const isWritten = await write({...entry, failedAt: Date.now(), isSlow})
+  if (isSlow && isWritten) await startRefresh?.()
+  return findNames(entry, prefix)
+}
+
+/** Requests names and caches them. @param maxWaitMs the duration from which the broker counts as slow */
+export async function refreshCache(env: NodeJS.ProcessEnv, {cacheKey, prefix, request}: NameSource, maxWaitMs: number) {
+  const startedAt = Date.now()
+  const names = await request()
+  const cache = await openCache(env, cacheKey)
+  await cache?.write({...addResponse(cache.entry, prefix, names), isSlow: !isWithin(maxWaitMs, startedAt)})
+}
+
+async function openCache(env: NodeJS.ProcessEnv, cacheKey: string) {
   const cacheHome = locateXdgDirectory(env, 'XDG_CACHE_HOME', '.cache')
   const file = join(cacheHome, 'rmqctl', 'names', createHash('sha256').update(cacheKey).digest('hex'))
   // Root may run with the home directory of another user, who must not be able to redirect it to other files.
-  if (await findTrustProblem(file)) return request().catch(() => [])
-  const entry = (await readEntry(file).catch(() => undefined)) ?? {responses: {}, failedAt: 0}
-  const isFresh = isWithin(ttlMs, entry.responses[prefix]?.fetchedAt ?? 0)
-  if (isFresh || isWithin(failureBackoffMs, entry.failedAt)) return findNames(entry, prefix)
-
-  const names = await request().catch(() => undefined)
+  if (await findTrustProblem(file)) return undefined
+  const entry: CacheEntry = (await readEntry(file).catch(() => undefined)) ?? {responses: {}, failedAt: 0}
   // Without a cache, every completion sends a request.
-  await writeEntry(file, names ? addResponse(entry, prefix, names) : {...entry, failedAt: Date.now()}).catch(() => {})
-  return names ?? findNames(entry, prefix)
+  const write = (next: CacheEntry) =>
+    writeEntry(file, next).then(
+      () => true,
+      () => false,
+    )
+  return {entry, write}
 }
 
 /** Returns the cached names that begin with a prefix, if necessary from the responses for shorter or longer prefixes. */
@@ -77,11 +115,11 @@ async function writeEntry(file: string, entry: CacheEntry): Promise<void> {
 const isWithin = (durationMs: number, timestampMs: number) => Math.abs(Date.now() - timestampMs) < durationMs
 
 async function readEntry(file: string): Promise<CacheEntry | undefined> {
-  const {responses, failedAt} = JSON.parse(await readTextFile(file)) as CacheEntry
+  const {responses, failedAt, isSlow} = JSON.parse(await readTextFile(file)) as CacheEntry
   const isValid = Object.values(responses).every(
     ({names}) => Array.isArray(names) && names.every((name) => typeof name === 'string'),
   )
-  return isValid ? {responses, failedAt} : undefined
+  return isValid ? {responses, failedAt, isSlow: isSlow === true} : undefined
 }
 
 async function removeExpiredFiles(directory: string): Promise<void> {
