@@ -1,14 +1,10 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../helpers/clock.js'
-import {management, mockOverview, notFound} from '../helpers/management.js'
+import {management, mockListeners, mockOverview, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
-const columns = 'node,listeners.node,listeners.protocol'
-const getOverview = () => management().get('/api/overview').query({columns})
-const listening = (...protocols: string[]) => ({
-  node: 'rabbit@one',
-  listeners: protocols.map((protocol) => ({node: 'rabbit@one', protocol})),
-})
+const getOverview = () => management().get('/api/overview').query({columns: 'node', disable_stats: 'true'})
+const overview = {node: 'rabbit@one'}
 const check = () => management().get('/api/health/checks/ready-to-serve-clients')
 const silent = {exitCode: 0, stdout: '', stderr: ''}
 
@@ -18,27 +14,28 @@ describe('await_startup', () => {
   it('waits while the broker refuses connections or cannot respond yet', async () => {
     getOverview().replyWithError(Object.assign(new Error('refused'), {code: 'ECONNREFUSED'}))
     getOverview().reply(503)
-    getOverview().reply(200, listening('http', 'amqp'))
+    getOverview().reply(200, overview)
     check().reply(200, {status: 'ok'})
     expect(await run('await_startup')).toEqual(silent)
   })
 
   it('waits until the node accepts clients', async () => {
-    getOverview().times(2).reply(200, listening('http'))
+    getOverview().times(2).reply(200, overview)
     check().reply(503, {status: 'failed', reason: 'booting'})
     check().reply(200, {status: 'ok'})
     expect(await run('await_startup')).toEqual(silent)
   })
 
-  it('waits for a client listener if the version has no check', async () => {
-    getOverview().reply(200, listening('http', 'clustering', 'https'))
-    getOverview().reply(200, listening('http', 'clustering', 'mqtt'))
+  it('waits for a client listener in the overview if the version has no health checks', async () => {
+    getOverview().times(2).reply(200, overview)
     check().times(2).reply(404, notFound)
-    mockOverview('4.0.5')
+    management().get('/api/health/checks/protocol-listener/amqp').times(2).reply(404, notFound)
+    mockOverview('3.8.9')
+    for (const protocol of ['https', 'mqtt']) mockListeners([{node: 'rabbit@one', protocol}])
     expect(await run('await_startup')).toEqual(silent)
   })
 
-  it('waits for a client listener without statistics too', async () => {
+  it('waits for a client listener if the version has no readiness check', async () => {
     getOverview().times(2).reply(200, {node: 'rabbit@one'})
     check().times(2).reply(404, notFound)
     mockOverview('4.0.5')
@@ -53,11 +50,11 @@ describe('await_startup', () => {
   })
 
   it('checks once with -t 0, and fails if the node has not started', async () => {
-    getOverview().reply(200, listening('amqp'))
+    getOverview().reply(200, overview)
     check().reply(200, {status: 'ok'})
     expect(await run('await_startup', '-t', '0')).toEqual(silent)
 
-    getOverview().reply(200, listening('http'))
+    getOverview().reply(200, overview)
     check().reply(503, {status: 'failed', reason: 'booting'})
     expect(await run('await_startup', '-t', '0')).toEqual({
       exitCode: 75,
@@ -67,7 +64,7 @@ describe('await_startup', () => {
   })
 
   it('waits until another node runs', async () => {
-    getOverview().times(2).reply(200, listening('amqp'))
+    getOverview().times(2).reply(200, overview)
     for (const running of [false, true])
       management()
         .get('/api/nodes')
@@ -77,7 +74,7 @@ describe('await_startup', () => {
   })
 
   it('prints the node and the result as JSON', async () => {
-    getOverview().reply(200, listening('amqp'))
+    getOverview().reply(200, overview)
     check().reply(200, {status: 'ok'})
     mockOverview()
     const stdout = '{"node":"rabbit@one","result":"ok"}\n'

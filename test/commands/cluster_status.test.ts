@@ -393,6 +393,7 @@ describe('cluster_status', () => {
     mockOverview()
     first().reply(200, old)
     management().get('/api/nodes').query({columns: columns.nodes}).reply(401, {error: 'x', reason: 'Not monitor user'})
+    management().get('/api/feature-flags').query(true).reply(401, {error: 'x', reason: 'Not administrator user'})
     const {exitCode, stdout, stderr} = await run('cluster_status')
     expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: banner})
     expect(stderr).toContain('Not monitor user')

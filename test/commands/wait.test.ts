@@ -3,7 +3,7 @@ import {useFakeClock} from '../helpers/clock.js'
 import {management, mockOverview} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
-const getOverview = () => management().get('/api/overview').query({columns: 'node,listeners.node,listeners.protocol'})
+const getOverview = () => management().get('/api/overview').query({columns: 'node', disable_stats: 'true'})
 
 function mockBoot() {
   getOverview().replyWithError(Object.assign(new Error('refused'), {code: 'ECONNREFUSED'}))

@@ -1,7 +1,7 @@
 import {expect, it} from 'vitest'
 
 import {testNodeInfo} from './base_commands.js'
-import {mockListeners, mockNodes, mockOverview, origin} from './management.js'
+import {mockListenerCheck, mockListeners, mockNodes, mockOverview, origin} from './management.js'
 import {run} from './run.js'
 
 interface BootStateSpec {
@@ -20,14 +20,14 @@ export function testBootState({command, banner, states}: BootStateSpec) {
   testNodeInfo({
     argv,
     banner,
-    arrange: () => [mockListeners(), mockNodes({'rabbit@one': true})],
+    arrange: () => [mockListenerCheck('protocol', ['clustering']), mockNodes({'rabbit@one': true})],
     message: bootedJson.message,
     json: bootedJson,
   })
 
   it('reports a node as booting if it does not listen for the cluster yet', async () => {
     mockOverview()
-    mockListeners([{node: 'rabbit@one', protocol: 'http', ip_address: '::', port: 15672}])
+    mockListenerCheck('protocol', ['http'])
     mockNodes({'rabbit@one': true})
     const stdout = `${JSON.stringify(toJson(states.booting('rabbit@one')))}\n`
     expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})

@@ -60,6 +60,16 @@ export const mockListeners = (listeners: object[] | 'hidden' = defaultListeners)
     .query({columns: 'listeners.node,listeners.protocol,listeners.ip_address,listeners.port'})
     .reply(200, listeners === 'hidden' ? {} : {listeners})
 
+/** Mocks the health check for a listener of the serving node. @param active its ports or protocols */
+export const mockListenerCheck = (field: 'port' | 'protocol', active: readonly (string | number)[]) =>
+  management()
+    .get(new RegExp(`^/api/health/checks/${field}-listener/\\w+$`))
+    .reply((request) =>
+      active.some((value) => request.url.endsWith(`/${value}`))
+        ? [200, {status: 'ok'}]
+        : [503, {status: 'failed', reason: 'No active listener', [`${field}s`]: active}],
+    )
+
 /** Mocks the request for the cluster's nodes and whether each is running. */
 export const mockNodes = (runningByName: Record<string, boolean>, columns = 'name,running') =>
   management()

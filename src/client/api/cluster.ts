@@ -64,60 +64,68 @@ export async function listListeners(client: HttpClient, node: string): Promise<L
 }
 
 /**
- * Returns the boot state of a node: `GET /api/overview` and `GET /api/nodes`. A running node has booted once its
- * clustering listener is open; only the client listeners open later.
+ * Returns the boot state of a node: `GET /api/nodes` and the requests of `findListener`. A running node has booted once
+ * its clustering listener is open; only the client listeners open later.
  *
- * @throws ToolError (77) if the user lacks the monitoring tag, (69) if management statistics are disabled
+ * @throws ToolError (77) if the user lacks the monitoring tag, (69) for another node if statistics are disabled
  */
 export async function getBootState(client: HttpClient, name: string): Promise<'booted' | 'booting' | 'stopped'> {
-  const protocols = await listProtocols(client, name)
-  if (!(await nodes.listRunning(client)).includes(name)) return 'stopped'
-  return protocols.some((protocol) => /^clustering/.test(protocol)) ? 'booted' : 'booting'
+  const [{values}, running] = await Promise.all([
+    findListener(client, name, 'protocol', 'clustering'),
+    // `findListener` has the better error for a user without the tag.
+    nodes.listRunning(client).catch(ignoreStatus(401)),
+  ])
+  if (!(running ?? (await nodes.listRunning(client))).includes(name)) return 'stopped'
+  return values.some((protocol) => /^clustering/.test(protocol)) ? 'booted' : 'booting'
 }
 
-/** Health checks that cannot pass, and therefore list what the serving node listens on. */
-const failingChecks = {ports: '/port-listener/0', protocols: '/protocol-listener/none'}
+interface FoundListeners<K extends 'port' | 'protocol'> {
+  /** The ports or protocols of the node. If it has the requested one, the others may be missing. */
+  values: Listener[K][]
+  listeners?: Listener[]
+}
 
 /**
- * Like `listListeners`. Without statistics, returns only the ports or the protocols, and only for the serving node:
- * `GET /api/health/checks/port-listener/{port}` or `GET /api/health/checks/protocol-listener/{protocol}`.
+ * Looks for a listener of a node. The serving node is asked with `GET /api/health/checks/{field}-listener/{value}`, whose
+ * failure lists the values that it has. `listListeners` is the fallback, because it makes a large broker add up all its
+ * statistics.
+ *
+ * @param needsDetails whether to add `listeners` if the listener is missing, unless statistics are disabled
+ * @throws the errors of `listListeners`
  */
-export async function listListenersOr<K extends keyof typeof failingChecks>(
+export async function findListener<K extends 'port' | 'protocol'>(
   client: HttpClient,
   node: string,
   field: K,
-) {
+  value: Listener[K],
+  needsDetails = false,
+): Promise<FoundListeners<K>> {
+  // No listener has the port or protocol 0. It replaces a value that the broker or a reverse proxy might interpret.
+  const check = `/${field}-listener/${/^\w+$/.test(`${value}`) ? value : 0}`
+  const isServing = (await client.getServingNode()).node === node
+  const result = isServing ? await health.runCheckIfSupported(client, check) : undefined
+  const values = (result?.passed ? [value] : result?.[`${field}s`]) as Listener[K][] | undefined
+  if (values && (!needsDetails || values.includes(value))) return {values}
   try {
-    return {listeners: await listListeners(client, node)}
+    const listeners = await listListeners(client, node)
+    return {values: listeners.map((listener) => listener[field]), listeners}
   } catch (error) {
-    if (!(error instanceof StatisticsDisabled) || (await client.getServingNode()).node !== node) throw error
-    const values = (await health.runCheckIfSupported(client, failingChecks[field]))?.[field]
-    if (!values) throw error
+    if (!values || !(error instanceof StatisticsDisabled)) throw error
     return {values}
-  }
-}
-
-/** Without statistics, only the serving node reports its protocols, in the result of a health check. */
-async function listProtocols(client: HttpClient, node: string): Promise<string[]> {
-  try {
-    return (await listListeners(client, node)).map(({protocol}) => protocol)
-  } catch (error) {
-    if (!(error instanceof StatisticsDisabled) || (await client.getServingNode()).node !== node) throw error
-    return (await health.runCheck(client, '/protocol-listener/clustering')).passed ? ['clustering'] : []
   }
 }
 
 /** Fetches the status of the cluster: `GET /api/overview`, `GET /api/nodes` and `GET /api/feature-flags`. */
 export async function getStatus(client: HttpClient): Promise<ClusterStatus> {
   const columns = [...overviewFields, ...listenerFields].join()
-  const overview = await client.get<ClusterStatus>('/overview', {columns}, {listeners: 'list?'})
   const fields = [...nodeFields, 'applications.name', 'applications.version']
-  return {
-    ...overview,
-    nodes: await health.withAlarms(client, await nodes.list(client, fields)),
+  const [overview, members, flags] = await Promise.all([
+    client.get<ClusterStatus>('/overview', {columns}, {listeners: 'list?'}),
+    health.withAlarms(client, nodes.list(client, fields)),
     // 3.10.8 shows feature flags only to administrators.
-    feature_flags: await listFlags(client).catch(ignoreStatus(401)),
-  }
+    listFlags(client).catch(ignoreStatus(401)),
+  ])
+  return {...overview, nodes: members, feature_flags: flags}
 }
 
 /** Sets the cluster name: `PUT /api/cluster-name`. */

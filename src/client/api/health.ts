@@ -100,12 +100,17 @@ export async function listLocalAlarms(client: HttpClient, node: string | undefin
   return result ? readAlarms(result) : (await listNodeAlarms(client)).filter((alarm) => alarm.node === node)
 }
 
-/** Replaces the alarms in the statistics of running nodes with the current ones: `GET /api/health/checks/alarms`. */
+/**
+ * Replaces the alarms in the statistics of running nodes with the current ones: `GET /api/health/checks/alarms`.
+ *
+ * @param listed if it is a promise, the two requests run in parallel
+ */
 export async function withAlarms<T extends {name: string; running?: boolean}>(
   client: HttpClient,
-  members: T[],
+  listed: T[] | Promise<T[]>,
 ): Promise<T[]> {
-  const result = members.length > 0 && (await runCheckIfSupported(client, '/alarms'))
+  if (Array.isArray(listed) && listed.length === 0) return listed
+  const [members, result] = await Promise.all([listed, runCheckIfSupported(client, '/alarms')])
   if (!result) return members
   const alarms = readAlarms(result)
   const hasAlarm = (name: string, kind: Alarm['resource']) =>

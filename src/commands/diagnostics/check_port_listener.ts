@@ -24,9 +24,15 @@ export default class CheckPortListener extends CheckCommand<typeof CheckPortList
   protected override async probe(): Promise<CheckResult> {
     const {node = ''} = this.flags
     const {port} = this.args
-    const found = await cluster.listListenersOr(this.client, node, 'ports')
+    const found = await cluster.findListener(
+      this.client,
+      node,
+      'port',
+      /^[1-9]\d{0,4}$/.test(port) ? Number(port) : 0,
+      this.printer.isObjectFormat,
+    )
     const listeners = sortListeners(found.listeners ?? [])
-    const ports = found.values ?? listeners.map((listener) => listener.port)
+    const ports = found.listeners ? listeners.map((listener) => listener.port) : found.values
     if (ports.map(String).includes(port)) {
       const summary = `A listener for port ${port} is running on node ${node}.`
       return {status: 'OK', summary, ignoresSilent: true, object: {result: 'ok', node, port}}

@@ -22,9 +22,10 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
   protected override async probe(): Promise<CheckResult> {
     const {node = ''} = this.flags
     const protocol = normalizeProtocol(this.args.protocol)
-    const found = await cluster.listListenersOr(this.client, node, 'protocols')
+    // The message repeats a protocol for each of its listeners, which the health check of 4.x does not.
+    const found = await cluster.findListener(this.client, node, 'protocol', protocol, true)
     const listeners = sortListeners(found.listeners ?? [])
-    const protocols = found.values ?? listeners.map((listener) => listener.protocol)
+    const protocols = found.listeners ? listeners.map((listener) => listener.protocol) : found.values
     if (protocols.includes(protocol)) {
       const summary = `A listener for protocol ${protocol} is running on node ${node}.`
       return {status: 'OK', summary, ignoresSilent: true, object: {result: 'ok', node, protocol}}

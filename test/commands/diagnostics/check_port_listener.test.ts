@@ -1,7 +1,15 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {management, mockListeners, mockNodes, mockOverview, mockWhoami, origin} from '../../helpers/management.js'
+import {
+  management,
+  mockListenerCheck,
+  mockListeners,
+  mockNodes,
+  mockOverview,
+  mockWhoami,
+  origin,
+} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const argv = ['diagnostics', 'check_port_listener']
@@ -12,13 +20,21 @@ describe('check_port_listener', () => {
     argv: [...argv, '5672'],
     banner: "Asking node rabbit@one if there's an active listener on port 5672 ...",
     passes: {
-      arrange: mockListeners,
+      arrange: () => mockListenerCheck('port', [5672]),
       message: found,
       silentOutput: found,
       json: {node: 'rabbit@one', port: '5672', result: 'ok'},
     },
     fails: {
-      arrange: () => mockListeners([{node: 'rabbit@one', protocol: 'http', ip_address: '::', port: 15672}]),
+      // Only JSON has the listeners.
+      arrange: () => [
+        mockListenerCheck('port', [15672]),
+        management()
+          .get('/api/overview')
+          .query(true)
+          .optionally()
+          .reply(200, {listeners: [{node: 'rabbit@one', protocol: 'http', ip_address: '::', port: 15672}]}),
+      ],
       message:
         'No listener for port 5672 is active on node rabbit@one. Found listeners that use the following ports: 15672',
       silentOutput:
@@ -34,7 +50,7 @@ describe('check_port_listener', () => {
 
   it('sorts the ports by number', async () => {
     mockOverview()
-    mockListeners()
+    mockListenerCheck('port', [25672, 5672, 15672])
     const {stderr} = await run(...argv, '1', '-q')
     expect(stderr).toMatch(/ports: 5672, 15672, 25672\n$/)
   })
@@ -84,11 +100,11 @@ describe('check_port_listener', () => {
     ['1883', 69, {missing: '1883', ports: [15672, 5672]}],
   ])('checks %s on the serving node without statistics', async (port, exitCode, object) => {
     mockOverview()
-    mockListeners('hidden')
-    mockWhoami(['monitoring'])
-    management()
-      .get('/api/health/checks/port-listener/0')
-      .reply(503, {status: 'failed', reason: 'No active listener', ports: [15672, 5672]})
+    mockListenerCheck('port', [15672, 5672])
+    if (exitCode !== 0) {
+      mockListeners('hidden')
+      mockWhoami(['monitoring'])
+    }
     const outcome = await run(...argv, port, '--formatter', 'json')
     expect(outcome.exitCode).toBe(exitCode)
     expect(JSON.parse(outcome.stdout + outcome.stderr)).toMatchObject(object)

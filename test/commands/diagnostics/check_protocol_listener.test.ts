@@ -1,7 +1,14 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {management, mockListeners, mockNodes, mockOverview, mockWhoami, origin} from '../../helpers/management.js'
+import {
+  mockListenerCheck,
+  mockListeners,
+  mockNodes,
+  mockOverview,
+  mockWhoami,
+  origin,
+} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const argv = ['diagnostics', 'check_protocol_listener']
@@ -9,20 +16,21 @@ const found = 'A listener for protocol amqp is running on node rabbit@one.'
 const missing =
   'Error:\nNo listener for protocol amqp is active on node rabbit@one. Found listeners for the following protocols: http'
 
-const listenersOf = (protocol: string) => [{node: 'rabbit@one', protocol, ip_address: '::', port: 1}]
-
 describe('check_protocol_listener', () => {
   testHealthCheck({
     argv: [...argv, 'AMQP0-9-1'],
     banner: "Asking node rabbit@one if there's an active listener for protocol AMQP0-9-1 ...",
     passes: {
-      arrange: mockListeners,
+      arrange: () => mockListenerCheck('protocol', ['amqp']),
       message: found,
       silentOutput: found,
       json: {node: 'rabbit@one', protocol: 'amqp', result: 'ok'},
     },
     fails: {
-      arrange: () => mockListeners([{node: 'rabbit@one', protocol: 'http', ip_address: '::', port: 15672}]),
+      arrange: () => [
+        mockListenerCheck('protocol', ['http']),
+        mockListeners([{node: 'rabbit@one', protocol: 'http', ip_address: '::', port: 15672}]),
+      ],
       message: missing,
       silentOutput: missing,
       json: {
@@ -54,7 +62,7 @@ describe('check_protocol_listener', () => {
     it(`accepts ${aliases.join(', ')} for ${protocol}`, async () => {
       for (const alias of aliases) {
         mockOverview()
-        mockListeners(listenersOf(protocol))
+        mockListenerCheck('protocol', [protocol])
         const stdout = `A listener for protocol ${protocol} is running on node rabbit@one.\n`
         expect(await run(...argv, alias, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
       }
@@ -78,11 +86,11 @@ describe('check_protocol_listener', () => {
     ['mqtt', 69, {missing: 'mqtt', protocols: ['amqp', 'http']}],
   ])('checks %s on the serving node without statistics', async (protocol, exitCode, object) => {
     mockOverview()
-    mockListeners('hidden')
-    mockWhoami(['monitoring'])
-    management()
-      .get('/api/health/checks/protocol-listener/none')
-      .reply(503, {status: 'failed', reason: 'No active listener', protocols: ['amqp', 'http']})
+    mockListenerCheck('protocol', ['amqp', 'http'])
+    if (exitCode !== 0) {
+      mockListeners('hidden')
+      mockWhoami(['monitoring'])
+    }
     const outcome = await run(...argv, protocol, '--formatter', 'json')
     expect(outcome.exitCode).toBe(exitCode)
     expect(JSON.parse(outcome.stdout + outcome.stderr)).toMatchObject(object)

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {mockListeners, mockNodes, mockOverview, origin} from '../../helpers/management.js'
+import {mockListenerCheck, mockListeners, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const argv = ['diagnostics', 'check_running']
@@ -13,13 +13,13 @@ describe('check_running', () => {
     argv,
     banner: 'Checking if RabbitMQ is running on node rabbit@one ...',
     passes: {
-      arrange: () => [mockListeners(), mockNodes({'rabbit@one': true})],
+      arrange: () => [mockListenerCheck('protocol', ['clustering/ssl']), mockNodes({'rabbit@one': true})],
       message: yes,
       silentOutput: yes,
       json: {message: yes},
     },
     fails: {
-      arrange: () => [mockListeners([]), mockNodes({'rabbit@one': true})],
+      arrange: () => [mockListenerCheck('protocol', []), mockNodes({'rabbit@one': true})],
       message: `Error:\n${no}`,
       silentOutput: `Error:\n${no}`,
       json: {message: no},

@@ -60,10 +60,7 @@ function batch(lines: string[], ...options: string[]) {
 
 describe('a node of another cluster', () => {
   const mockStartup = () => {
-    management()
-      .get('/api/overview')
-      .query({columns: 'node,listeners.node,listeners.protocol'})
-      .reply(200, {node: 'rabbit@one'})
+    management().get('/api/overview').query({columns: 'node', disable_stats: 'true'}).reply(200, {node: 'rabbit@one'})
     mockNodes({'rabbit@one': true})
   }
   const special: Record<string, {banner?: RegExp; stderr?: RegExp; arrange?: () => void}> = {
