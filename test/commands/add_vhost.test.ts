@@ -5,6 +5,7 @@ import {
   interceptGrantRemoval,
   management,
   mockVhostCreationChecks,
+  mockWhoami,
   notFound,
   specialChars,
 } from '../helpers/management.js'
@@ -34,7 +35,10 @@ describe('add_vhost', () => {
   testAction({
     argv: ['add_vhost', 'orders'],
     banner: 'Adding vhost "orders" ...',
-    firstRequest: () => getVhost(),
+    firstRequest: () => {
+      mockWhoami(['administrator'])
+      return getVhost()
+    },
     arrange: () => expectCreation(),
   })
 
@@ -59,6 +63,7 @@ describe('add_vhost', () => {
 
   it('does not change a vhost that exists', async () => {
     getVhost().reply(200, {name: 'orders'})
+    mockWhoami(['administrator'])
     expect(await run('add_vhost', 'orders', '--tags', 'a')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 

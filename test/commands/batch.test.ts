@@ -92,6 +92,7 @@ describe('batch', () => {
   })
 
   it('waits for the virtual host that a line creates, even if options precede its name', async () => {
+    management().get('/api/whoami').reply(200, {name: 'guest', tags: []})
     management()
       .get('/api/vhosts/v')
       .query({disable_stats: 'true'})

@@ -400,6 +400,7 @@ describe('status', () => {
       .get('/api/nodes/rabbit%40one')
       .query({memory: 'true', columns: columns.node})
       .reply(401, {error: 'not_authorised', reason: 'Not monitor user'})
+    for (const path of ['/api/vhosts', '/api/connections']) management().get(path).query(true).reply(200, [])
     const {exitCode, stderr} = await run('status')
     expect(exitCode).toBe(77)
     expect(stderr).toContain('Not monitor user')

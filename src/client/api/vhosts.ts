@@ -111,7 +111,9 @@ const isListed = async (client: HttpClient, name: string) => (await listNames(cl
  */
 export async function create(client: HttpClient, name: string, metadata: VhostMetadata): Promise<void> {
   const vhostPath = path`/vhosts/${name}`
-  if (await exists(client, name)) return
+  // The later steps find these responses in the cache, or repeat a request that has failed.
+  const prefetched = Promise.allSettled([session.whoami(client), client.getServingNode()])
+  if (await exists(client, name).finally(() => prefetched)) return
   const {description = '', tags = [], default_queue_type: type} = metadata
   await assertStorableTags(client, 'vhost', tags)
   await assertSupported(client, listVhostFeatures(metadata, 'create'))

@@ -108,17 +108,22 @@ const nodeFields = [
  * `GET /api/vhosts` and, for the serving node, `GET /api/config/effective`.
  */
 export async function get(client: HttpClient, name: string): Promise<NodeStatus> {
-  const overview = await client.get<StatusOverview>('/overview', {columns: overviewFields.join()})
+  const {node: servingNode, rabbitmq_version: version} = await client.getServingNode()
   const query = {memory: 'true', columns: nodeFields.join()}
-  const node = await nodes.get<NodeDetails>(client, name, query, ['uptime', 'proc_used'])
-  const [nodeWithAlarms = node] = await health.withAlarms(client, [node])
+  const details = nodes.get<NodeDetails>(client, name, query, ['uptime', 'proc_used'])
+  const [overview, [node], connectionCount, vhostNames, environmentText] = await Promise.all([
+    client.get<StatusOverview>('/overview', {columns: overviewFields.join()}),
+    health.withAlarms(client, Promise.all([details])),
+    connections.countOnNode(client, name, version).catch(ignoreError(StatisticsDisabled)),
+    vhosts.listNames(client),
+    servingNode === name ? environment.findText(client) : undefined,
+  ])
   return {
     overview,
-    node: nodeWithAlarms,
-    connections: await connections
-      .countOnNode(client, name, overview.rabbitmq_version)
-      .catch(ignoreError(StatisticsDisabled)),
-    vhosts: (await vhosts.list(client, ['name'])).length,
-    environment: overview.node === name ? await environment.findText(client) : undefined,
+    node: node as NodeDetails,
+    connections: connectionCount,
+    vhosts: vhostNames.length,
+    // After a failover, the environment may be that of another node.
+    environment: overview.node === name ? environmentText : undefined,
   }
 }

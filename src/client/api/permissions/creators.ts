@@ -1,6 +1,7 @@
 import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/parse.js'
 import {getPairs, isList, type Term} from '../../../lib/erlang/term.js'
 import {HttpError, ignoreError, MissingFromApi, ToolError} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import {compileBytePattern} from '../../../model/byte_pattern.js'
 import {type HttpClient, path} from '../../http/client.js'
@@ -48,8 +49,9 @@ export async function withoutCreatorPermissions(
     await create(outcomeIfLost)
     return
   }
-  const defaults = await getDefaultPermissions(client, caller).catch(() => undefined)
-  const resetAll = () => resetPermissions(client, vhosts, caller, defaults)
+  // They are needed only after the creation, and so are read during it.
+  const defaults = getDefaultPermissions(client, caller).catch(() => undefined)
+  const resetAll = async () => resetPermissions(client, vhosts, caller, await defaults)
   try {
     await create(outcomeIfLost)
   } catch (error) {
@@ -58,7 +60,7 @@ export async function withoutCreatorPermissions(
     throw error
   }
   await resetAll()
-  if (!defaults)
+  if (!(await defaults))
     client.warn(
       `the broker's configuration cannot be read, so any permissions that default_users gives user '${caller}' in new virtual hosts were removed.`,
     )
@@ -70,24 +72,28 @@ async function resetPermissions(
   caller: string,
   defaults: DefaultPermissions | undefined,
 ): Promise<void> {
-  const failedVhosts: string[] = []
+  const failedVhosts = new Set<string>()
   let cause: ToolError | undefined
-  for (const vhost of vhosts) {
+  await mapConcurrently(vhosts, async (vhost) => {
     try {
       const permissionsPath = path`/permissions/${vhost}/${caller}`
       // Anything but the automatic grant was set by another client in the meantime.
-      if (!isFullAccess(await client.get<UserPermissions>(permissionsPath))) continue
+      if (!isFullAccess(await client.get<UserPermissions>(permissionsPath))) return
       const permissions = defaults?.(vhost)
       await (permissions ? client.put(permissionsPath, permissions) : client.delete(permissionsPath))
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
       // The virtual host was not created, or the caller is not an internal user and got no permissions.
-      if (HttpError.is(error, 400, 404)) continue
-      failedVhosts.push(vhost)
+      if (HttpError.is(error, 400, 404)) return
+      failedVhosts.add(vhost)
       cause ??= error
     }
-  }
-  if (cause) throw new PermissionCleanupError(failedVhosts, cause)
+  })
+  if (cause)
+    throw new PermissionCleanupError(
+      vhosts.filter((vhost) => failedVhosts.has(vhost)),
+      cause,
+    )
 }
 
 type UserPermissions = Record<'user' | 'vhost' | 'configure' | 'write' | 'read', string>
