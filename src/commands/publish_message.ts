@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
-import * as messages from '../client/api/messages/index.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {pluralize} from '../lib/text.js'
+import {Publications} from '../operations/messages/backup/publications.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
 
 export default class PublishMessage extends ActionCommand<typeof PublishMessage> {
@@ -29,9 +28,9 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   static override args = {payload: Args.string({description: 'Message payload, or - for standard input'})}
   static override flags = publishFlags
 
-  #publishedCount = 0
-  /** With --from, the line number of the last published message. */
-  #lastLine: number | undefined
+  #publications: Publications | undefined
+  /** The number of messages in the file of --from, unless it is a pipe. */
+  #total: number | undefined
 
   protected override validate() {
     const {args, flags} = this
@@ -42,44 +41,53 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
       throw new UsageError('the default exchange requires a queue name: set --routing-key or --exchange')
   }
 
-  protected override progress() {
-    return this.#publishedCount > 0 ? `${this.#publishedCount} messages published` : ''
+  protected override get limits() {
+    const {concurrency} = this.flags
+    return concurrency === undefined ? super.limits : {maxSockets: concurrency}
   }
 
-  /** Such as `12 messages were published, up to line 24`. */
-  get #progressSummary(): string {
-    const text = `${pluralize(this.#publishedCount, 'message')} ${this.#publishedCount === 1 ? 'was' : 'were'} published`
-    return this.#lastLine === undefined ? text : `${text}, up to line ${this.#lastLine}`
+  protected override progress() {
+    return this.#publications?.describeProgress(this.#total) ?? ''
   }
 
   /** `perform` registers its own shutdown hook. */
   protected override reportInterruption() {}
 
   protected override async perform() {
-    const {vhost} = this.flags
+    const {vhost, concurrency = 1} = this.flags
     const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
+    const publications = new Publications(concurrency)
+    this.#publications = publications
+    const {errors} = publications
     const removeHook = this.context.shutdown.addHook(() => {
-      const caveat = this.client.changes.inFlight.size > 0 ? ' The next one may have been published too.' : ''
-      this.io.error(`Interrupted: ${this.#progressSummary}.${caveat}`)
+      const next = this.client.changes.inFlight.size > 0 ? ' The next one may have been published too.' : ''
+      this.io.error(`Interrupted: ${publications.summary}.${concurrency > 1 ? publications.caveat : next}`)
       return restorer.close()
     })
     let unroutableCount = 0
     try {
-      for await (const {queue, line, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
-        if (queue === undefined && line !== undefined) await restorer.assertReceiversKeep(message)
-        if (queue !== undefined) await restorer.publish(queue, message)
-        else if (!(await messages.publish(this.client, vhost, message))) unroutableCount++
-        this.#publishedCount++
-        this.#lastLine = line
+      for await (const {queue, line, total, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
+        this.#total = total
+        if (line !== undefined) await restorer.assertKept(queue, message)
+        await publications.add(line, async () => {
+          if (!(await restorer.publish(queue, message))) unroutableCount++
+        })
+        if (errors.length > 0) break
       }
     } catch (error) {
-      if (this.#publishedCount === 0 || !(error instanceof ToolError)) throw error
-      throw new ToolError(`${this.#progressSummary}, then: ${error.message}`, 'partial', {cause: error})
-    } finally {
-      await restorer.close()
-      removeHook()
+      errors.push(error)
     }
-    const publishedCount = this.#publishedCount
+    await publications.settle()
+    await restorer.close()
+    removeHook()
+    const {count: publishedCount, summary} = publications
+    if (errors.length > 0) {
+      const [error] = errors
+      const caveat = concurrency > 1 ? publications.caveat : ''
+      if ((publishedCount === 0 && caveat === '') || !(error instanceof ToolError)) throw error
+      const exit = publishedCount === 0 ? error.exit : 'partial'
+      throw new ToolError(`${summary}, then: ${error.message}${caveat}`, exit, {cause: error})
+    }
     if (unroutableCount === 0)
       return publishedCount === 1 ? 'Message published' : `${publishedCount} messages published`
     const subject = publishedCount === 1 ? 'the message' : `${unroutableCount} of ${publishedCount} messages`

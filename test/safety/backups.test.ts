@@ -3,10 +3,18 @@ import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import amqp, {type Options} from 'amqplib'
-import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import type {StartedBroker} from '../helpers/broker/index.js'
+import {
+  dropRequest,
+  dropResponse,
+  InterceptingProxy,
+  type ProxyHandler,
+  passThrough,
+  respondWith,
+} from '../helpers/intercepting_proxy.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
@@ -478,4 +486,52 @@ it('get_messages removes nothing in a batch, or with --truncate', async () => {
   expect((await rmqctl('batch', file)).stderr).toContain('messages cannot be removed in a batch')
   expect((await rmqctl('get_messages', '--remove', '--truncate', '1', 'whole')).exitCode).toBe(64)
   expect(await drainQueue(broker, vhost, 'whole')).toEqual(['0'])
+})
+
+describe('publish_message --concurrency', () => {
+  const ids = numbers(300)
+  const restore = ['publish_message', '-q', '-p', vhost, '--from', file, '--concurrency', '16']
+  const writeBackup = (payloads: string[]) => {
+    // The exchanges do not exist, so all messages need the same temporary route.
+    const toLine = (payload: string) => JSON.stringify({queue: 'fast', exchange: `gone${Number(payload) % 2}`, payload})
+    writeFileSync(file, payloads.map((payload) => `${toLine(payload)}\n`).join(''))
+  }
+  const parseLines = (text = '') => text.split(', ').filter(Boolean).map(Number)
+
+  it.each(['a failure', 'Ctrl-C'])('reports the lines to resume with after %s', async (cause) => {
+    await declare('fast')
+    writeBackup(ids)
+    const proxy = new InterceptingProxy(broker.url)
+    onTestFinished(proxy.close)
+    let publishCount = 0
+    const url = await proxy.http(async (...args) => {
+      const position = args[0].url?.endsWith('/publish') ? ++publishCount : 0
+      if (cause === 'Ctrl-C' && position === 100) return
+      if (cause === 'Ctrl-C' && position === 150) child.kill('SIGINT')
+      const faults: Record<number, ProxyHandler> = {100: dropRequest, 101: dropResponse, 102: respondWith(500, {}, '')}
+      await ((cause === 'a failure' && faults[position]) || passThrough)(...args)
+    })
+    const child = spawnRmqctl({...broker, url}, restore, asRmqctl)
+    const {stderr} = await collectOutcome(child)
+    const [, count, last, gaps] =
+      /(\d+) messages were published, up to line (\d+)(?: except lines? (\d+(?:, \d+)*))?/.exec(stderr) ?? []
+    const unknown = parseLines(/may also have received lines? ([\d, ]+)/.exec(stderr)?.[1]).map((line) => `${line - 1}`)
+    const rest = ids.filter((_, index) => index >= Number(last) || parseLines(gaps).includes(index + 1))
+    expect(rest, stderr).toHaveLength(ids.length - Number(count))
+    expect(unknown.length, stderr).toBeGreaterThan(0)
+    writeBackup(rest)
+    expect((await runRmqctl(broker, restore, asRmqctl)).exitCode).toBe(0)
+    const received = await drainQueue(broker, vhost, 'fast')
+    expect(new Set(received)).toEqual(new Set(ids))
+    const duplicates = received.filter((id, index) => received.indexOf(id) !== index)
+    expect(unknown).toEqual(expect.arrayContaining(duplicates))
+  })
+
+  it('counts the messages in flight against a length limit', async () => {
+    await callApi(broker, 'DELETE', `/queues/${v}/fast`)
+    await rmqctl('declare_queue', '--argument', 'x-max-length=20', 'fast')
+    writeBackup(ids)
+    expect(await runRmqctl(broker, restore, asRmqctl)).toMatchObject({exitCode: 3})
+    expect(new Set(await drainQueue(broker, vhost, 'fast'))).toEqual(new Set(numbers(20)))
+  })
 })

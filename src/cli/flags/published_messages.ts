@@ -33,6 +33,13 @@ export const publishFlags = {
   file: Flags.string({helpValue: '<file>', summary: 'Read the payload from a file'}),
   'each-line': Flags.boolean({exclusive: ['from'], summary: 'Publish each line of the payload as a separate message'}),
   from: Flags.string({helpValue: '<file>', summary: 'Publish messages from JSON lines; - reads standard input'}),
+  concurrency: Flags.integer({
+    min: 1,
+    max: 100,
+    dependsOn: ['from'],
+    helpValue: '<count>',
+    summary: 'With --from: publish this many messages at once, which gives up their order (default: 1)',
+  }),
   'allow-data-loss': Flags.boolean({
     summary:
       'With --from: omit headers that the management API cannot publish, and publish even if a queue would lose messages',
@@ -42,8 +49,8 @@ export const publishFlags = {
 
 type PublishFlags = InferredFlags<typeof publishFlags>
 
-/** A message to publish. With `--from`, it has its line number and the queue to restore it to. */
-export type InputMessage = Message & {queue?: string | undefined; line?: number}
+/** A message to publish. With `--from`, it has its line number, the queue to restore it to and the file's message count. */
+export type InputMessage = Message & {queue?: string | undefined; line?: number; total?: number | undefined}
 
 /**
  * Yields the messages that the command line describes, one at a time, so that an endless pipe is published as it
@@ -57,9 +64,10 @@ export async function* readInputMessages(
   const {from} = flags
   if (from !== undefined) {
     // Validates the whole file first, so that one invalid line cannot leave a backup half published.
+    let total: number | undefined
     if (from !== '-' && (await stat(from).catch(() => undefined))?.isFile())
-      for await (const _ of readRecords(io, from, flags));
-    yield* readRecords(io, from, flags)
+      for await (const _ of readRecords(io, from, flags)) total = (total ?? 0) + 1
+    for await (const message of readRecords(io, from, flags)) yield {...message, total}
     return
   }
   const template = {

@@ -22,6 +22,8 @@ import {TemporaryRoute} from '../move/route.js'
 export class MessageRestorer {
   /** The exchange to publish to, by the original exchange and queue of a message. */
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
+  /** The temporary exchange of each queue that needs one. */
+  readonly #exchangesByQueue = new Map<string, Promise<string>>()
   readonly #temporaryRoutes: Promise<TemporaryRoute>[] = []
   /** The state of each queue before its first message, and the volume that it has received since. */
   readonly #receivers = new Map<string, {state: VhostState; messages: number; bytes: number}>()
@@ -39,36 +41,47 @@ export class MessageRestorer {
   }
 
   /**
-   * @throws ToolError as `messages.publish` does, (65) if the queue does not exist, (2) if it would lose messages
+   * Publishes a message that has passed `assertKept`. Calls may overlap.
+   *
+   * @param queue without it, the message goes wherever its exchange routes it
+   * @returns whether it was routed to a queue
+   * @throws ToolError as `messages.publish` does, (65) if the queue does not exist
    */
-  async publish(queue: string, message: messages.Message): Promise<void> {
-    if (!this.#isLossAllowed) await this.#assertKept(queue, message)
+  async publish(queue: string | undefined, message: messages.Message): Promise<boolean> {
+    if (this.#closing) await waitForExit()
+    if (queue === undefined) return messages.publish(this.#client, this.#vhost, message)
     const {exchange} = message
     const isSentToQueue = exchange === '' && listKeys(message).every((key) => key === queue)
-    if (await this.#send(message, isSentToQueue ? '' : await this.#resolveExchange(exchange, queue))) return
-    // Unroutable: the exchange, the binding or the queue has been deleted.
-    const temporaryExchange = this.#openTemporaryRoute(queue)
+    const target = isSentToQueue ? '' : await this.#resolveExchange(exchange, queue)
+    const usedRoute = target === toExchangeName(queue) ? this.#exchangesByQueue.get(queue) : undefined
+    if (await this.#send(message, target)) return true
+    // Unroutable: the exchange, the binding or the queue has been deleted. Concurrent messages share one new route.
+    if (this.#exchangesByQueue.get(queue) === usedRoute) this.#exchangesByQueue.delete(queue)
+    const temporaryExchange = this.#getTemporaryExchange(queue)
     this.#exchangesByOrigin.set(originKey(exchange, queue), temporaryExchange)
-    if (!(await this.#send(message, await temporaryExchange))) throw queues.notFoundError(this.#vhost, queue)
+    if (await this.#send(message, await temporaryExchange)) return true
+    throw queues.notFoundError(this.#vhost, queue)
   }
 
   /**
-   * Checks the queues that a message may reach if it is published with its own exchange and routing keys.
+   * Checks that a queue keeps a message, together with the earlier ones. Calls must not overlap.
    *
+   * @param target by default, all queues that the message may reach with its own exchange and routing keys
    * @throws ToolError (2) if one of them would lose messages
    */
-  async assertReceiversKeep(message: messages.Message): Promise<void> {
+  async assertKept(target: string | undefined, message: messages.Message): Promise<void> {
     if (this.#isLossAllowed) return
+    if (target !== undefined) return this.#assertQueueKeeps(target, message)
     const exchange = message.exchange === 'amq.default' ? '' : message.exchange
     const load = () => loadVhost(this.#client, this.#vhost, {exchanges: [exchange]})
     const state = exchange === '' ? undefined : await getOrCompute(this.#statesByExchange, exchange, load)
     const receivers = listKeys(message).flatMap(
       (routingKey) => state?.findReceivers(exchange, {routingKey}) ?? routingKey,
     )
-    for (const queue of new Set(receivers.filter(Boolean))) await this.#assertKept(queue, message)
+    for (const queue of new Set(receivers.filter(Boolean))) await this.#assertQueueKeeps(queue, message)
   }
 
-  async #assertKept(name: string, {payload, payload_encoding: encoding}: messages.Message): Promise<void> {
+  async #assertQueueKeeps(name: string, {payload, payload_encoding: encoding}: messages.Message): Promise<void> {
     const findRisks = (state: VhostState, incoming: Incoming = unknownVolume) =>
       state.findQueue(name) ? findArrivalRisks(state, name, incoming) : []
     const load = async () =>
@@ -95,7 +108,7 @@ export class MessageRestorer {
 
   #resolveExchange(exchange: string, queue: string): Promise<string> {
     return getOrCompute(this.#exchangesByOrigin, originKey(exchange, queue), async () =>
-      (await this.#routesOnlyTo(queue, exchange)) ? exchange : this.#openTemporaryRoute(queue),
+      (await this.#routesOnlyTo(queue, exchange)) ? exchange : this.#getTemporaryExchange(queue),
     )
   }
 
@@ -110,13 +123,15 @@ export class MessageRestorer {
     )
   }
 
+  #getTemporaryExchange(queue: string): Promise<string> {
+    return getOrCompute(this.#exchangesByQueue, queue, () => this.#openTemporaryRoute(queue))
+  }
+
   async #openTemporaryRoute(queue: string): Promise<string> {
     const vhost = this.#vhost
     if (!(await queues.exists(this.#client, vhost, queue))) throw queues.notFoundError(vhost, queue)
     if (this.#closing) await waitForExit()
-    // The name is deterministic, so that the next run deletes an exchange left behind by a killed one.
-    const name = `rmqctl-restore-${createHash('sha256').update(queue).digest('hex').slice(0, 16)}`
-    const route = TemporaryRoute.toQueue(this.#client, undefined, {vhost, name: queue}, name)
+    const route = TemporaryRoute.toQueue(this.#client, undefined, {vhost, name: queue}, toExchangeName(queue))
     this.#temporaryRoutes.push(route)
     return (await route).exchange
   }
@@ -147,6 +162,10 @@ function listKeys(message: messages.Message): string[] {
   const {CC = [], BCC = []} = getProperties(message).headers ?? {}
   return [message.routing_key, CC, BCC].flat().map(String)
 }
+
+/** The name is deterministic, so that the next run deletes an exchange left behind by a killed one. */
+const toExchangeName = (queue: string) =>
+  `rmqctl-restore-${createHash('sha256').update(queue).digest('hex').slice(0, 16)}`
 
 const waitForExit = () => new Promise<never>(() => {})
 

@@ -74,7 +74,10 @@ describe('a restore', () => {
   async function restore(...messages: Message[]): Promise<void> {
     const restoration = new MessageRestorer(client, '/', false)
     try {
-      for (const each of messages) await restoration.publish('orders', each)
+      for (const each of messages) {
+        await restoration.assertKept('orders', each)
+        await restoration.publish('orders', each)
+      }
     } finally {
       await restoration.close()
     }

@@ -1,0 +1,81 @@
+import {clock} from '../../../lib/clock.js'
+import {UnknownOutcome} from '../../../lib/errors.js'
+import {formatApproximateDuration} from '../../../lib/numbers.js'
+import {pluralize} from '../../../lib/text.js'
+
+/** An estimate from a shorter time would be mostly noise. */
+const minSampleMs = 2000
+
+/** Publishes messages with limited concurrency, and knows which lines of their file have been published. */
+export class Publications {
+  count = 0
+  /** The errors so far. No message is started after the first. */
+  readonly errors: unknown[] = []
+  readonly #limit: number
+  readonly #inFlight = new Set<Promise<void>>()
+  /** The lines that were started but not confirmed, in ascending order, and whether each may have been published. */
+  readonly #unconfirmed = new Map<number, boolean>()
+  #lastLine = 0
+  #startedAt: number | undefined
+
+  constructor(limit: number) {
+    this.#limit = limit
+  }
+
+  /**
+   * Starts to publish a message, and waits until there is room for the next.
+   *
+   * @param line its line number, if it is from a file of messages
+   */
+  async add(line: number | undefined, publish: () => Promise<void>): Promise<void> {
+    if (this.errors.length > 0) return
+    this.#startedAt ??= clock.now()
+    const publication = this.#track(line ?? 0, publish).finally(() => this.#inFlight.delete(publication))
+    this.#inFlight.add(publication)
+    if (this.#inFlight.size >= this.#limit) await Promise.race(this.#inFlight)
+  }
+
+  async #track(line: number, publish: () => Promise<void>): Promise<void> {
+    this.#unconfirmed.set(line, true)
+    try {
+      await publish()
+      this.count++
+      this.#lastLine = Math.max(this.#lastLine, line)
+      this.#unconfirmed.delete(line)
+    } catch (error) {
+      this.errors.push(error)
+      this.#unconfirmed.set(line, UnknownOutcome.findInCauses(error) !== undefined)
+    }
+  }
+
+  /** Waits for the messages in flight. */
+  async settle(): Promise<void> {
+    await Promise.all(this.#inFlight)
+  }
+
+  /** Such as `12 messages were published, up to line 24 except lines 20, 22`. All other lines remain to be published. */
+  get summary(): string {
+    const text = `${pluralize(this.count, 'message')} ${this.count === 1 ? 'was' : 'were'} published`
+    if (this.#lastLine === 0) return text
+    const gaps = [...this.#unconfirmed.keys()].filter((line) => line < this.#lastLine)
+    return `${text}, up to line ${this.#lastLine}${gaps.length > 0 ? ` except ${formatLines(gaps)}` : ''}`
+  }
+
+  /** A sentence with a leading space that names the lines whose outcome is unknown, or '' if there are none. */
+  get caveat(): string {
+    const lines = [...this.#unconfirmed].flatMap(([line, isUnknown]) => (isUnknown ? line : []))
+    return lines.length > 0 ? ` The broker may also have received ${formatLines(lines)}.` : ''
+  }
+
+  /** Such as `200 of 1000 messages published, about 40 seconds left`. @param total the number of messages, if known */
+  describeProgress(total: number | undefined): string {
+    const {count} = this
+    if (count === 0) return ''
+    if (total === undefined) return `${count} messages published`
+    const elapsedMs = clock.now() - (this.#startedAt ?? 0)
+    const timeLeft = `, about ${formatApproximateDuration((elapsedMs * (total - count)) / count)} left`
+    return `${count} of ${total} messages published${elapsedMs < minSampleMs ? '' : timeLeft}`
+  }
+}
+
+const formatLines = (lines: readonly number[]) => `${lines.length === 1 ? 'line' : 'lines'} ${lines.join(', ')}`
