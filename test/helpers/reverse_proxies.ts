@@ -11,18 +11,20 @@ import {requireProgram} from './programs.js'
 type Software = 'nginx' | 'apache2' | 'haproxy'
 
 /** Wraps the lines under test in a complete configuration. The server writes all its files to `directory`. */
-const configTemplates: Record<Software, (lines: string, port: number, directory: string) => string> = {
-  nginx: (lines, port, directory) => `
+const configTemplates: Record<Software, (lines: string, port: number, directory: string, httpLines: string) => string> =
+  {
+    nginx: (lines, port, directory, httpLines) => `
     daemon off;
     pid ${directory}/pid;
     error_log ${directory}/error.log;
     events {}
     http {
       access_log off;
+      ${httpLines}
       ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${directory}/${name};`).join('\n')}
       server { listen 127.0.0.1:${port}; ${lines} }
     }`,
-  apache2: (lines, port, directory) => `
+    apache2: (lines, port, directory) => `
     ServerRoot ${directory}
     ServerName localhost
     PidFile ${directory}/pid
@@ -30,7 +32,7 @@ const configTemplates: Record<Software, (lines: string, port: number, directory:
     Listen 127.0.0.1:${port}
     ${['mpm_event', 'authz_core', 'proxy', 'proxy_http'].map((name) => `LoadModule ${name}_module /usr/lib/apache2/modules/mod_${name}.so`).join('\n')}
     ${lines}`,
-  haproxy: (lines, port) => `
+    haproxy: (lines, port) => `
     defaults
       mode http
       timeout connect 5s
@@ -39,7 +41,7 @@ const configTemplates: Record<Software, (lines: string, port: number, directory:
     listen gateway
       bind 127.0.0.1:${port}
       ${lines}`,
-}
+  }
 
 const commandArgs: Record<Software, (file: string) => string[]> = {
   nginx: (file) => ['-c', file],
@@ -56,14 +58,15 @@ export class ReverseProxies {
    * Starts a reverse proxy, and resolves to its URL when it accepts connections.
    *
    * @param lines the part of its configuration that handles requests
+   * @param httpLines for nginx, directives outside the server block
    */
-  async start(software: Software, lines: string): Promise<string> {
+  async start(software: Software, lines: string, httpLines = ''): Promise<string> {
     const program = requireProgram(software)
     const directory = join(this.#directory, String(this.#processes.length))
     mkdirSync(directory)
     const [{amqp: port} = {amqp: 0}] = await findFreePorts(1)
     const file = join(directory, 'gateway.conf')
-    writeFileSync(file, `${configTemplates[software](lines, port, directory)}\n`)
+    writeFileSync(file, `${configTemplates[software](lines, port, directory, httpLines)}\n`)
     const logFile = join(directory, 'output.log')
     const child = spawn('/bin/sh', ['-c', 'exec "$@" >"$0" 2>&1', logFile, program, ...commandArgs[software](file)])
     this.#processes.push(child)

@@ -195,3 +195,31 @@ it('refuses a name that contains %2F if Apache decodes it', async () => {
   expect(await exists('/', 'gwa%2Fb')).toBe(true)
   expect(await through(url, 'delete_queue', 'gwa/b')).toMatchObject({exitCode: 0})
 })
+
+describe.each([
+  ['without Retry-After', 'rate=20r/s', '', ''],
+  ['with Retry-After', 'rate=20r/s', 'burst=20 nodelay', 'add_header Retry-After 1 always;'],
+])('behind a rate limiter %s', (_, rate, burst, header) => {
+  const names = Array.from({length: 40}, (_, index) => `limited${index}`)
+  const toPolicy = (name: string) => ({
+    vhost,
+    name,
+    pattern: `^${name}$`,
+    definition: {expires: 9},
+    'apply-to': 'queues',
+  })
+  const inputs = {
+    apply: JSON.stringify({operator_policies: names.map(toPolicy)}),
+    batch: names.map((name) => `set_operator_policy -p ${vhost} ${name} ^${name}$ '{"expires": 9}'\n`).join(''),
+  }
+
+  it.each([['apply'], ['batch', '--parallel', '8']] as const)('%s makes all its changes', async (command, ...flags) => {
+    const location = `location / { limit_req zone=api ${burst}; limit_req_status 429; ${header} proxy_pass ${behind}; }`
+    const url = await proxies.start('nginx', location, `limit_req_zone $server_port zone=api:1m ${rate};`)
+    const options = {link: createToolLink('rmqctl'), stdin: inputs[command]}
+    const {exitCode, stderr} = await runRmqctl({...broker, url}, [command, '-', ...flags], options)
+    expect(exitCode, stderr).toBe(0)
+    for (const name of names)
+      expect((await callApi(broker, 'DELETE', `/operator-policies/${vhost}/${name}`)).status).toBe(204)
+  })
+})
