@@ -16,7 +16,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
   static override section = 'Operations'
   static override guides = ['connections']
   static override limitation =
-    'connections are closed one by one; users without the administrator or monitoring tag can close only their own'
+    'each connection takes a request; users without the administrator or monitoring tag can close only their own'
   static override access = "the management tag; the administrator tag to close other users' connections"
   static override verifyWith = 'list_connections'
   static override args = {explanation: Args.string({required: true, description: 'Reason to send to the clients'})}

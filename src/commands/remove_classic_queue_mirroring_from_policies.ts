@@ -8,7 +8,7 @@ export default class RemoveClassicQueueMirroringFromPolicies extends ActionComma
   static override summary = 'Remove classic queue mirroring from all policies and operator policies'
   static override section = 'Operations'
   static override guides = ['ha']
-  static override limitation = 'policies are changed one by one; if one fails, the rest stay unchanged'
+  static override limitation = 'each policy takes a request; if one fails, those that have not been sent stay unchanged'
   static override access = 'the administrator tag'
   static override isForAllVhosts = true
   static override verifyWith = 'list_policies'

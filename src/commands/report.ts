@@ -4,8 +4,11 @@ import * as overview from '../client/api/overview.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
 import {MissingFromApi, StatisticsDisabled, ToolError, UsageError} from '../lib/errors.js'
+import {mapInOrder} from '../lib/parallel.js'
 import {supports} from '../model/capabilities.js'
+import {DeferredOutput} from '../output/capture.js'
 import {splitNames} from '../output/columns.js'
+import type {Context} from '../output/context.js'
 
 export default class Report extends StatusCommand<typeof Report> {
   static override summary = 'Print a status report of a node, its cluster and every virtual host, for support'
@@ -39,26 +42,32 @@ export default class Report extends StatusCommand<typeof Report> {
     this.connection.settings = {...this.connection.settings, waitsForStatistics: false}
     const names = (await vhosts.listNames(this.client)).sort(compareBytes)
     for (const part of nodeToolParts) this.io.warn(formatOmissionWarning(part, "it requires the node's CLI tools."))
-    for (const part of listNodeParts(version)) await this.#runPart(part)
-    for (const vhost of names) for (const part of listVhostParts(version)) await this.#runPart(part, vhost)
+    for (const part of listNodeParts(version)) await this.#runPart(this.context, part)
+    const runVhost = async (vhost: string) => {
+      const output = new DeferredOutput(this.context)
+      for (const part of listVhostParts(version)) await this.#runPart(output.context, part, vhost)
+      return output
+    }
+    for await (const output of mapInOrder(names, runVhost)) output.flush()
     if (this.#failedCount > 0)
       throw new ToolError(`The report is incomplete. Failed sections: ${this.#failedCount}.`, 'partial')
   }
 
   /** The report continues when a part fails. */
-  async #runPart(part: ReportPart, vhost?: string) {
+  async #runPart(context: Context, part: ReportPart, vhost?: string) {
     const {quiet, silent} = this.flags
     const argv = [...(vhost === undefined ? [] : ['-p', vhost]), ...(quiet ? ['-q'] : []), ...(silent ? ['-s'] : [])]
-    this.io.print('\n')
+    const {io} = context
+    io.print('\n')
     try {
-      const {context, config, connection} = this
+      const {config, connection} = this
       const invocation = await parseNested(context, config, part.id, [...argv, ...(part.columns ?? [])])
       await createCommand({invocation, context, parent: connection}).start()
     } catch (error) {
       const text = formatOmissionWarning(part, (error as Error).message, vhost)
-      if (error instanceof MissingFromApi && !(error instanceof StatisticsDisabled)) return this.io.warn(text)
+      if (error instanceof MissingFromApi && !(error instanceof StatisticsDisabled)) return io.warn(text)
       this.#failedCount++
-      this.io.alert(text)
+      io.alert(text)
     }
   }
 }

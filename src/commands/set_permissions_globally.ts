@@ -5,7 +5,7 @@ import * as permissions from '../client/api/permissions/index.js'
 
 export default class SetPermissionsGlobally extends ActionCommand<typeof SetPermissionsGlobally> {
   static override summary = "Set a user's permissions in every virtual host"
-  static override description = "Set a user's permissions in every existing virtual host, one by one"
+  static override description = "Set a user's permissions in every existing virtual host, with a request for each"
   static override usage = 'set_permissions_globally <username> <conf> <write> <read>'
   static override examples = ['<%= config.bin %> <%= command.id %> alice "" "" ".*"']
   static override section = 'Access Control'

@@ -11,6 +11,7 @@ export async function consumeConcurrently<T>(
   items: T[],
   run: (item: T) => Promise<unknown>,
   shouldContinue: () => boolean = () => true,
+  limit = concurrency,
 ): Promise<void> {
   let hasFailed = false
   const runWorker = async () => {
@@ -21,7 +22,7 @@ export async function consumeConcurrently<T>(
       throw error
     }
   }
-  await awaitAll(Array.from({length: concurrency}, runWorker))
+  await awaitAll(Array.from({length: limit}, runWorker))
 }
 
 /**

@@ -49,3 +49,26 @@ export class Capture {
     return this.bytes.toString()
   }
 }
+
+/** Holds back the output of nested commands, so that it can be printed later exactly as they would have printed it. */
+export class DeferredOutput {
+  /** The context to run the commands in. */
+  readonly context: Context
+  readonly #writes: (() => void)[] = []
+
+  constructor(parent: Context) {
+    const {io} = parent
+    const defer = (stream: Output, print: (text: string) => void): Output => ({
+      ...stream,
+      isBuffered: true,
+      write: (chunk) => this.#writes.push(() => print(`${chunk}`)),
+    })
+    const stdout = defer(io.stdout, (text) => io.printRedacted(text))
+    const stderr = defer(io.stderr, (text) => io.writeRedacted(io.stderr, text))
+    this.context = {...parent, io: new Io({stdin: Readable.from([]), stdout, stderr}, io.options, io)}
+  }
+
+  flush(): void {
+    for (const write of this.#writes.splice(0)) write()
+  }
+}

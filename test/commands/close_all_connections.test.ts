@@ -160,9 +160,16 @@ describe('close_all_connections', () => {
     list().reply(200, open)
     remove('a').reply(204)
     remove('c').replyWithError(Object.assign(new Error('gone'), {code: 'ECONNRESET'}))
-    const {exitCode, stderr} = await run(...argv)
+    const {exitCode, stderr} = await run(...argv, '--per-connection-delay', '1')
     expect(exitCode).toBe(3)
     expect(stderr).toMatch(/^Error: closed 1 of 3 connections\. http:\/\/localhost:15672 /)
+  })
+
+  it('counts the connections that were closed while another failed', async () => {
+    list().reply(200, open)
+    remove('a').reply(504)
+    for (const name of ['c', 'd']) remove(name).delay(20).reply(204)
+    expect(await run(...argv)).toMatchObject({exitCode: 3, stderr: expect.stringMatching(/^Error: closed 2 of 3 /)})
   })
 
   it('exits with the code of the first failure if all fail', async () => {

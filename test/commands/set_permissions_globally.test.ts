@@ -71,12 +71,22 @@ describe('set_permissions_globally', () => {
     put('a').reply(204)
     put('b').reply(204)
     put('c').reply(500, refusal)
+    put('d').reply(204)
     expect(await run(...argv)).toEqual({
       exitCode: 3,
       stdout: banner,
       stderr:
-        "Error: the permissions of user 'alice' were set in 'a', 'b', but not in 'c', 'd': http://localhost:15672 returned 500 for PUT /api/permissions/c/alice: No.\n",
+        "Error: the permissions of user 'alice' were set in 'a', 'b', 'd', but not in 'c': http://localhost:15672 returned 500 for PUT /api/permissions/c/alice: No.\n",
     })
+  })
+
+  it('names every change whose response was lost', async () => {
+    vhosts('a', 'b', 'c')
+    put('a').reply(204)
+    for (const name of ['b', 'c']) put(name).reply(504)
+    const {exitCode, stderr} = await run(...argv)
+    expect(exitCode).toBe(3)
+    for (const name of ['b', 'c']) expect(stderr).toContain(`/${name}/alice was sent but got no response`)
   })
 
   it('continues after a vhost that cannot be sent in a path, and reports it', async () => {

@@ -78,6 +78,25 @@ const describeLostResponse = ({method, path}: RequestLine) =>
   `${method} ${path} was sent but got no response, so it may have taken effect.`
 
 /**
+ * Creates the error (3) for changes that were sent concurrently. It has the first failure, and names every change whose
+ * outcome is unknown.
+ *
+ * @param progress says what was done, and ends with its punctuation
+ * @returns the failure itself, if it is the only one with an effect and nothing was done
+ */
+export function toPartialFailure(progress: string, doneCount: number, failures: readonly ToolError[]): ToolError {
+  const unknown = failures.filter((failure) => UnknownOutcome.findInCauses(failure))
+  const [cause, ...others] = (unknown.length > 0 ? unknown : failures.slice(0, 1)) as [ToolError, ...ToolError[]]
+  if (doneCount === 0 && others.length === 0) return cause
+  const details = [cause.message, ...others.map((failure) => UnknownOutcome.findInCauses(failure)?.description)].join(
+    ' ',
+  )
+  return doneCount === 0
+    ? new ToolError(details, cause.exit, {cause})
+    : new ToolError(`${progress} ${details}`, 'partial', {cause})
+}
+
+/**
  * Returns a sentence that advises the user to verify a change before retrying it.
  *
  * @param verifyWith the command that shows whether the change took effect

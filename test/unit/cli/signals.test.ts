@@ -28,7 +28,7 @@ beforeEach(() => {
 })
 
 const broker = async () => {
-  const vhosts = ['a', 'b', 'c', 'd', 'e'].map((name) => ({name}))
+  const vhosts = [...'abcdefghijkl'].map((name) => ({name}))
   const port = await servers.http(({method, url = ''}, response) => {
     const body = url.includes('vhosts') ? vhosts : url.includes('overview') ? {rabbitmq_version: '4.3.6'} : []
     if (method === 'GET') return response.writeHead(200, brokerHeaders).end(JSON.stringify(body))
@@ -58,17 +58,18 @@ describe.skipIf(process.platform === 'win32')('an interruption', () => {
       const args = ['set_permissions_globally', 'alice', '', '', '', '-q', '--url', await broker()]
       const child = start(args)
       const outcome = outcomeOf(child)
-      await stuck.promise
+      // Two are done, and eight in flight.
+      await expect.poll(() => changes.length, {timeout: 20_000}).toBe(10)
       child.kill(signal)
       expect(await outcome).toEqual({
         exitCode: null,
         signal,
         stdout: '',
-        stderr:
-          'Interrupted: 2 of 5 changes are done. PUT /api/permissions/c/alice was sent but got no response, so it may have taken effect. ' +
-          'The remaining requests were not sent. Check list_permissions before you retry.\n',
+        stderr: expect.stringMatching(
+          /^Interrupted: 2 of 12 changes are done\. (PUT \S+ was sent but got no response, so it may have taken effect\. ){8}The remaining requests were not sent\. Check list_permissions before you retry\.\n$/,
+        ),
       })
-      expect(changes).toHaveLength(3)
+      expect(changes).toHaveLength(10)
     })
   }
 

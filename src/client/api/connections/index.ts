@@ -1,13 +1,15 @@
 import {clock} from '../../../lib/clock.js'
 import {groupValues} from '../../../lib/collections.js'
-import {HttpError, ToolError} from '../../../lib/errors.js'
+import {HttpError, ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {consumeConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import {supports} from '../../../model/capabilities.js'
 import {ConnectionNotFound, ignoreNotFound} from '../../broker_errors.js'
 import {collectionDelayMs, selectFields} from '../../data_sources.js'
 import {type HttpClient, path} from '../../http/client.js'
 import {isLoopback} from '../../http/options.js'
+import {toPartialFailure} from '../../http/unknown_outcomes.js'
 import {assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
 import {countNodes, nodeSupports} from '../versions.js'
 import {listFromStatistics} from './statistics.js'
@@ -250,8 +252,8 @@ export async function close(client: HttpClient, name: string, {header}: CloseRea
 }
 
 /**
- * Closes connections sequentially: `DELETE /api/connections/{name}` for each. One that no longer exists counts as
- * closed.
+ * Closes connections, eight at once or sequentially with a delay: `DELETE /api/connections/{name}` for each. One that no
+ * longer exists counts as closed.
  *
  * @throws ToolError (3) if only some were closed
  */
@@ -263,25 +265,21 @@ export async function closeAll(
 ): Promise<void> {
   client.changes.expectedCount = names.length
   const failures: ToolError[] = []
-  for (const [i, name] of names.entries()) {
-    if (i > 0 && delayMs > 0) await clock.sleep(delayMs)
+  let closedCount = 0
+  const closeOne = async (name: string) => {
+    if (delayMs > 0 && closedCount + failures.length > 0) await clock.sleep(delayMs)
     try {
-      await close(client, name, reason)
+      await close(client, name, reason).catch(ignoreError(ConnectionNotFound))
+      closedCount++
     } catch (error) {
-      if (error instanceof ConnectionNotFound) continue
       if (!(error instanceof ToolError)) throw error
       failures.push(error)
-      if (!(error instanceof HttpError)) return throwPartialFailure(i - failures.length + 1, names.length, error)
     }
   }
-  if (failures[0]) throwPartialFailure(names.length - failures.length, names.length, failures[0])
-}
-
-function throwPartialFailure(closedCount: number, total: number, firstError: ToolError): never {
-  if (closedCount === 0) throw firstError
-  throw new ToolError(`closed ${closedCount} of ${total} connections. ${firstError.message}`, 'partial', {
-    cause: firstError,
-  })
+  const isResponding = () => failures.every((error) => error instanceof HttpError)
+  await consumeConcurrently([...names], closeOne, isResponding, delayMs > 0 ? 1 : undefined)
+  if (failures.length > 0)
+    throw toPartialFailure(`closed ${closedCount} of ${names.length} connections.`, closedCount, failures)
 }
 
 /**

@@ -8,8 +8,10 @@ import {
   ToolError,
   UnsupportedFeature,
 } from '../../../lib/errors.js'
+import {consumeConcurrently} from '../../../lib/parallel.js'
 import {ExchangeNotFound, emptyIfUnsupported, InvalidRegexp, UserNotFound, VhostNotFound} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
+import {toPartialFailure} from '../../http/unknown_outcomes.js'
 import * as session from '../session/index.js'
 import * as users from '../users/index.js'
 import {nodeSupports} from '../versions.js'
@@ -189,37 +191,37 @@ const createPatternFormatter = (formatCharlist: (text: string) => string) => (te
 
 /**
  * Sets the permissions of a user in every virtual host. The API has no bulk endpoint: `GET /api/vhosts`, then
- * `PUT /api/permissions/{vhost}/{user}` for each.
+ * `PUT /api/permissions/{vhost}/{user}` for each, eight at once.
  *
  * @throws ToolError (3) if only some were set; the error of `set` if none were
  */
 export async function setGlobally(client: HttpClient, username: string, permissions: Permissions): Promise<void> {
   const names = (await vhosts.listNames(client)).sort(compareBytes)
   client.changes.expectedCount = names.length
-  const updatedVhosts: string[] = []
-  const remainingVhosts: string[] = []
-  let failure: unknown
-  for (const [i, name] of names.entries()) {
+  const updated = new Set<string>()
+  const deleted = new Set<string>()
+  const failures: ToolError[] = []
+  const setIn = async (name: string) => {
     try {
       await set(client, name, username, permissions)
-      updatedVhosts.push(name)
+      updated.add(name)
     } catch (error) {
-      // The virtual host was deleted in the meantime.
-      if (error instanceof VhostNotFound) continue
-      failure = error
-      // A name that is not a valid path segment must not block the other virtual hosts.
-      remainingVhosts.push(...(error instanceof InvalidName ? [name] : names.slice(i)))
-      if (!(error instanceof InvalidName)) break
+      if (!(error instanceof ToolError)) throw error
+      if (error instanceof VhostNotFound) deleted.add(name)
+      else failures.push(error)
     }
   }
+  // A name that is not a valid path segment must not block the other virtual hosts.
+  const canContinue = () => failures.every((error) => error instanceof InvalidName)
+  // An unknown user or an invalid pattern fails in the first.
+  for (const group of [names.slice(0, 1), names.slice(1)]) await consumeConcurrently(group, setIn, canContinue)
   if (names.length === 0) await users.get(client, username)
-  if (failure === undefined) return
-  if (updatedVhosts.length === 0 || !(failure instanceof ToolError)) throw failure
-  throw new ToolError(
-    `the permissions of user '${username}' were set in ${joinQuoted(updatedVhosts)}, but not in ${joinQuoted(remainingVhosts)}: ${failure.message}`,
-    'partial',
-    {cause: failure},
-  )
+  if (failures.length === 0) return
+  const done = joinQuoted(names.filter((name) => updated.has(name)))
+  const remaining = joinQuoted(names.filter((name) => !updated.has(name) && !deleted.has(name)))
+  const progress = `the permissions of user '${username}' were set in ${done}, but not in ${remaining}:`
+  // The failure that has stopped the others is the last.
+  throw toPartialFailure(progress, updated.size, failures.toReversed())
 }
 
 const joinQuoted = (names: string[]) => names.map((name) => `'${name}'`).join(', ')

@@ -1,4 +1,5 @@
 import {HttpError, ignoreError, ToolError} from '../../../lib/errors.js'
+import {consumeConcurrently} from '../../../lib/parallel.js'
 import {type NamedPolicy, type Policy, withoutMirroring} from '../../../model/policy.js'
 import {listPolicyFeatures} from '../../../model/required_features.js'
 import {emptyIfUnsupported, ParameterNotFound, rejectionError, VhostNotFound} from '../../broker_errors.js'
@@ -34,11 +35,11 @@ export async function listMirroring(client: HttpClient, kind: PolicyKind): Promi
  * @throws ToolError (77) unless the user is an administrator
  */
 export async function removeMirroring(client: HttpClient, kind: PolicyKind): Promise<void> {
-  for (const {vhost, name, definition, ...policy} of await listMirroring(client, kind)) {
+  await consumeConcurrently(await listMirroring(client, kind), async ({vhost, name, definition, ...policy}) => {
     const newDefinition = withoutMirroring(definition)
     if (newDefinition === undefined) await clear(client, kind, vhost, name)
     else await set(client, kind, vhost, name, {...policy, definition: newDefinition})
-  }
+  })
 }
 
 /**

@@ -1,6 +1,7 @@
 import {clock} from '../../../lib/clock.js'
 import {countBy} from '../../../lib/collections.js'
 import {HttpError, NoSuchObject, ToolError, UsageError} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import type {Queue} from '../../../model/queue.js'
 import {type HttpClient, path} from '../../http/client.js'
@@ -121,16 +122,20 @@ export async function growToCount(client: HttpClient, count: number, options: Gr
   let results: ReplicaChange[] = []
   let pending = queues.filter((queue) => needsReplica(queue) && isMatch(queue.vhost, queue.name))
   while (pending.length > 0) {
-    const grown: QuorumQueue[] = []
+    const grown = new Map<QuorumQueue, QuorumQueue>()
     const changes = await changeAll(client, pending, 1, async (queue) => {
       if (queue.members.length === 0) throw new ReplicaChangeError('its members are unknown')
       const [node = ''] = running.filter((name) => !queue.members.includes(name)).sort((a, b) => loadOf(a) - loadOf(b))
-      await retryAfterElection(() => add(client, queue.vhost, queue.name, node, membership))
+      // The replica is counted before it exists, because other queues are choosing their nodes at the same time.
       load.set(node, loadOf(node) + 1)
-      grown.push({...queue, members: [...queue.members, node]})
+      await retryAfterElection(() => add(client, queue.vhost, queue.name, node, membership)).catch((error) => {
+        load.set(node, loadOf(node) - 1)
+        throw error
+      })
+      grown.set(queue, {...queue, members: [...queue.members, node]})
     })
     results = results.concat(changes)
-    pending = grown.filter(needsReplica)
+    pending = pending.flatMap((queue) => grown.get(queue) ?? []).filter(needsReplica)
     await awaitStableMembership(client, pending)
   }
   return results
@@ -140,7 +145,7 @@ async function awaitStableMembership(client: HttpClient, queues: readonly Quorum
   if (!(await supportsAllRaftTypes(client))) return
   const deadline = clock.now() + catchUpTimeoutMs
   const until = (isStable: boolean) => isStable || clock.now() >= deadline
-  for (const queue of queues) await poll(() => hasStableMembership(client, queue), {until, intervalMs: 250})
+  await mapConcurrently(queues, (queue) => poll(() => hasStableMembership(client, queue), {until, intervalMs: 250}))
 }
 
 /**
@@ -193,21 +198,19 @@ async function changeAll(
   change: (queue: QuorumQueue) => Promise<void>,
 ): Promise<ReplicaChange[]> {
   client.changes.expectedCount = client.changes.completedCount + queues.length
-  const results: ReplicaChange[] = []
-  for (const queue of queues) {
+  return mapConcurrently(queues, async (queue): Promise<ReplicaChange> => {
     const {vhost, name, members} = queue
     try {
       if ((await supportsAllRaftTypes(client)) && !(await hasStableMembership(client, queue)))
         throw new ReplicaChangeError('{error,non_stable_members}')
       await change(queue)
-      results.push({vhost, name, size: members.length + sizeDelta, result: 'ok'})
+      return {vhost, name, size: members.length + sizeDelta, result: 'ok'}
     } catch (error) {
       if (!(error instanceof ReplicaChangeError)) throw error
       const size = error.reason === 'timeout' || members.length === 0 ? '?' : members.length
-      results.push({vhost, name, size, result: `error: ${reasonMessages[error.reason] ?? error.reason}`})
+      return {vhost, name, size, result: `error: ${reasonMessages[error.reason] ?? error.reason}`}
     }
-  }
-  return results
+  })
 }
 
 /** From 4.3 on, replicas can be changed only when all of them are online and have caught up. */
