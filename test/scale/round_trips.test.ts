@@ -1,0 +1,100 @@
+import {beforeAll, describe, expect, inject, it} from 'vitest'
+import {readCommands} from '../../scripts/manifest.js'
+import {consume, type Fixture, startFixture} from '../compatibility/fixture.js'
+import {meetsMinVersion} from '../helpers/broker/versions.js'
+import {measureRoundTrips} from '../helpers/counting_proxy.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+
+const version = inject('version')
+const tenants = ['ä/%2F', ...Array.from({length: 14}, (_, index) => `tenant${index}`)]
+
+let fixture: Fixture
+beforeAll(async () => {
+  fixture = await startFixture({name: 'healthy', version})
+  const {broker} = fixture
+  for (const vhost of tenants) {
+    await createVhost(broker, vhost, ['guest', 'worker'])
+    await sendRequest(broker, 'PUT', `/queues/${encodeURIComponent(vhost)}/orders`, {durable: true})
+  }
+  // This waits for the first statistics of the node.
+  await run(['status'])
+  return () => fixture.stop()
+})
+
+const run = (args: string[], url = fixture.broker.url) => runRmqctl({...fixture.broker, url}, args, asRmqctl)
+
+async function measure(line: string) {
+  const {result, roundTrips, requests} = await measureRoundTrips(fixture.broker.url, (url) => run(line.split(' '), url))
+  expect(result.exitCode, result.stderr).toBe(0)
+  return {stdout: result.stdout, roundTrips, trace: requests.map(({line}) => line.slice(0, 100)).join('\n')}
+}
+
+const isAtLeast = (minimum: string) => meetsMinVersion(minimum, version)
+
+/** The most sequential round trips that a command line may take. The lines run in this order. */
+const targets: [line: string, roundTrips: number][] = [
+  // From 4.3 on, current connections are listed by user.
+  ['status', isAtLeast('4.3') ? 4 : 3],
+  ['cluster_status', 2],
+  ['ping', 1],
+  ['diagnostics check_running', 2],
+  ['diagnostics check_port_listener {port}', 2],
+  ['diagnostics check_local_alarms', 2],
+  ['await_startup', isAtLeast('4.1.1') ? 2 : 4],
+  ['list_users', 1],
+  ['list_vhosts', 1],
+  ['list_queues -p shop', 1],
+  ['add_vhost new', 5],
+  ['add_user new s3cret', 4],
+  ['set_user_tags new monitoring', 4],
+  ['change_password new hunter2', 4],
+  ['set_permissions -p new new .* .* .*', 1],
+  ['set_policy -p new limit .* {"max-length":1}', 2],
+  ['clear_policy -p new limit', 1],
+  // The listing, then eight of the 18 virtual hosts at once. Two names need a probe of their path.
+  ['set_permissions_globally new .* .* .*', 6],
+  ['clear_permissions -p new new', 1],
+  ['delete_user new', 2],
+  ['delete_vhost new', 2],
+]
+
+it.each(targets)('%s takes at most %d round trips', async (line, target) => {
+  const {roundTrips, trace} = await measure(line.replace('{port}', `${fixture.broker.amqpPort}`))
+  expect(roundTrips, trace).toBeLessThanOrEqual(target)
+})
+
+const lists = Object.values(readCommands()).filter(
+  ({id, flags}) => /list_/.test(id) && flags['all-vhosts'] && flags.vhost,
+)
+
+describe.each(lists.map(({id}) => id))('%s --all-vhosts', (id) => {
+  it('takes at most 3 round trips, and has the rows of each virtual host', async () => {
+    const {stdout, roundTrips, trace} = await measure(`${id} --all-vhosts --formatter json`)
+    // An empty list of stream clients needs one more, to rule out that statistics are disabled.
+    expect(roundTrips, trace).toBeLessThanOrEqual(id.includes('stream') ? 4 : 3)
+    // For one virtual host, that command prints an object.
+    if (id === 'list_vhost_limits') return
+    const expected = []
+    for (const vhost of ['/', 'shop', ...tenants].sort()) {
+      const rows: object[] = JSON.parse((await run([id, '-p', vhost, '--formatter', 'json'])).stdout)
+      expected.push(...rows.map((row) => ({vhost, ...row})))
+    }
+    expect(JSON.parse(stdout)).toEqual(expected)
+  })
+})
+
+it('report takes fewer than three round trips for each virtual host', async () => {
+  const {roundTrips, stdout} = await measure('report')
+  expect(roundTrips).toBeLessThan(20 + 3 * tenants.length)
+  const reported = [...stdout.matchAll(/^Listing queues for vhost (.*) \.\.\.$/gm)].map(([, vhost]) => vhost)
+  expect(reported).toEqual(['/', 'shop', ...tenants].sort())
+})
+
+it('close_all_connections closes eight at once', async () => {
+  for (let index = 0; index < 16; index++) await consume(fixture.broker, 'tenant0', 'orders')
+  const {roundTrips, stdout, trace} = await measure('close_all_connections -p tenant0 bye')
+  expect(stdout).toContain('Closed 16 connections')
+  // In a cluster or on 3.x, closing a connection may take two more requests.
+  expect(roundTrips, trace).toBeLessThan(16)
+})
