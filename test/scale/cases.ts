@@ -11,6 +11,7 @@ const tenLines = {
 export const scaleCases: Record<string, Case[]> = {
   apply: [{args: '{file} -p {vhost}', file: tenLines}],
   describe_queue: [{args: 'ordres', exitCode: 65}],
+  'diagnostics:check_port_listener': [{args: '1', exitCode: 69}],
   diff: [{args: '{file} -p {vhost}', file: tenLines}],
   doctor: [{args: '-p shop', exitCode: 69}],
   get_messages: [{args: 'suorce', exitCode: 65}],

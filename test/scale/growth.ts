@@ -17,4 +17,84 @@ interface Exception {
 }
 
 /** The commands whose cost must grow. The first row that matches applies. */
-export const exceptions: readonly Exception[] = []
+export const exceptions: readonly Exception[] = [
+  {
+    commands: ['list_queues', 'list_exchanges', 'list_bindings'],
+    growth: 'vhost',
+    reason: 'it lists the objects of the virtual host',
+  },
+  {
+    commands: ['list_consumers'],
+    growth: 'vhost',
+    reason: 'only the queue listing tells which consumers are those of streams, which rabbitmqctl omits',
+  },
+  {
+    commands: ['delete_queue --where messages=0 --yes'],
+    growth: 'vhost',
+    reason: 'it selects among all queues of the virtual host',
+  },
+  {
+    commands: ['list_users', 'list_vhosts', 'list_user_limits --global', 'report'],
+    growth: 'cluster',
+    reason: 'it lists the objects of the cluster',
+  },
+  {
+    commands: [
+      'list_amqp10_connections',
+      'list_mqtt_connections',
+      'list_stomp_connections',
+      'list_web_mqtt_connections',
+    ],
+    growth: 'cluster',
+    reason: 'the API cannot filter connections by protocol',
+  },
+  {
+    commands: ['status'],
+    growth: 'cluster',
+    reason: 'it counts the connections of the node and the virtual hosts, and shows the listeners',
+  },
+  {
+    commands: ['cluster_status', 'diagnostics:listeners', 'diagnostics:check_port_connectivity'],
+    growth: 'cluster',
+    reason: 'only the overview with statistics has the interface, port and protocol of each listener',
+  },
+  {
+    commands: ['add_vhost'],
+    growth: 'cluster',
+    reason: 'only an import, which collects garbage in every process, completes if the client is killed',
+  },
+  {
+    commands: ['close_all_connections'],
+    growth: 'cluster',
+    reason: 'the connections of one virtual host come from the statistics, which lack the newest',
+  },
+  {
+    commands: ['close_connection nosuch bye'],
+    growth: 'cluster',
+    reason: 'an unknown name may be the address or the client-provided name of any connection',
+  },
+  {commands: ['set_permissions_globally'], growth: 'cluster', reason: 'it changes every virtual host'},
+  {
+    commands: [
+      'diagnostics:check_if_cluster_has_classic_queue_mirroring_policy',
+      'diagnostics:list_policies_with_classic_queue_mirroring',
+      'diagnostics:list_operator_policies_with_classic_queue_mirroring',
+      'remove_classic_queue_mirroring_from_policies',
+    ],
+    growth: 'cluster',
+    reason: 'it searches the policies of all virtual hosts',
+  },
+  {
+    commands: [
+      'diagnostics:check_if_new_quorum_queue_replicas_have_finished_initial_sync',
+      'queues:grow',
+      'queues:grow_to_count',
+      'queues:shrink',
+      'queues:rebalance',
+      'upgrade:post_upgrade',
+      'rolling_restart',
+    ],
+    growth: 'cluster',
+    reason: 'it concerns the replicas of all queues',
+  },
+]
