@@ -54,7 +54,6 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     unavailable: 'A check failed, or an error was found; warnings do not count',
     noPermission: 'The broker denied access',
   }
-  static override readsAllVhostsByDefault = true
   static override flags = {
     verbose: Flags.boolean({summary: 'Also show passed checks, and do not collapse similar findings'}),
   }

@@ -22,7 +22,6 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
   static override args = {
     file_path: Args.string({required: true, description: 'File to write, or - for standard output'}),
   }
-  static override readsAllVhostsByDefault = true
   static override flags = {...vhost, ...formatFlag, ...timeout}
   static override writesFile = true
   static override limits = {idleMs: 0}
@@ -42,6 +41,10 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
   protected override banner() {
     const {file_path: path} = this.args
     return path === '-' ? undefined : `Exporting definitions in JSON to a file at "${path}" ...`
+  }
+
+  protected override get sizeAdvice() {
+    return this.explicitVhost === undefined ? ['export one virtual host at a time with --vhost'] : []
   }
 
   /** Uses only a --vhost from the command line: a virtual host from the settings must not shrink a backup. */

@@ -64,7 +64,7 @@ export const mockListeners = (listeners: object[] | 'hidden' = defaultListeners)
 export const mockListenerCheck = (field: 'port' | 'protocol', active: readonly (string | number)[]) =>
   management()
     .get(new RegExp(`^/api/health/checks/${field}-listener/\\w+$`))
-    .reply((request) =>
+    .reply((request: Request) =>
       active.some((value) => request.url.endsWith(`/${value}`))
         ? [200, {status: 'ok'}]
         : [503, {status: 'failed', reason: 'No active listener', [`${field}s`]: active}],

@@ -161,7 +161,7 @@ const statusFaults: Fault[] = [
   {
     fault: '429, Retry-After: 1',
     route: httpRoute(intercept.respondWith(429, {...jsonHeaders, 'retry-after': '1'}, '{"error":"slow down"}')),
-    ...whenErrorStatus(75, /returned 429 for \S+ \S+: slow down/, 2),
+    ...forReadAndChange({exitCode: 75, message: /returned 429 for \S+ \S+: slow down/, requests: 2}),
   },
   {
     fault: '500',

@@ -209,8 +209,8 @@ describe.each([
     'apply-to': 'queues',
   })
   const inputs = {
-    apply: JSON.stringify({operator_policies: names.map(toPolicy)}),
-    batch: names.map((name) => `set_operator_policy -p ${vhost} ${name} ^${name}$ '{"expires": 9}'\n`).join(''),
+    apply: JSON.stringify({policies: names.map(toPolicy)}),
+    batch: names.map((name) => `set_policy -p ${vhost} ${name} ^${name}$ '{"expires": 9}'\n`).join(''),
   }
 
   it.each([['apply'], ['batch', '--parallel', '8']] as const)('%s makes all its changes', async (command, ...flags) => {
@@ -219,7 +219,6 @@ describe.each([
     const options = {link: createToolLink('rmqctl'), stdin: inputs[command]}
     const {exitCode, stderr} = await runRmqctl({...broker, url}, [command, '-', ...flags], options)
     expect(exitCode, stderr).toBe(0)
-    for (const name of names)
-      expect((await callApi(broker, 'DELETE', `/operator-policies/${vhost}/${name}`)).status).toBe(204)
+    for (const name of names) expect((await callApi(broker, 'DELETE', `/policies/${vhost}/${name}`)).status).toBe(204)
   })
 })

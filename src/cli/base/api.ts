@@ -25,8 +25,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   static actsOnNode = false
   /** Whether it acts on all virtual hosts, so that --vhost would be misleading. */
   static isForAllVhosts = false
-  /** Whether it reads all virtual hosts, unless --vhost is on the command line. */
-  static readsAllVhostsByDefault = false
   /** In seconds, for commands that time out by default in rabbitmqctl. */
   static defaultTimeout?: number
   /** For commands that need longer timeouts or more sockets than the defaults. */
@@ -203,11 +201,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The ways to avoid a response that is too large, as imperative clauses. */
   protected get sizeAdvice(): string[] {
-    const canSelectVhost = this.statics.readsAllVhostsByDefault && this.explicitVhost === undefined
-    return [
-      ...(canSelectVhost ? ['select one virtual host with --vhost'] : []),
-      ...(usesExtension(this.invocation) ? [] : ["use the node's CLI tool with --via and --via-always"]),
-    ]
+    return usesExtension(this.invocation) ? [] : ["use the node's CLI tool with --via and --via-always"]
   }
 
   override async finally(): Promise<void> {
