@@ -54,8 +54,8 @@ const forReadAndChange = (expectation: FaultExpectation): Pick<Fault, 'read' | '
   change: expectation,
 })
 /** The results if the proxy itself responds with an error status. */
-const whenErrorStatus = (exitCode: number, message: RegExp, readCount = 1): Pick<Fault, 'read' | 'change'> => ({
-  read: {exitCode, message, requests: readCount},
+const whenErrorStatus = (exitCode: number, message: RegExp): Pick<Fault, 'read' | 'change'> => ({
+  read: {exitCode, message},
   change: {exitCode, message},
 })
 const upTo = (max: number) => Array.from({length: max}, (_, index) => index + 1)
@@ -203,7 +203,7 @@ const statusFaults: Fault[] = [
   }),
 ]
 
-const tooLargePattern = /sent more than 100 MB in one response/
+const tooLargePattern = /sent more than 100 MB in response to /
 const whenTooLarge: Pick<Fault, 'read' | 'change'> = {
   read: {exitCode: 69, message: tooLargePattern},
   change: {exitCode: 69, message: withUnknownOutcome(tooLargePattern), isApplied: true},
