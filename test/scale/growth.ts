@@ -34,11 +34,6 @@ export const exceptions: readonly Exception[] = [
     reason: 'it selects among all queues of the virtual host',
   },
   {
-    commands: ['diagnostics:list_policies_that_match'],
-    growth: 'vhost',
-    reason: 'only the listing has the current policy of a queue without querying the queue',
-  },
-  {
     commands: ['list_users', 'list_vhosts', 'list_user_limits --global', 'report'],
     growth: 'cluster',
     reason: 'it lists the objects of the cluster',
