@@ -68,7 +68,9 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     const text = await readDefinitionsText(this.io, this.args.file_path)
     const selected = this.#selectDefinitions(await parseDefinitions(text))
     this.#size = Object.values(selected).flat().length
-    const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.isAlreadyImported(this.client, selected))
+    const isUnchanged =
+      this.flags['skip-if-unchanged'] &&
+      (await definitions.isAlreadyImported(this.client, selected, this.explicitVhost))
     // The import may change the caller's password, so what the output needs is requested before it.
     await this.node.prefetch()
     const message =

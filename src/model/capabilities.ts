@@ -295,6 +295,8 @@ const capabilities = {
   globalPrefetchReport: {before: '4.0', source: 'seen on 3.13.7 and 4.0.5'},
   /** A policy with `queue-leader-locator` applies to classic queues. */
   classicLeaderLocator: {since: '4.0', source: 'rabbit_classic_queue.erl'},
+  /** The list of virtual hosts fills in the node's default queue type. Seen on 4.2.5, and not on 4.0.5. */
+  listedDefaultQueueType: {since: '4.0.6', source: 'rabbit_mgmt_wm_vhosts.erl'},
   /** The list of deprecated features says which are denied. */
   deprecatedFeatureStates: {since: '4.1', source: 'seen on 4.0.5 and 4.2.5'},
   /** The application `cowlib` belongs to the core instead of a plugin. */

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management} from '../helpers/management.js'
+import {management, mockOverview, notFound} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'export-'))
@@ -89,8 +89,23 @@ describe('export_definitions', () => {
     })
   }
 
-  it('writes only one virtual host with -p, in a form that can be imported', async () => {
-    arrange()
+  const withoutVhost = ({vhost: _, ...item}: {vhost: string}) => item
+  const vhostExport = {
+    rabbit_version: '3.10.8',
+    ...{policies: [], exchanges: [], bindings: []},
+    parameters: definitions.parameters.map(withoutVhost),
+    queues: definitions.queues.map(withoutVhost),
+  }
+
+  it.each([
+    ['its own export', 200, vhostExport],
+    ['the complete export if the broker fails', 500, {error: 'Internal Server Error', reason: 'badarg'}],
+    ['the complete export if its own has no parameters', 200, {...vhostExport, parameters: undefined}],
+  ])('writes only one virtual host with -p, in a form that can be imported, from %s', async (_, status, body) => {
+    mockOverview('3.10.8')
+    management().get('/api/vhosts/orders').query(true).reply(200, metadata[1])
+    management().get('/api/definitions/orders').query(true).reply(status, body)
+    if (body !== vhostExport) get().reply(200, definitions)
     const {exitCode, stdout} = await run('export_definitions', '-p', 'orders', '-')
     expect({exitCode, ...JSON.parse(stdout)}).toEqual({
       exitCode: 0,
@@ -121,7 +136,8 @@ describe('export_definitions', () => {
 
   it('fails for an unknown virtual host, and keeps the file', async () => {
     writeFileSync(file, 'old')
-    arrange()
+    management().get('/api/vhosts/nope').query(true).reply(404, notFound)
+    management().get('/api/definitions/nope').query(true).reply(400, {error: 'bad_request', reason: 'vhost_not_found'})
     expect(await run('export_definitions', '-q', '-p', 'nope', file)).toEqual({
       exitCode: 65,
       stdout: '',

@@ -2,8 +2,8 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
-
 import {testBrokerCommand} from '../helpers/base_commands.js'
+import {deriveResponse} from '../helpers/derived_responses.js'
 import {interceptGrantRemoval, management, mockOverview, mockVhostCreationChecks} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -25,14 +25,15 @@ const sentence = 'Successfully started definition import. This process is asynch
 const none = {parameters: [], policies: [], exchanges: [], bindings: []}
 const silent = {exitCode: 0, stdout: '', stderr: ''}
 
-const vhosts = (...names: string[]) =>
+/** Mocks the virtual hosts that exist, which the command reads one by one. */
+function vhosts(...names: string[]) {
+  const listings = {'/api/vhosts': names.map((name) => ({name}))}
   management()
-    .get('/api/vhosts')
-    .query({columns: 'name', disable_stats: 'true'})
-    .reply(
-      200,
-      names.map((name) => ({name})),
-    )
+    .persist()
+    .get(/^\/api\/vhosts\/[^/]+$/)
+    .optionally()
+    .reply((request: Request) => deriveResponse(listings, new URL(request.url).pathname) ?? [500])
+}
 const post = (body: Parameters<ReturnType<typeof management>['post']>[1] = definitions) =>
   management().post('/api/definitions', body)
 

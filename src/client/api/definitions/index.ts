@@ -1,13 +1,23 @@
 import {compareBytes, sortEntries} from '../../../lib/byte_order.js'
 import {mapValues} from '../../../lib/collections.js'
-import {HttpError, NothingChanged, ToolError} from '../../../lib/errors.js'
+import {
+  HttpError,
+  InvalidName,
+  ignoreError,
+  ignoreStatus,
+  NothingChanged,
+  ToolError,
+  translateStatus,
+  UnexpectedResponse,
+} from '../../../lib/errors.js'
 import {isObject, type Json, type JsonObject, stringify, toCanonicalJson} from '../../../lib/json.js'
 import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.js'
 import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import {rejectionError, VhostNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
+import {type HttpClient, path} from '../../http/client.js'
 import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} from '../../table_values.js'
 import * as deletionMarks from '../exchanges/deletion_marks.js'
+import {listNamedVhosts} from '../lookup.js'
 import {PermissionCleanupError, withoutCreatorPermissions} from '../permissions/creators.js'
 import {assertAllBindingsListed} from '../queues/unavailable.js'
 import * as session from '../session/index.js'
@@ -42,18 +52,19 @@ const categoriesShape = Object.fromEntries(Object.keys(identityFields).map((cate
  * lacks the metadata and limits of virtual hosts and the queue types up to 4.0, includes internal global parameters,
  * and is ordered differently. See `all_definitions` in rabbit_definitions.erl.
  *
- * @param vhost limits the export to this virtual host
+ * @param vhost limits the export to this virtual host: `GET /api/definitions/{vhost}` and `GET /api/vhosts/{vhost}`
  * @throws VhostNotFound (65)
  */
 export async function exportAll(client: HttpClient, vhost?: string): Promise<Definitions> {
-  // On 4.x the export of a single virtual host is invalid JSON if its name is not ASCII, so everything is exported.
-  const [response, existingVhosts] = await Promise.all([
-    client.get<Record<string, JsonObject[]>>('/definitions', {}, categoriesShape),
-    vhosts.list(client, ['name', 'metadata']),
+  const [selected, existingVhosts] = await Promise.all([
+    vhost === undefined ? fetchExport(client) : fetchVhostExport(client, vhost),
+    vhost === undefined ? vhosts.list(client, ['name', 'metadata']) : listNamedVhosts(client, [vhost], ['metadata']),
   ])
-  if (vhost !== undefined && !existingVhosts.some(({name}) => name === vhost)) throw new VhostNotFound(vhost)
-  await assertAllBindingsListed(client, vhost === undefined ? existingVhosts.map(({name}) => name) : [vhost])
-  const selected = vhost === undefined ? response : selectVhost(response, vhost)
+  if (vhost !== undefined && existingVhosts.length === 0) throw new VhostNotFound(vhost)
+  await assertAllBindingsListed(
+    client,
+    existingVhosts.map(({name}) => name),
+  )
   const metadata = new Map(existingVhosts.map((vhost) => [vhost.name, vhost.metadata as JsonObject | undefined]))
   const limits = new Map(
     (selected.parameters ?? []).flatMap(({component, vhost, value}) =>
@@ -78,8 +89,43 @@ export async function exportAll(client: HttpClient, vhost?: string): Promise<Def
     const items = (selected[category] ?? []).map(normalize).filter((item) => item !== undefined)
     return [category, sortBy(items, (item) => getKey(category, item))]
   })
-  const {rabbit_version = '', rabbitmq_version = rabbit_version} = response as Definitions
+  const {rabbit_version = '', rabbitmq_version = rabbit_version} = selected as Definitions
   return sortKeys({...Object.fromEntries(categories), rabbit_version, rabbitmq_version}) as Definitions
+}
+
+type Export = Record<string, JsonObject[]>
+
+const fetchExport = (client: HttpClient) => client.get<Export>('/definitions', {}, categoriesShape)
+
+/** Returns the part of the complete export that belongs to a virtual host. */
+async function fetchVhostExport(client: HttpClient, vhost: string): Promise<Export> {
+  const response = (await findVhostExport(client, vhost, vhostCategories)) ?? (await fetchExport(client))
+  const {rabbit_version, rabbitmq_version} = response
+  const vhostList = 'vhosts' in response ? {} : {vhosts: [{name: vhost}]}
+  return {...selectVhost(response, vhost), ...vhostList, rabbit_version, rabbitmq_version} as Export
+}
+
+/**
+ * Exports categories of one virtual host: `GET /api/definitions/{vhost}` (administrators only). Its items may lack
+ * `vhost`. The broker goes through all queues and bindings of the virtual host, whatever the categories.
+ *
+ * @returns `undefined` if the broker cannot: 3.6 omits the parameters, and 4.x fails for some names that are not ASCII
+ * @throws VhostNotFound (65)
+ */
+export async function findVhostExport(
+  client: HttpClient,
+  vhost: string,
+  categories: readonly (typeof vhostCategories)[number][],
+): Promise<Export | undefined> {
+  // This omits `explanation`, in which 4.2.5 mangles the name.
+  const query = {columns: ['rabbit_version', 'rabbitmq_version', ...categories].join()}
+  const request = async () => client.get<Export>(path`/definitions/${vhost}`, query, categoriesShape)
+  const response = await request()
+    .catch(translateStatus({400: (error) => (error.reason === 'vhost_not_found' ? new VhostNotFound(vhost) : error)}))
+    .catch(ignoreStatus(500))
+    .catch(ignoreError(InvalidName))
+    .catch(ignoreError(UnexpectedResponse))
+  return response && categories.every((category) => category in response) ? response : undefined
 }
 
 const listArgumentOwners = (definitions: Record<string, unknown>) =>
@@ -133,7 +179,8 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
  */
 export async function importAll(client: HttpClient, file: JsonObject): Promise<void> {
   const definitions = mapItems(file, {vhosts: withoutUndefinedDefaultType, queues: withoutUndefinedQueueType})
-  const existing = new Set(await vhosts.listNames(client))
+  const names = getItems(definitions, 'vhosts').map(({name}) => String(name))
+  const existing = new Set((await listNamedVhosts(client, names)).map(({name}) => name))
   const newVhosts = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
   await assertImportable(client, definitions, newVhosts)
   const body = {...mapItems(definitions, {parameters: repairOperatorPolicy})}
@@ -192,7 +239,11 @@ export async function assertImportable(
     (item) => !newVhosts.includes(item) && Object.keys(item).length > 1,
   )
   if (existingItems.length === 0 || (await clusterSupports(client, 'defaultQueueTypeUpdate'))) return
-  const liveVhosts = await vhosts.list(client, ['name', 'description', 'tags', 'default_queue_type'])
+  const liveVhosts = await listNamedVhosts(
+    client,
+    existingItems.map(({name}) => String(name)),
+    ['description', 'tags', 'default_queue_type'],
+  )
   const updates = existingItems.flatMap((item) => {
     const live = Object.fromEntries(listFields({...liveVhosts.find(({name}) => name === item.name)} as JsonObject))
     const isChanged = ([field, value]: [string, Json]) => toMetadataText(value) !== toMetadataText(live[field])
@@ -241,9 +292,11 @@ export const getItems = (definitions: Record<string, unknown>, category: string)
 /**
  * Whether importing the definitions is known to be a no-op, by comparison with `GET /api/definitions`. A field or
  * category that is absent from the export counts as changed.
+ *
+ * @param vhost the only virtual host that the definitions concern, if they come from `selectVhost`
  */
-export async function isAlreadyImported(client: HttpClient, definitions: JsonObject): Promise<boolean> {
-  const exported = withNullsAsText(await exportAll(client))
+export async function isAlreadyImported(client: HttpClient, definitions: JsonObject, vhost?: string): Promise<boolean> {
+  const exported = withNullsAsText((await exportAll(client, vhost).catch(ignoreError(VhostNotFound))) ?? {})
   return Object.entries(mapItems(definitions, {parameters: repairOperatorPolicy})).every(([category, items]) => {
     // Other fields describe the export, such as `rabbit_version`.
     if (!Object.hasOwn(identityFields, category)) return !Array.isArray(items) || items.length === 0

@@ -1,0 +1,64 @@
+import {
+  BrokerError,
+  HttpError,
+  InvalidName,
+  ignoreStatus,
+  MissingFromApi,
+  UnsupportedFeature,
+} from '../../lib/errors.js'
+import {mapConcurrently} from '../../lib/parallel.js'
+import {QueueUnavailable} from '../../model/queue_counts.js'
+import {type HttpClient, path} from '../http/client.js'
+import {maxNamedObjects} from './queues/single.js'
+import {noStatistics} from './statistics.js'
+import {nodeSupports} from './versions.js'
+import * as vhosts from './vhosts.js'
+
+/** After these, a listing may still tell whether the object exists. If it cannot, it fails with the reason. */
+const inconclusiveErrors = [HttpError, InvalidName, MissingFromApi, UnsupportedFeature, BrokerError, QueueUnavailable]
+
+/**
+ * Fetches a few objects one by one. Lists them if there are many, or if a request cannot tell whether one exists, as for
+ * the name `..` or for a queue whose node is down.
+ *
+ * @param find returns `undefined` only for an object that is known not to exist
+ * @returns those that exist, and all others too if they were listed
+ */
+export async function findOrList<Key, T>(
+  keys: readonly Key[],
+  find: (key: Key) => Promise<T | undefined>,
+  list: () => Promise<T[]>,
+): Promise<T[]> {
+  if (keys.length > maxNamedObjects) return list()
+  try {
+    return (await mapConcurrently(keys, find)).filter((each) => each !== undefined)
+  } catch (error) {
+    if (inconclusiveErrors.some((errorClass) => error instanceof errorClass)) return list()
+    throw error
+  }
+}
+
+/**
+ * Like `vhosts.list`, for those of some virtual hosts that exist: `GET /api/vhosts/{name}` for each, if there are few and the
+ * user may read them.
+ */
+export async function listNamedVhosts(
+  client: HttpClient,
+  names: readonly string[],
+  fields: string[] = [],
+): Promise<vhosts.Vhost[]> {
+  const needsType = fields.includes('default_queue_type') || fields.includes('metadata')
+  const find = async (name: string) => {
+    const vhost = await client
+      .get<vhosts.Vhost>(path`/vhosts/${name}`, noStatistics, {name: 'string'})
+      .catch(ignoreStatus(404))
+    const hasType = (vhost?.metadata?.default_queue_type ?? 'undefined') !== 'undefined'
+    if (vhost && needsType && !hasType && (await nodeSupports(client, 'listedDefaultQueueType')))
+      throw new MissingFromApi("only the list of virtual hosts has the node's default queue type")
+    return vhost
+  }
+  const selected = new Set(names)
+  return (await findOrList([...selected], find, () => vhosts.list(client, fields))).filter(({name}) =>
+    selected.has(name),
+  )
+}
