@@ -5,8 +5,6 @@ import {ApiCommand} from '../cli/base/api.js'
 import {writeDefinitionsText} from '../cli/flags/definition_files.js'
 import {vhost} from '../cli/parser/flags.js'
 import {warnOfUnwritable} from '../client/api/definitions/index.js'
-import * as vhosts from '../client/api/vhosts.js'
-import {VhostNotFound} from '../client/broker_errors.js'
 import {ToolError} from '../lib/errors.js'
 import {dump} from '../operations/definitions/export/dump.js'
 import {serializeDefinitions} from '../operations/definitions/export/serialize.js'
@@ -49,7 +47,6 @@ export default class Dump extends ApiCommand<typeof Dump> {
   protected override async work() {
     const {file = '-'} = this.args
     const vhostName = this.explicitVhost
-    if (vhostName !== undefined && !(await vhosts.exists(this.client, vhostName))) throw new VhostNotFound(vhostName)
     const isJson = this.printer.formatterName === 'json' || /\.json$/i.test(file)
     const {definitions, omitted, variables} = await dump(this.client, vhostName)
     warnOfUnwritable(this.client, definitions)

@@ -27,9 +27,12 @@ export interface Topology {
   policies: readonly Pick<NamedPolicy, 'name' | 'definition'>[]
   /** Assumed to be possibly bound to every exchange. */
   queuesWithUnknownBindings?: readonly string[]
-  /** The names that were looked up, if not all exchanges were loaded. Following any other throws an Error. */
+  /** The names that were looked up, if not all exchanges were loaded. Following any other throws NotLoaded. */
   loadedExchanges?: ReadonlySet<string>
 }
+
+/** A question about a part of a virtual host that has not been read. */
+export class NotLoaded extends Error {}
 
 /** A step from an exchange to a queue or another exchange, with the steps that follow. */
 export interface Route {
@@ -96,7 +99,7 @@ export class Routing {
 
   /** Returns `undefined` if the exchange does not exist. */
   findExchange(name: string): Exchange | undefined {
-    if (this.#loadedExchanges?.has(name) === false) throw new Error(`not loaded: exchange '${name}'`)
+    if (this.#loadedExchanges?.has(name) === false) throw new NotLoaded(`not loaded: exchange '${name}'`)
     return this.#exchanges.get(name)
   }
 
@@ -201,7 +204,7 @@ export class Routing {
    * upstream may let in fewer.
    */
   listBoundMessages(queue: string): Messages[] {
-    if (this.#loadedExchanges) throw new Error(`not loaded: the bindings of queue '${queue}'`)
+    if (this.#loadedExchanges) throw new NotLoaded(`not loaded: the bindings of queue '${queue}'`)
     if (this.queuesWithUnknownBindings.includes(queue)) return [{}]
     return (this.#byQueue.get(queue) ?? []).map(({source, routing_key: key}) =>
       toBoundMessages(this.#exchanges.get(source)?.type, key),

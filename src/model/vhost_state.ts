@@ -7,7 +7,7 @@ import {type PolicyRules, resolvePossiblePolicies} from './effective_policy.js'
 import type {Queue} from './queue.js'
 import {type Count, countOf, hasStaleCounts, sumOf} from './queue_counts.js'
 import {Retention} from './retention.js'
-import {Routing, type Topology} from './routing.js'
+import {NotLoaded, Routing, type Topology} from './routing.js'
 
 /** The number of some messages, and the size of their bodies in bytes. */
 export interface Volume {
@@ -54,7 +54,7 @@ interface VhostChanges extends Partial<Pick<Topology, 'exchanges' | 'bindings'>>
 
 /**
  * An immutable picture of a virtual host, or of a part of it: as it was loaded, or as it would be after changes. Asking
- * for something that was not loaded throws an Error, because it is a bug in the caller.
+ * for something that was not loaded throws NotLoaded.
  */
 export class VhostState {
   readonly #retentions = new Map<string, Retention[]>()
@@ -211,6 +211,6 @@ export class VhostState {
   }
 
   #throwNotLoaded(subject: string): never {
-    throw new Error(`not loaded from vhost '${this.facts.vhost}': ${subject}`)
+    throw new NotLoaded(`not loaded from vhost '${this.facts.vhost}': ${subject}`)
   }
 }

@@ -76,9 +76,12 @@ export async function assertRequirements(client: HttpClient, requirements: Requi
   if (unmet) throw new ToolError(`${unmet.reason}.`, unmet.exit)
 }
 
+/** The checks are independent, so they run at the same time. The first in the list that fails or throws counts. */
 async function findUnmet(client: HttpClient, requirements: Requirements, selectedChecks = checks) {
-  for (const [check, exit] of selectedChecks) {
-    const reason = await check(client, requirements)
+  const results = selectedChecks.map(([check, exit]) => ({result: check(client, requirements), exit}))
+  await Promise.allSettled(results.map(({result}) => result))
+  for (const {result, exit} of results) {
+    const reason = await result
     if (reason) return {reason, exit}
   }
   return undefined
@@ -119,7 +122,8 @@ export const checkTag: Check = async (client, {purpose, tag}) => {
 const checkPermissions: Check = async (client, {purpose, permissions: required = [], plannedGrants = []}) => {
   if (required.length === 0) return undefined
   const caller = await session.whoami(client)
-  const liveGrants = session.isAdministrator(caller) ? await permissions.findOwn(client) : undefined
+  const vhosts = [...new Set(required.map(({vhost}) => vhost))]
+  const liveGrants = session.isAdministrator(caller) ? await permissions.findOwn(client, vhosts) : undefined
   if (!liveGrants) return undefined
   const grants = [...plannedGrants, ...liveGrants]
   const matchers = new Map<string, ReturnType<typeof compileBytePatterns>>()
@@ -140,7 +144,7 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
 const checkNewVhosts: Check = async (client, {purpose, newVhosts = [], plannedGrants = []}) => {
   const denied = newVhosts.find((name) => !plannedGrants.some(({vhost}) => vhost === name))
   if (denied === undefined || (await versions.nodeSupports(client, 'administratorAccess'))) return undefined
-  if (!(await permissions.findOwn(client))) return undefined
+  if (!(await permissions.findOwn(client, []))) return undefined
   const {name} = await session.whoami(client)
   return `to ${purpose} in vhost '${denied}', user '${name}' needs permissions on this RabbitMQ version: add them to the definitions`
 }
@@ -185,8 +189,9 @@ const checkAlarms: Check = async (client, {purpose, publishes}) => {
 
 /** @see https://www.rabbitmq.com/docs/vhosts#limits */
 const checkQueueLimits: Check = async (client, {purpose, additionalQueues}) => {
-  const vhostLimits = (additionalQueues && (await limits.listForVhosts(client).catch(ignoreStatus(401, 403)))) ?? []
-  for (const {vhost, limits: values} of vhostLimits) {
+  const vhosts = [...(additionalQueues?.keys() ?? [])]
+  const vhostLimits = await limits.listForVhosts(client, vhosts).catch(ignoreStatus(401, 403))
+  for (const {vhost, limits: values} of vhostLimits ?? []) {
     const [limit, additionalCount] = [Number(values['max-queues'] ?? -1), additionalQueues?.get(vhost)]
     if (limit < 0 || additionalCount === undefined) continue
     const neededCount = (await queues.list(client, vhost, ['name'])).length + additionalCount

@@ -1,9 +1,9 @@
 import {describe, expect, it, vi} from 'vitest'
 import {useFakeClock, waitForDiagnostic} from '../helpers/clock.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
+import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {management, notFound} from '../helpers/management.js'
-import {createClassicQueue, mockBroker, mockLiveState} from '../helpers/provisioning.js'
+import {createClassicQueue, mockBroker} from '../helpers/provisioning.js'
 import {run} from '../helpers/run.js'
 import {createToken} from '../helpers/tokens.js'
 
@@ -17,22 +17,39 @@ const desired = {
   arguments: {'x-queue-type': 'quorum'},
 }
 
+/** The administrator has no permissions in the virtual host, so only an import works. */
+function createBrokerWithoutPermissions(): FakeBroker {
+  const broker = new FakeBroker()
+  broker.addQueue('a')
+  broker.on(/^GET \/permissions/, () => [404, notFound])
+  broker.on(/^GET \/users\/guest$/, () => [200, {name: 'guest'}])
+  return broker
+}
+
 describe('apply', () => {
-  it('imports missing objects in one request, and checks the result', async () => {
-    mockBroker([createClassicQueue('a')])
-    const api = management()
-      .post('/api/definitions', {queues: [desired]})
-      .reply(204)
-      .get('/api/queues/%2F/b')
-      .query({columns: 'name', disable_stats: 'true'})
-      .reply(200, {name: 'b'})
-    mockLiveState([createClassicQueue('a'), createClassicQueue('b', {type: 'quorum'})])
-    const {exitCode, stdout} = await run('apply', file())
-    expect({exitCode, stdout}).toEqual({
-      exitCode: 0,
-      stdout: '/\n  + queue     b                    quorum\n1 created; 1 unchanged.\n',
-    })
-    api.done()
+  const created = {exitCode: 0, stdout: '/\n  + queue     b                    quorum\n1 created; 1 unchanged.\n'}
+
+  it('creates a few objects without an import', async () => {
+    const broker = new FakeBroker()
+    const definitions = '{exchanges: [{name: e}], queues: [{name: a}], bindings: [{source: e, destination: a}]}'
+    expect(await run('apply', writeDefinitionsFile(definitions))).toMatchObject({exitCode: 0})
+    expect(broker.writes).toEqual(['PUT /exchanges/e', 'PUT /queues/a', 'POST /bindings/e/e/q/a'])
+  })
+
+  it('imports them if the administrator has no permissions in the virtual host', async () => {
+    const broker = createBrokerWithoutPermissions()
+    const bodies: object[] = []
+    broker.on(/^POST \/definitions/, (body) => void bodies.push(body))
+    expect(await run('apply', file())).toMatchObject(created)
+    expect({writes: broker.writes, bodies}).toEqual({writes: ['POST /definitions'], bodies: [{queues: [desired]}]})
+  })
+
+  it('imports them if its permissions do not cover them', async () => {
+    const broker = new FakeBroker()
+    broker.addQueue('a')
+    broker.on(/^PUT \/queues/, () => accessRefused)
+    expect(await run('apply', file())).toMatchObject({...created, stderr: ''})
+    expect(broker.writes).toEqual(['PUT /queues/b', 'POST /definitions'])
   })
 
   it.each(['classic', 'undefined'])(
@@ -57,35 +74,29 @@ describe('apply', () => {
   })
 
   it('waits for a virtual host that is still starting', async () => {
-    mockBroker([createClassicQueue('a')])
-    const mockImport = () => management().post('/api/definitions', {queues: [desired]})
-    const interceptRevalidation = () => management().get('/api/queues/%2F/b').query(true)
-    mockImport().reply(204)
-    interceptRevalidation().reply(404, notFound)
-    mockImport().reply(400, {
-      error: 'bad_request',
-      reason: ['badmatch', ['error', ['queue_supervisor_not_found', []]]],
-    })
-    mockImport().reply(204)
-    interceptRevalidation().reply(200, {name: 'b'})
-    mockLiveState([createClassicQueue('a'), createClassicQueue('b', {type: 'quorum'})])
+    const broker = createBrokerWithoutPermissions()
+    const replies: [number, object?][] = [
+      [204],
+      [400, {error: 'bad_request', reason: ['badmatch', ['error', ['queue_supervisor_not_found', []]]]}],
+    ]
+    broker.on(/^POST \/definitions/, () => replies.shift())
     expect(await run('apply', file())).toMatchObject({exitCode: 0, stderr: ''})
+    expect(broker.writes).toHaveLength(3)
   })
 
-  it('starts with a small import, and increases the chunk size if the broker is fast', async () => {
+  it.each([
+    ['increases the size of its imports if the broker is fast', 0, [200, 700]],
+    ['keeps a minimum size if every import is slow', 3000, [200, 200, 200, 200, 100]],
+  ])('%s', async (_, durationMs, expected) => {
     useFakeClock()
-    const names = Array.from({length: 900}, (_, index) => `q${index}`)
     const sizes: number[] = []
-    mockBroker([])
-    management()
-      .post('/api/definitions', ({queues = []}) => queues.length > 0 && sizes.push(queues.length) > 0)
-      .times(2)
-      .reply(204)
-    for (const first of ['q0', 'q279'])
-      management().get(`/api/queues/%2F/${first}`).query(true).reply(200, {name: first})
-    mockLiveState(names.map((name) => createClassicQueue(name)))
-    const {exitCode} = await run('apply', writeDefinitionsFile(`queues: [${names.map((name) => `{name: ${name}}`)}]`))
-    expect({exitCode, sizes: [...new Set(sizes)]}).toEqual({exitCode: 0, sizes: [200, 700]})
+    new FakeBroker().on(/^POST \/definitions/, ({queues}) => {
+      sizes.push((queues as object[]).length)
+      vi.advanceTimersByTime(durationMs)
+    })
+    const queues = Array.from({length: 900}, (_, index) => ({name: `q${index}`}))
+    const {exitCode} = await run('apply', writeDefinitionsFile(JSON.stringify({queues})))
+    expect({exitCode, sizes}).toEqual({exitCode: 0, sizes: expected})
   })
 
   it.each([
@@ -94,7 +105,7 @@ describe('apply', () => {
   ])('after %i of the 300 seconds of a fixed token exits with %i', async (seconds, exitCode, message) => {
     useFakeClock()
     const broker = new FakeBroker()
-    broker.on(/^POST \/definitions/, ({exchanges}) => void (exchanges && vi.advanceTimersByTime(seconds * 1000)))
+    broker.on(/^PUT \/exchanges/, () => void vi.advanceTimersByTime(seconds * 1000))
     const path = writeDefinitionsFile('{exchanges: [{name: e, type: fanout}], queues: [{name: a}]}')
     expect(await run('apply', path, '--token', createToken(300))).toMatchObject({
       exitCode,
@@ -104,15 +115,7 @@ describe('apply', () => {
   })
 
   it('exits with 2 if the broker returns 204 but has changed nothing', async () => {
-    mockBroker([createClassicQueue('a')], 2)
-    management()
-      .post('/api/definitions')
-      .times(4)
-      .reply(204)
-      .get('/api/queues/%2F/b')
-      .query({columns: 'name', disable_stats: 'true'})
-      .times(4)
-      .reply(404, notFound)
+    createBrokerWithoutPermissions().on(/^POST \/definitions/, () => [204])
     const {exitCode, stdout} = await run('apply', file())
     expect(stdout).toContain(
       'failed: the broker did not create any of the queues: it defers them until the cluster reaches ',
@@ -132,14 +135,8 @@ describe('apply', () => {
   })
 
   it('prints a reason of several lines in one', async () => {
-    mockBroker([createClassicQueue('a')], 2)
-    // It is sent once more by itself.
     const reason = 'not\n   this way'
-    management().post('/api/definitions').times(2).reply(400, {error: 'bad_request', reason})
-    management()
-      .get('/api/queues/%2F')
-      .query(true)
-      .reply(200, [createClassicQueue('a')])
+    createBrokerWithoutPermissions().on(/^POST \/definitions/, () => [400, {error: 'bad_request', reason}])
     const {exitCode, stdout} = await run('apply', file())
     expect(stdout).toContain('failed: not this way\n')
     expect(exitCode).toBe(2)
@@ -160,10 +157,6 @@ describe('apply on a broker that becomes unavailable', () => {
     mockBroker(undefined)
     const api = management().persist()
     for (const path of [/^\/api\/users(\?|$)/, /^\/api\/user-limits/]) api.get(path).optionally().reply(200, [])
-    api
-      .get(/^\/api\/vhosts/)
-      .optionally()
-      .reply(200, [{name: '/'}])
     const hasFailed = waitForDiagnostic(
       'undici:request:trailers',
       ({request}: {request: {method: string}}) => request.method === 'PUT',
@@ -187,10 +180,7 @@ describe('apply on a broker that changes after the plan was made', () => {
     useFakeClock()
     const broker = new FakeBroker()
     for (const name of ['kept', 'orders']) broker.addQueue(name)
-    broker.on(/^GET \/users\/guest\/permissions/, () => {
-      change(broker)
-      return [200, [{vhost: '/', configure: '.*', write: '.*', read: '.*'}]]
-    })
+    broker.on(/^GET \/permissions/, () => void change(broker))
     return broker
   }
 
@@ -231,9 +221,9 @@ describe('apply with a policy that limits the length of a queue', () => {
     useFakeClock()
     const broker = new FakeBroker()
     const queue = broker.addQueue('orders', createMessages(1))
-    let counts = 0
-    broker.on(/^GET \/queues$/, () => {
-      if (++counts === 2) queue.messages = createMessages(3)
+    // The command looks for interrupted runs after it has planned.
+    broker.on(/^GET \/global-parameters/, () => {
+      queue.messages = createMessages(3)
     })
     const outcome = await limit()
     expect(outcome.stdout).toContain('would now lose messages')

@@ -27,7 +27,9 @@ function broker({
   const connection = (at: number) => `10.0.0.1:${at} -> 10.0.0.9:5672`
   mockResponse('/api/overview', {cluster_name: 'mq', node: 'rabbit@one', rabbitmq_version: version})
   mockResponse('/api/whoami', {name: 'guest', tags: ['administrator']})
-  mockResponse('/api/users/guest/permissions', [{vhost: '/', configure: '.*', write: '.*', read: '.*'}])
+  mockResponse('/api/permissions/%2F/guest', {vhost: '/', configure: '.*', write: '.*', read: '.*'})
+  mockResponse('/api/vhosts/%2F', {name: '/', default_queue_type: 'classic', metadata: {default_queue_type: 'classic'}})
+  mockResponse('/api/vhost-limits/%2F', [])
   mockResponse('/api/users/web', {name: 'web', tags: []})
   mockResponse('/api/vhosts', [{name: '/', default_queue_type: 'classic'}, {name: 'other'}])
   mockResponse(
@@ -37,7 +39,7 @@ function broker({
   mockResponse('/api/policies/%2F', policies)
   mockResponse('/api/operator-policies/%2F', [])
   mockResponse('/api/global-parameters', [])
-  mockResponse('/api/parameters', [])
+  mockResponse('/api/parameters/shovel', [])
   mockResponse('/api/exchanges/%2F', [{name: ''}])
   mockResponse('/api/exchanges/%2F/amq.default', {name: ''})
   mockResponse('/api/channels', channels)

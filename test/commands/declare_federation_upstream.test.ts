@@ -15,7 +15,7 @@ beforeEach(() => {
   broker.on(/^GET \/nodes/, () => accessRefused)
   broker.on(/^GET \/parameters\/federation-upstream\/eu$/, () => stored && [200, {value: stored}])
   broker.on(
-    /^GET \/parameters$/,
+    /^GET \/parameters(\/federation-upstream)?$/,
     () => stored && [200, [{vhost: '/', component: 'federation-upstream', name: 'eu', value: stored}]],
   )
   broker.on(/^PUT \/parameters\/federation-upstream\/eu$/, ({value}) => {

@@ -1,7 +1,9 @@
 import {describe, expect, it} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
+import {notFound} from '../helpers/management.js'
 import {mockClusters} from '../helpers/migration.js'
+import {omittedQueues} from '../helpers/network.js'
 import {createClassicQueue, mockBroker, mockQueueUsage} from '../helpers/provisioning.js'
 import {run, runAs} from '../helpers/run.js'
 
@@ -113,7 +115,7 @@ To apply this, add --replace --allow-data-loss.
 
   it('names protected virtual hosts that --prune-vhosts leaves alone', async () => {
     const vhosts = [{name: '/'}, {name: 'legacy', metadata: {protected_from_deletion: true}}]
-    mockBroker(undefined, 1, undefined, vhosts)
+    mockBroker(undefined, vhosts)
     const {stdout} = await run('diff', '--prune-vhosts', writeDefinitionsFile('vhosts: [{name: /}]'))
     expect(stdout).toContain('The vhost "legacy" is protected and was not pruned.\n')
   })
@@ -130,6 +132,38 @@ To apply this, add --replace --allow-data-loss.
       })
     })
   }
+
+  it('reads only the objects of a small file, and does not count the others', async () => {
+    const broker = new FakeBroker()
+    for (const name of ['a', 'other']) broker.addQueue(name)
+    broker.addExchange('e', 'topic')
+    broker.bind('e', 'a', '#')
+    const file = writeDefinitionsFile(
+      "{queues: [{name: a}], bindings: [{source: e, destination: a, routing_key: '#'}]}",
+    )
+    const runDiff = async (...flags: string[]) =>
+      JSON.parse((await run('diff', '--formatter', 'json', file, ...flags)).stdout)
+    expect(await runDiff()).toMatchObject({unchanged: 2, ignored: null, changes: []})
+    expect(broker.requests.filter((request) => /^GET \/(exchanges|bindings|users)$/.test(request))).toEqual([])
+    expect(await runDiff('--prune-users')).toMatchObject({unchanged: 2, ignored: 1, changes: []})
+  })
+
+  it.each([
+    ['is down', [404, notFound], {state: 'down'}],
+    ['causes an error', [500, {error: 'Internal Server Error', reason: 'nodedown'}], {}],
+  ] as const)('finds a queue that %s in the listing', async (_, [status, body], overrides) => {
+    const broker = new FakeBroker('3.10.8')
+    broker.addQueue('a').overrides = overrides
+    omittedQueues.push({name: 'a', vhost: '/', type: 'classic', ...overrides})
+    broker.on(/^GET \/queues\/a$/, () => [status, body])
+    const {stdout} = await run('diff', writeDefinitionsFile('queues: [{name: a}]'))
+    expect(stdout).toBe('There is nothing to change; 1 unchanged.\n')
+  })
+
+  it('finds a queue named .. in the listing', async () => {
+    new FakeBroker().addQueue('..')
+    expect((await run('diff', writeDefinitionsFile("queues: [{name: '..'}]"))).stdout).toContain('1 unchanged')
+  })
 
   it('has the alias plan', async () => {
     mockBroker([createClassicQueue('a')])

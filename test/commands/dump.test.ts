@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {parse} from 'yaml'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
@@ -25,6 +26,13 @@ describe('dump', () => {
       bindings: [{source: 'events', destination: 'orders', routing_key: 'paid'}],
     })
     expect(broker.writes).toEqual([])
+  })
+
+  it('writes a long list as one YAML sequence', async () => {
+    const names = Array.from({length: 2001}, (_, index) => `q${1000 + index}`)
+    for (const name of names) broker.addQueue(name)
+    const {queues} = parse((await run('dump', '-p', '/')).stdout)
+    expect(queues.map(({name}: {name: string}) => name)).toEqual(names)
   })
 
   it.each(['src-delete-after', 'delete-after', 'src-delete-after-duration'])(

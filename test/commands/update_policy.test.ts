@@ -107,7 +107,19 @@ describe('update_policy', () => {
     expect(broker.writes).toEqual([])
   })
 
+  it('lists only the names of queues if the policy matches none', async () => {
+    broker.addQueue('unrelated')
+    broker.policies.set('limit', {...policy, pattern: '^nothing$', 'apply-to': 'queues'})
+    expect(await update('max-length=1')).toMatchObject({exitCode: 0})
+    // For the plan, and immediately before the change.
+    expect(broker.requests.filter((each) => /^GET \/(queues|exchanges|bindings)/.test(each))).toEqual([
+      'GET /queues',
+      'GET /queues',
+    ])
+  })
+
   it.each([2, 3, 4, 5])('does not revert a change that someone makes before read %i', async (nth) => {
+    broker.addQueue('orders')
     beforeRequest(/^GET \/policies/, nth, () => broker.policies.set('limit', {...policy, priority: 8}))
     expect(await update('max-length=200')).toMatchObject({exitCode: 2})
     expect(broker.writes).toEqual([])

@@ -125,6 +125,7 @@ export class FakeBroker {
     const [kind = '', ...names] = path.slice(1).split('/').map(decodeURIComponent)
     if (method !== 'GET') return this.#write(`${method} ${kind}`, names, body)
     if (url.pathname === '/api/vhosts/%2F') return [200, {name: '/'}]
+    if (/^\/api\/vhosts\/[^/]+$/.test(url.pathname)) return [404, notFound]
     const result = this.#read(kind, names)
     if (result === undefined) return [404, notFound]
     return [200, url.searchParams.has('page') ? {items: result} : result]
@@ -146,6 +147,10 @@ export class FakeBroker {
       case 'users':
         if (name?.startsWith('rmqctl-')) return this.users.get(name)
         return segments[0] === 'permissions' ? [{user: name, vhost: '/', configure: '.*', write: '.*', read: '.*'}] : []
+      case 'permissions':
+        return name === undefined ? [] : {user: name, vhost: '/', configure: '.*', write: '.*', read: '.*'}
+      case 'definitions':
+        return {}
       case 'vhosts':
         return name === undefined ? [{name: '/', cluster_state: {'rabbit@one': 'running'}}] : []
       case 'queues': {

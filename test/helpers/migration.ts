@@ -1,5 +1,6 @@
 import nock from 'nock'
 
+import {deriveResponse} from './derived_responses.js'
 import {run} from './run.js'
 
 /**
@@ -24,7 +25,8 @@ export function createMigrationShovel(queue: string, destination: 'old' | 'new')
 }
 
 /**
- * Mocks the GET responses of both clusters by path; any other path returns an empty list. Both accept writes of a
+ * Mocks the GET responses of both clusters by path; any other path returns the matching part of
+ * a listing, or an empty list. Both accept writes of a
  * migration's operator policies.
  */
 export function mockClusters(responses: Record<'blue' | 'green', Record<string, unknown>>) {
@@ -48,10 +50,13 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
       .get(/^(?!.*whoami%)/)
       .optionally()
       .reply((request: string | {url: string}) => {
-        const {pathname} = new URL(typeof request === 'string' ? request : request.url, 'http://host')
+        const {pathname, searchParams} = new URL(typeof request === 'string' ? request : request.url, 'http://host')
         if (pathname === '/api/config/effective') return [200, bodies[pathname] ?? '[]', {'content-type': 'text/plain'}]
         if (pathname === '/api/channels/none') return [404, {error: 'Object Not Found', reason: 'Not Found'}]
-        return [200, bodies[pathname] ?? []]
+        const [status, body] =
+          pathname in bodies ? [200, bodies[pathname]] : (deriveResponse(bodies, pathname) ?? [200, []])
+        if (pathname.startsWith('/api/definitions/')) return [200, {}]
+        return [status, searchParams.has('page') ? {items: body, page_count: 1} : body]
       })
       .put(/^\/api\/operator-policies\//)
       .optionally()

@@ -1,32 +1,40 @@
+import {deriveResponse} from './derived_responses.js'
 import {management, mockOverview, mockWhoami} from './management.js'
 
 /**
- * Mocks a broker with the given queues, or without a queue listing if `undefined`. `times` is how often the command
- * reads the live state.
+ * Mocks a broker with the given queues, or without a queue listing if `undefined`.
  */
-export function mockBroker(queues: object[] | undefined, times = 1, tags = ['administrator'], vhosts?: object[]) {
+export function mockBroker(queues: object[] | undefined, vhosts?: object[]) {
   management()
     .get('/api/overview')
     .query({columns: 'cluster_name', disable_stats: 'true'})
     .reply(200, {cluster_name: 'mq'})
   mockOverview('4.3.6')
-  mockWhoami(tags)
-  for (const kind of ['global-parameters', 'parameters']) management().get(`/api/${kind}`).optionally().reply(200, [])
-  mockLiveState(queues, times, vhosts)
+  mockWhoami(['administrator'])
+  for (const kind of ['global-parameters', 'parameters/shovel'])
+    management().get(`/api/${kind}`).optionally().reply(200, [])
+  mockLiveState(queues, vhosts)
 }
 
-/** Mocks the requests that a command sends each time it reads the live state. */
-export function mockLiveState(queues: object[] | undefined, times = 1, vhosts: object[] = [{name: '/'}]) {
-  management()
-    .get('/api/vhosts')
-    .query(({columns}) => String(columns).startsWith('name,description'))
-    .times(times)
-    .reply(200, vhosts)
+/** Mocks the requests that a command sends each time it reads the live state, as listings or object by object. */
+function mockLiveState(queues: object[] | undefined, vhosts: object[] = [{name: '/'}]) {
+  const listings = {'/api/vhosts': vhosts, '/api/queues/%2F': queues}
+  const api = () => management().persist()
+  api().get('/api/vhosts').query(true).optionally().reply(200, vhosts)
+  api()
+    .get(/^\/api\/(vhosts|queues\/%2F)\/[^/]+$/)
+    .optionally()
+    .reply((request: Request) => deriveResponse(listings, new URL(request.url).pathname) ?? [500])
   if (!queues) return
-  management()
+  api()
     .get('/api/queues/%2F')
-    .query(({columns}) => String(columns).startsWith('name,type,durable'))
-    .times(times)
+    .query(({page}) => page !== undefined)
+    .optionally()
+    .reply(200, {items: []})
+  api()
+    .get('/api/queues/%2F')
+    .query(({columns}) => String(columns).endsWith('exclusive,arguments'))
+    .optionally()
     .reply(200, queues)
 }
 
@@ -37,11 +45,12 @@ export function mockQueueUsage(queues: object[]) {
     '/exchanges/%2F': [{name: ''}],
     '/exchanges/%2F/amq.default': {name: ''},
     '/vhosts': [{name: '/'}],
-    '/users/guest/permissions': [{vhost: '/', configure: '.*', write: '.*', read: '.*'}],
+    '/permissions/%2F/guest': {vhost: '/', configure: '.*', write: '.*', read: '.*'},
   }
   const emptyLists = [
     'bindings/%2F',
     'consumers/%2F',
+    'vhost-limits/%2F',
     'policies/%2F',
     'operator-policies/%2F',
     'connections',

@@ -60,11 +60,11 @@ it('apply keeps the permissions that a concurrent run has granted', async () => 
 })
 
 it('apply grants permissions only after a concurrent run has removed the automatic ones', async () => {
-  let listingCount = 0
+  let readCount = 0
   let isRemoved = false
   const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
     // The other run creates the virtual host after the plan, and cleans up just after the next request for permissions.
-    if (request.url?.startsWith('/api/vhosts?') && ++listingCount === 2) await send('PUT', '/vhosts/new', {})
+    if (request.url?.startsWith('/api/vhosts/new?') && ++readCount === 2) await send('PUT', '/vhosts/new', {})
     const {status, headers, body} = await proxy.forward(request)
     if (request.url?.startsWith('/api/permissions') && !isRemoved) {
       isRemoved = true

@@ -333,7 +333,7 @@ describe('a node that stops while a command runs', () => {
     await createVhost(first, 'late')
     await declare(third, 'late', 'orders', 0)
     // The permissions are checked between the plan and the first change.
-    const {exitCode, stdout} = await runStopping(/^GET .*\/users\/guest\/permissions/, pruneQueues('late'), {
+    const {exitCode, stdout} = await runStopping(/^GET \/api\/permissions\/late\/guest/, pruneQueues('late'), {
       before: () => fillQueue(first, 'late', 'orders', ids.length),
     })
     expect(await idsIn('late', 'orders')).toEqual(ids)

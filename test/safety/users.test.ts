@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {HttpClient} from '../../src/client/http/client.js'
 import {resolveSettings} from '../../src/config/resolve.js'
-import {fetchMigrationTarget} from '../../src/operations/migrate/clusters.js'
+import {user} from '../../src/operations/definitions/kinds/index.js'
 import {translateDefinitions} from '../../src/operations/migrate/definitions.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
@@ -117,10 +117,12 @@ describe('if the API does not list password hashes', () => {
     )
     onTestFinished(client.close)
     const {password_hash: hash} = await getAlice()
-    const target = await fetchMigrationTarget(client)
-    expect(target.users.get('alice')).toBe(hash)
-    const {definitions} = await translateDefinitions({old: client, new: client}, {...target, users: new Map()})
-    expect(definitions.users).toContainEqual(expect.objectContaining({name: 'alice', password_hash: hash}))
+    const clusters = {old: client, new: client}
+    // With the same hash on both clusters, a user counts as a copy, and only its limits remain.
+    const {definitions, notes} = await translateDefinitions(clusters)
+    expect(definitions.users).toContainEqual({name: 'alice', limits: {}})
+    expect(notes.join()).not.toContain('alice')
+    expect(await user.find?.(client, {name: 'alice'})).toMatchObject({password_hash: hash})
   })
 })
 

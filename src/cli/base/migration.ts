@@ -10,7 +10,7 @@ import {describeItemWithVhost} from '../../operations/definitions/load/naming.js
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
 import {compare} from '../../operations/definitions/plan/comparison.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
-import {fetchMigrationTarget, OldCluster} from '../../operations/migrate/clusters.js'
+import {OldCluster} from '../../operations/migrate/clusters.js'
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
 import {fetchLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
@@ -118,8 +118,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
    */
   protected async compare() {
     const {'queue-type': type} = this.flags
-    const target = await fetchMigrationTarget(this.client, type)
-    const {definitions, notes, queues} = await translateDefinitions(this.clients, target, this.explicitVhost)
+    const {definitions, notes, queues} = await translateDefinitions(this.clients, this.explicitVhost, type)
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const isExcluded = ({action, kind, differences}: Change) =>
       action !== 'create' && (kind === user ? differences.some((each) => 'from' in each) : kind !== vhosts || !type)

@@ -3,6 +3,7 @@ import {HttpError, InvalidName, ignoreError, ToolError, UnsupportedFeature} from
 import type {Json, JsonObject} from '../../lib/json.js'
 import {emptyIfUnsupported, ParameterNotFound, rejectionError, UserNotFound, VhostNotFound} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
+import {findOrList} from './lookup.js'
 import * as parameters from './parameters.js'
 import * as users from './users/index.js'
 import * as vhosts from './vhosts.js'
@@ -39,8 +40,22 @@ export async function getForVhost(client: HttpClient, vhost: string): Promise<Li
   return limits && Object.keys(limits).length > 0 ? limits : undefined
 }
 
-/** Lists the virtual hosts that have limits: `GET /api/vhost-limits`. */
-export async function listForVhosts(client: HttpClient): Promise<VhostLimits[]> {
+/**
+ * Lists the virtual hosts that have limits: `GET /api/vhost-limits`, or `GET /api/vhost-limits/{vhost}` for each of a
+ * few.
+ *
+ * @param names default: all
+ */
+export async function listForVhosts(client: HttpClient, names?: readonly string[]): Promise<VhostLimits[]> {
+  if (!names) return listAllVhostLimits(client)
+  const find = async (vhost: string) => {
+    const limits = await getForVhost(client, vhost)
+    return limits && {vhost, limits}
+  }
+  return (await findOrList(names, find, () => listAllVhostLimits(client))).filter(({vhost}) => names.includes(vhost))
+}
+
+async function listAllVhostLimits(client: HttpClient): Promise<VhostLimits[]> {
   const response = await emptyIfUnsupported(
     client.list<LimitsResponse<'vhost'>>('/vhost-limits', {}, {vhost: 'string', value: 'object'}),
   )

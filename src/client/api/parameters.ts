@@ -1,4 +1,4 @@
-import {HttpError, ignoreError, TooLarge, translateStatus, UnexpectedResponse} from '../../lib/errors.js'
+import {HttpError, InvalidName, ignoreError, TooLarge, translateStatus, UnexpectedResponse} from '../../lib/errors.js'
 import {isObject, type Json} from '../../lib/json.js'
 import {listItemFeatures} from '../../model/required_features.js'
 import {ignoreNotFound, ParameterNotFound, rejectionError, UnknownComponent, VhostNotFound} from '../broker_errors.js'
@@ -21,18 +21,24 @@ export type GlobalParameter = {
 }
 
 /**
- * Lists the runtime parameters of all virtual hosts visible to the user: `GET /api/parameters`. Any policymaker can make
- * that response too large or too deep to read; they then come from `GET /api/parameters/{component}/{vhost}/{name}`.
+ * Lists the runtime parameters of all virtual hosts visible to the user: `GET /api/parameters[/{component}]`. Any
+ * policymaker can make that response too large or too deep to read; they then come from
+ * `GET /api/parameters/{component}/{vhost}/{name}`.
  *
  * @param requiredVhosts those whose parameters must be readable; `undefined` for all. Other unreadable ones are omitted.
+ * @param component default: all
  * @throws ToolError (69) with the path of a required parameter that is unreadable
  */
-export async function list(client: HttpClient, requiredVhosts?: readonly string[]): Promise<Parameter[]> {
-  const shape = {component: 'string', name: 'string'} as const
-  const all = await ifReadable(client.list<Parameter>('/parameters', {}, shape))
+export async function list(
+  client: HttpClient,
+  requiredVhosts?: readonly string[],
+  component?: string,
+): Promise<Parameter[]> {
+  const listPath = component === undefined ? '/parameters' : path`/parameters/${component}`
+  const all = await ifReadable(client.list<Parameter>(listPath, {}, parameterShape))
   if (all) return all
   const result: Parameter[] = []
-  for (const each of await client.list<Parameter>('/parameters', {columns: 'vhost,component,name'}, shape)) {
+  for (const each of await client.list<Parameter>(listPath, {columns: 'vhost,component,name'}, parameterShape)) {
     const isRequired = requiredVhosts?.includes(each.vhost) ?? true
     const parameter = await (isRequired ? find(client, each) : ifReadable(find(client, each)))
     if (parameter) result.push(parameter)
@@ -40,14 +46,22 @@ export async function list(client: HttpClient, requiredVhosts?: readonly string[
   return result
 }
 
+const parameterShape = {component: 'string', name: 'string'} as const
+
 /**
- * Lists the runtime parameters of a virtual host, filtered from `GET /api/parameters`.
+ * Lists the runtime parameters of a virtual host: `GET /api/parameters/{component}/{vhost}`. No endpoint has all
+ * components of one virtual host, so without a component they are filtered from `GET /api/parameters`.
  *
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export async function listInVhost(client: HttpClient, vhost: string): Promise<Parameter[]> {
-  const parameters = (await list(client, [vhost])).filter((parameter) => parameter.vhost === vhost)
+export async function listInVhost(client: HttpClient, vhost: string, component?: string): Promise<Parameter[]> {
+  const fetchComponent = async (name: string) =>
+    ignoreNotFound(ifReadable(client.list<Parameter>(path`/parameters/${name}/${vhost}`, {}, parameterShape)))
+  const inComponent =
+    component === undefined ? undefined : await fetchComponent(component).catch(ignoreError(InvalidName))
+  if (inComponent) return inComponent
+  const parameters = (await list(client, [vhost], component)).filter((parameter) => parameter.vhost === vhost)
   if (parameters.length === 0) await assertVhostExists(client, vhost)
   return parameters
 }

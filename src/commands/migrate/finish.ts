@@ -32,8 +32,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
       throw createRefusalError(
         `'${unswitched.name}' in vhost '${unswitched.vhost}' is still active on ${old.name}: run migrate switch`,
       )
-    const foreignVhosts = await listVhostsLinkedElsewhere(clients, this.stored)
-    const foreignVhost = foreignVhosts.find((vhost) => (explicitVhost ?? vhost) === vhost)
+    const [foreignVhost] = await listVhostsLinkedElsewhere(clients, this.stored, explicitVhost)
     if (foreignVhost !== undefined)
       throw createRefusalError(
         `vhost '${foreignVhost}' has migration exchanges only on ${old.name}: check --to, select another virtual host with --vhost, or run migrate start again`,

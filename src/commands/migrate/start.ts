@@ -2,8 +2,10 @@ import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
 import {dataLossFlags, resolveConsent} from '../../cli/flags/data_loss.js'
 import {planFlags} from '../../cli/plans/plan_runner.js'
+import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {isPartialFailure, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {keyOf} from '../../model/topology.js'
 import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
@@ -139,9 +141,8 @@ export default class Start extends MigrationCommand<typeof Start> {
   async #listQueues(): Promise<QueuePair[]> {
     const {old, client, explicitVhost} = this
     const oldVhosts = explicitVhost === undefined ? await vhosts.listNames(old.client) : [explicitVhost]
-    const newVhosts = new Set(await vhosts.listNames(client))
-    const shared = oldVhosts.filter((name) => newVhosts.has(name))
-    return (await Promise.all(shared.map((name) => listQueuePairs(this.clients, name)))).flat()
+    const shared = await listNamedVhosts(client, oldVhosts)
+    return (await mapConcurrently(shared, ({name}) => listQueuePairs(this.clients, name))).flat()
   }
 
   #findBlocker(queue: QueuePair, risk: Risk | undefined): string | undefined {

@@ -71,8 +71,8 @@ async function assertUsable(client: HttpClient, {localVhost: vhost, queue, excha
 
 /** Follows the messages through this shovel and the other dynamic shovels that the user can see. */
 async function assertNoLoop(client: HttpClient, link: Link): Promise<void> {
-  const others = (await parameters.list(client))
-    .filter(({component, vhost, name}) => component === 'shovel' && !(vhost === link.vhost && name === link.name))
+  const others = (await parameters.list(client, undefined, 'shovel'))
+    .filter(({vhost, name}) => !(vhost === link.vhost && name === link.name))
     .map((parameter) => ({...parameter, value: toMap(parameter.value)}))
   const reached = new Set([link])
   for (const current of reached) {

@@ -1,11 +1,7 @@
 import {findListeners} from '../../client/api/cluster.js'
-import * as exchanges from '../../client/api/exchanges/index.js'
-import * as features from '../../client/api/features.js'
 import * as nodes from '../../client/api/nodes/index.js'
 import * as overview from '../../client/api/overview.js'
 import * as parameters from '../../client/api/parameters.js'
-import * as users from '../../client/api/users/index.js'
-import * as vhosts from '../../client/api/vhosts.js'
 import type {Credentials} from '../../client/http/auth.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {resolveCluster} from '../../config/clusters.js'
@@ -14,9 +10,7 @@ import type {ConnectionFlags} from '../../config/layers.js'
 import type {Settings} from '../../config/resolve.js'
 import {ToolError} from '../../lib/errors.js'
 import {toCanonicalJson} from '../../lib/json.js'
-import {supports} from '../../model/capabilities.js'
 import type {Context} from '../../output/context.js'
-import type {MigrationTarget} from './definitions.js'
 
 export type PasswordCredentials = Extract<Credentials, {password: string}>
 
@@ -105,29 +99,4 @@ export async function assertDistinctClusters(oldCluster: OldCluster, newClient: 
       `${oldCluster.name} is the new cluster itself: select another one with --from or --to.`,
       'usage',
     )
-}
-
-/**
- * Fetches the properties of the new cluster that determine which definitions it accepts.
- *
- * @param queueType the value of `--queue-type`
- */
-export async function fetchMigrationTarget(client: HttpClient, queueType?: string): Promise<MigrationTarget> {
-  const {rabbitmq_version: version} = await overview.get(client)
-  const [types, allUsers, allVhosts, deprecated] = await Promise.all([
-    exchanges.listTypes(client),
-    users.listWithHashes(client),
-    vhosts.list(client, ['name', 'default_queue_type']),
-    supports(version, 'deprecatedFeatureStates') ? features.listDeprecated(client, 'all') : [],
-  ])
-  return {
-    version,
-    users: new Map(allUsers.map(({name, password_hash: hash}) => [name, hash])),
-    vhosts: new Map(allVhosts.map(({name, default_queue_type: type}) => [name, type])),
-    exchangeTypes: new Set(types),
-    rejectsTransientQueues: deprecated.some(
-      ({name, state}) => name === 'transient_nonexcl_queues' && state === 'denied',
-    ),
-    queueType,
-  }
 }

@@ -1,16 +1,21 @@
+import * as exchanges from '../../client/api/exchanges/index.js'
+import * as features from '../../client/api/features.js'
+import {listNamedVhosts} from '../../client/api/lookup.js'
+import * as overview from '../../client/api/overview.js'
 import {assertAllBindingsListed} from '../../client/api/queues/unavailable.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
 import {type JsonObject, omitFields} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
 import {resolveDefaultType} from '../../model/behaviour/clients.js'
 import {describePreservingPolicies} from '../../model/behaviour/policies.js'
 import {listPossibleSettings} from '../../model/behaviour/settings.js'
+import {supports} from '../../model/capabilities.js'
 import {isRejectedKey, type NamedPolicy} from '../../model/policy.js'
 import {listRejectedArguments} from '../../model/queue_arguments.js'
 import {toExport} from '../definitions/apply/undo.js'
-import {globalParameter} from '../definitions/kinds/global_parameters.js'
 import {exchange, kinds, operatorPolicy, parameter, policy, queue, user, vhost} from '../definitions/kinds/index.js'
-import type {DefinitionItem, Kind} from '../definitions/kinds/kind.js'
+import {type DefinitionItem, fetchItems, isInVhost, type Kind} from '../definitions/kinds/kind.js'
 import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
 import {findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
@@ -20,7 +25,7 @@ import {listLimitations} from './limitations.js'
 import type {ClusterClients} from './sides.js'
 
 /** The properties of the new cluster that determine which definitions it accepts. */
-export interface MigrationTarget {
+interface MigrationTarget {
   version: string
   /** Password hashes by username. */
   users: ReadonlyMap<string, string>
@@ -48,28 +53,62 @@ export interface TranslatedDefinitions {
   queues: PreservedBehaviour['queues']
 }
 
+async function fetchOldItems(client: HttpClient, selectedVhost?: string): Promise<DefinitionItem[]> {
+  // Global parameters affect all virtual hosts, and the policymakers of any of them can write them.
+  const selectedKinds = selectedVhost === undefined ? kinds : kinds.filter(isInVhost)
+  const items = await fetchUserDefinedItems(client, selectedVhost, selectedKinds)
+  await assertAllBindingsListed(client, listNames(items, vhost))
+  if (selectedVhost === undefined) return items
+  const grantees = items.flatMap(({item}) => (item.user === undefined ? [] : {name: item.user}))
+  const users = await fetchItems(client, user, grantees)
+  const names = new Set(grantees.map(({name}) => name))
+  return [...users.filter(({name}) => names.has(name ?? '')).map((item) => ({kind: user, item})), ...items]
+}
+
+const listNames = (items: readonly DefinitionItem[], selectedKind: Kind) =>
+  items.flatMap(({kind, item}) => (kind === selectedKind ? String(item.name) : []))
+
+/** Fetches the properties of the new cluster that determine which of the old definitions it accepts. */
+async function fetchTarget(
+  client: HttpClient,
+  oldItems: readonly DefinitionItem[],
+  queueType: string | undefined,
+): Promise<MigrationTarget> {
+  const {rabbitmq_version: version} = await overview.get(client)
+  const oldUsers = listNames(oldItems, user).map((name) => ({name}))
+  const [types, users, vhosts, deprecated] = await Promise.all([
+    exchanges.listTypes(client),
+    fetchItems(client, user, oldUsers),
+    listNamedVhosts(client, listNames(oldItems, vhost), ['default_queue_type']),
+    supports(version, 'deprecatedFeatureStates') ? features.listDeprecated(client, 'all') : [],
+  ])
+  return {
+    version,
+    users: new Map(users.map(({name, password_hash: hash}) => [String(name), String(hash)])),
+    vhosts: new Map(vhosts.map(({name, default_queue_type: type}) => [name, type])),
+    exchangeTypes: new Set(types),
+    rejectsTransientQueues: deprecated.some(
+      ({name, state}) => name === 'transient_nonexcl_queues' && state === 'denied',
+    ),
+    queueType,
+  }
+}
+
 /**
  * Reads the definitions of the old cluster and adapts them to the new one.
  *
  * @param selectedVhost limits the result to one virtual host and the users with permissions in it; `undefined` for all
+ * @param queueType the value of `--queue-type`
  */
 export async function translateDefinitions(
   clusters: ClusterClients,
-  target: MigrationTarget,
   selectedVhost?: string,
+  queueType?: string,
 ): Promise<TranslatedDefinitions> {
   const notes: string[] = []
-  // Global parameters affect all virtual hosts, and the policymakers of any of them can write them.
-  const selectedKinds = kinds.filter((kind) => kind !== globalParameter || selectedVhost === undefined)
-  const allItems = await fetchUserDefinedItems(clusters.old, selectedVhost, selectedKinds)
-  await assertAllBindingsListed(
-    clusters.old,
-    allItems.flatMap(({kind, item}) => (kind === vhost ? [String(item.name)] : [])),
-  )
-  const usersWithPermissions = new Set(allItems.map(({item}) => item.user))
-  const isNeeded = ({kind, item}: DefinitionItem) =>
-    kind !== user || selectedVhost === undefined || usersWithPermissions.has(item.name)
-  const items = allItems.filter(isNeeded).flatMap(({kind, item}) => {
+  const allItems = await fetchOldItems(clusters.old, selectedVhost)
+  const target = await fetchTarget(clusters.new, allItems, queueType)
+  const items = allItems.flatMap(({kind, item}) => {
     const {item: translated, note} = translators.get(kind)?.(item, target) ?? {item}
     if (note !== undefined) notes.push(`${describeItemWithVhost({kind, item})} ${note}`)
     return translated ? [{kind, item: translated}] : []

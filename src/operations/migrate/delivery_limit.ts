@@ -1,6 +1,8 @@
 import * as policies from '../../client/api/policies/index.js'
 import {clusterSupports} from '../../client/api/versions.js'
+import {VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {ignoreError} from '../../lib/errors.js'
 import {isRmqctlObject, migrationPrefix} from '../temporary.js'
 
 /** Added to the priority of a copied operator policy, so that the copy takes precedence over the original. */
@@ -32,15 +34,23 @@ export async function disableDefaultDeliveryLimit(client: HttpClient, vhosts: It
       })
     const isStaleCopy = ({name}: {name: string}) =>
       name !== migrationPrefix && !applicablePolicies.some((policy) => name === `${migrationPrefix}${policy.name}`)
-    await restoreDefaultDeliveryLimit(client, (policy) => policy.vhost === vhost && isStaleCopy(policy))
+    await restoreDefaultDeliveryLimit(client, vhost, isStaleCopy)
   }
 }
 
-/** Deletes the selected operator policies among those that `disableDefaultDeliveryLimit` created. */
+/**
+ * Deletes the selected operator policies among those that `disableDefaultDeliveryLimit` created.
+ *
+ * @param onlyVhost `undefined` for all virtual hosts
+ */
 export async function restoreDefaultDeliveryLimit(
   client: HttpClient,
+  onlyVhost: string | undefined,
   isSelected: (policy: {vhost: string; name: string}) => boolean,
 ): Promise<void> {
-  for (const {vhost, name} of (await policies.list(client, 'operator-policies')).filter(isSelected))
+  const listed = await (onlyVhost === undefined
+    ? policies.list(client, 'operator-policies')
+    : policies.listInVhost(client, 'operator-policies', onlyVhost).catch(ignoreError(VhostNotFound)))
+  for (const {vhost, name} of listed?.filter(isSelected) ?? [])
     if (name.startsWith(migrationPrefix)) await policies.clear(client, 'operator-policies', vhost, name)
 }

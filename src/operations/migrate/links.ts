@@ -1,9 +1,9 @@
 import * as bulk from '../../client/api/definitions/bulk.js'
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
+import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as shovels from '../../client/api/shovels.js'
-import * as vhosts from '../../client/api/vhosts.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
@@ -18,7 +18,7 @@ import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delive
 import {explainShovelFailure} from './limitations.js'
 import {removeShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
-import {type MigrationLink, type StoredLinks, toLinkName} from './stored_links.js'
+import {listMigrationExchanges, type MigrationLink, type StoredLinks, toLinkName} from './stored_links.js'
 
 /** How the shovels of a virtual host connect to the old cluster. Nothing in it comes from an existing shovel. */
 interface ShovelAccess {
@@ -208,13 +208,13 @@ export async function removeLinks(
   await removeShovelUsers(clusters.old, vhost)
   // These may be migrating from another cluster.
   const otherVhosts = new Set(ignored.map((shovel) => shovel.vhost))
-  for (const name of await vhosts.listNames(clusters.old)) otherVhosts.delete(name)
+  for (const {name} of await listNamedVhosts(clusters.old, [...otherVhosts])) otherVhosts.delete(name)
   const isSelected = (resource: {vhost: string}) =>
     (vhost ?? resource.vhost) === resource.vhost && !otherVhosts.has(resource.vhost)
   const isMigrationObject = (resource: ResourceRef) => resource.name.startsWith(migrationPrefix) && isSelected(resource)
   for (const client of [clusters.old, clusters.new]) {
-    await restoreDefaultDeliveryLimit(client, isSelected)
-    for (const resource of (await exchanges.listAll(client)).filter(isMigrationObject))
+    await restoreDefaultDeliveryLimit(client, vhost, isSelected)
+    for (const resource of (await listMigrationExchanges(client, vhost)).filter(isSelected))
       await ignoreNotFound(exchanges.remove(client, resource.vhost, resource.name))
     await deletionMarks.clear(client, isMigrationObject)
   }

@@ -47,11 +47,8 @@ export async function fetchLinkProgress(
  * @param vhost `undefined` for all virtual hosts
  */
 export async function listConnectedApplications(client: HttpClient, vhost?: string): Promise<ClientApplication[]> {
-  const connections = await listConnections(client)
-  const external = connections.filter(
-    ({protocol, ...connection}) =>
-      !protocol?.startsWith('Direct') && (vhost === undefined || connection.vhost === vhost),
-  )
+  const connections = await listConnections(client, vhost)
+  const external = connections.filter(({protocol}) => !protocol?.startsWith('Direct'))
   return groupByApplication(external).filter(({name}) => !name.startsWith(`Shovel ${migrationPrefix}`))
 }
 
@@ -86,10 +83,8 @@ const maxCountAgeMs = 10_000
  */
 export async function findNonEmptyQueue(client: HttpClient, vhost?: string): Promise<Queue | undefined> {
   for (let isLastAttempt = false; ; isLastAttempt = true) {
-    const allQueues = await queues.list(client, undefined, ['vhost', 'name', 'messages'], {source: 'queue'})
-    const candidates = allQueues.filter(
-      ({type, ...queue}) => type !== 'stream' && (vhost === undefined || queue.vhost === vhost),
-    )
+    const allQueues = await queues.list(client, vhost, ['vhost', 'name', 'messages'], {source: 'queue'})
+    const candidates = allQueues.filter(({type}) => type !== 'stream')
     const nonEmpty = candidates.find((queue) => countOf(queue) !== 0)
     if (nonEmpty || isLastAttempt || !candidates.some(queues.hasStaleCounts)) return nonEmpty
     await client.waitFor('the message counts to refresh', () => clock.sleep(maxCountAgeMs))

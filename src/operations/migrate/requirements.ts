@@ -50,8 +50,8 @@ export async function preflightMigration(old: OldCluster, newClient: HttpClient,
  */
 export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string | undefined): Promise<void> {
   await old.getCredentials()
-  const allQueues = await queues.list(old.client, undefined, ['vhost', 'name', 'messages'], {source: 'queue'})
-  const vhostNames = new Set(allQueues.map(({vhost}) => vhost).filter((vhost) => (onlyVhost ?? vhost) === vhost))
+  const allQueues = await queues.list(old.client, onlyVhost, ['vhost', 'name', 'messages'], {source: 'queue'})
+  const vhostNames = new Set(allQueues.map(({vhost}) => vhost))
   const permissions = [...vhostNames].map((vhost) => ({vhost, access: 'write', name: migrationPrefix}) as const)
   await preflight(old.client, {purpose: 'run shovels with --no-create-user', permissions}, old.name)
 }

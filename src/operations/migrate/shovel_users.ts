@@ -1,4 +1,5 @@
 import {createHash, randomBytes} from 'node:crypto'
+import {findOrList} from '../../client/api/lookup.js'
 import * as permissions from '../../client/api/permissions/index.js'
 import * as users from '../../client/api/users/index.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
@@ -22,12 +23,14 @@ export interface ShovelUser {
   vhosts: string[]
 }
 
-/** Lists the shovel users of the old cluster: `GET /api/users` and `GET /api/permissions`. */
+/** Lists the shovel users of the old cluster: `GET /api/users`, and their permissions. */
 export async function listShovelUsers(oldClient: HttpClient): Promise<ShovelUser[]> {
-  const [allUsers, grants] = await Promise.all([users.list(oldClient, ['name']), permissions.list(oldClient)])
-  return allUsers
-    .filter(({name}) => generatedNamePattern.test(name))
-    .map(({name}) => ({name, vhosts: grants.filter(({user}) => user === name).map(({vhost}) => vhost)}))
+  const names = (await users.listNamesByPrefix(oldClient, migrationPrefix)).filter((name) =>
+    generatedNamePattern.test(name),
+  )
+  const listAll = async () => [await permissions.list(oldClient)]
+  const grants = (await findOrList(names, (name) => permissions.listForUser(oldClient, name), listAll)).flat()
+  return names.map((name) => ({name, vhosts: grants.filter(({user}) => user === name).map(({vhost}) => vhost)}))
 }
 
 /** Returns whether a user is for the shovels of a virtual host, even if it has no permissions yet. */
@@ -45,7 +48,7 @@ export async function ensureShovelUser(
   storedPasswords: readonly string[],
 ): Promise<PasswordCredentials> {
   const toUsername = (password: string) => `${toVhostPrefix(vhost)}${hash(password)}`
-  const existingNames = new Set((await users.list(oldClient, ['name'])).map(({name}) => name))
+  const existingNames = new Set(await users.listNamesByPrefix(oldClient, toVhostPrefix(vhost)))
   const password =
     storedPasswords.find((each) => existingNames.has(toUsername(each))) ?? randomBytes(24).toString('hex')
   const username = toUsername(password)

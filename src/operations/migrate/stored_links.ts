@@ -1,10 +1,11 @@
 import {createHash} from 'node:crypto'
 import * as exchanges from '../../client/api/exchanges/index.js'
+import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as shovels from '../../client/api/shovels.js'
-import * as vhosts from '../../client/api/vhosts.js'
+import {VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
 import {isObject, type JsonObject} from '../../lib/json.js'
 import type {ResourceRef} from '../state/counts.js'
 import {migrationPrefix} from '../temporary.js'
@@ -65,15 +66,23 @@ export interface StoredLinks {
  * @throws ToolError (64) if a selected virtual host of the old cluster is linked to another cluster
  */
 export async function fetchLinks(old: OldCluster, newClient: HttpClient, onlyVhost?: string): Promise<StoredLinks> {
-  const candidates = (await parameters.list(newClient, onlyVhost === undefined ? undefined : [onlyVhost])).filter(
-    ({vhost, component, name}) =>
-      component === 'shovel' && name.startsWith(migrationPrefix) && (onlyVhost ?? vhost) === vhost,
-  )
+  const shovels = await (onlyVhost === undefined
+    ? parameters.list(newClient, undefined, 'shovel')
+    : parameters.listInVhost(newClient, onlyVhost, 'shovel').catch(ignoreError(VhostNotFound)))
+  const candidates = (shovels ?? []).filter(({name}) => name.startsWith(migrationPrefix))
   if (candidates.length === 0) return {links: [], ignored: []}
-  const [oldVhosts, isCorroborated] = await Promise.all([vhosts.listNames(old.client), fetchLinkPredicate(old.client)])
+  const [oldVhosts, isCorroborated] = await Promise.all([
+    listNamedVhosts(
+      old.client,
+      candidates.map(({vhost}) => vhost),
+    ),
+    fetchLinkPredicate(old.client, onlyVhost),
+  ])
   const parsedLinks = candidates.flatMap((candidate) => parseLink(candidate) ?? [])
   const linkedVhosts = new Set(parsedLinks.filter(isCorroborated).map(({vhost}) => vhost))
-  const foreignLink = parsedLinks.find(({vhost}) => !linkedVhosts.has(vhost) && oldVhosts.includes(vhost))
+  const foreignLink = parsedLinks.find(
+    ({vhost}) => !linkedVhosts.has(vhost) && oldVhosts.some(({name}) => name === vhost),
+  )
   if (foreignLink) {
     const {vhost, shovel, oldUri} = foreignLink
     throw new ToolError(
@@ -91,25 +100,49 @@ export async function fetchLinks(old: OldCluster, newClient: HttpClient, onlyVho
  * Returns a predicate that tests whether the old cluster has what `migrate start` creates before a link: its user or, if
  * there is none, exchanges in its virtual host.
  */
-async function fetchLinkPredicate(oldClient: HttpClient): Promise<(link: MigrationLink) => boolean> {
-  const [allUsers, preparedVhosts] = await Promise.all([listShovelUsers(oldClient), listPreparedVhosts(oldClient)])
+async function fetchLinkPredicate(
+  oldClient: HttpClient,
+  onlyVhost?: string,
+): Promise<(link: MigrationLink) => boolean> {
+  const [allUsers, preparedVhosts] = await Promise.all([
+    listShovelUsers(oldClient),
+    listPreparedVhosts(oldClient, onlyVhost),
+  ])
   return ({vhost, oldUri: {username}}) => {
     const vhostUsers = username.startsWith(migrationPrefix) ? allUsers.filter((user) => isUserOf(user, vhost)) : []
     return vhostUsers.length > 0 ? vhostUsers.some(({name}) => name === username) : preparedVhosts.has(vhost)
   }
 }
 
-async function listPreparedVhosts(client: HttpClient): Promise<Set<string>> {
-  const allExchanges = await exchanges.listAll(client)
-  return new Set(allExchanges.filter(({name}) => name.startsWith(migrationPrefix)).map(({vhost}) => vhost))
+/**
+ * Lists the exchanges of migrations: `GET /api/exchanges[/{vhost}]`.
+ *
+ * @param vhost `undefined` for all virtual hosts
+ */
+export async function listMigrationExchanges(client: HttpClient, vhost?: string): Promise<ResourceRef[]> {
+  const listed =
+    vhost === undefined
+      ? await exchanges.listAll(client)
+      : (await exchanges.list(client, vhost, ['name'])).map(({name}) => ({vhost, name}))
+  return listed.filter(({name}) => name.startsWith(migrationPrefix))
 }
+
+const listPreparedVhosts = async (client: HttpClient, onlyVhost?: string) =>
+  new Set((await listMigrationExchanges(client, onlyVhost)).map(({vhost}) => vhost))
 
 /**
  * Lists the virtual hosts that only the old cluster has migration objects for, so that they may be migrating to a third
  * one. An interrupted `migrate finish` leaves none, because it deletes the exchanges of the new cluster last.
  */
-export async function listVhostsLinkedElsewhere(clusters: ClusterClients, {links}: StoredLinks): Promise<string[]> {
-  const [oldVhosts, newVhosts] = await Promise.all([listPreparedVhosts(clusters.old), listPreparedVhosts(clusters.new)])
+export async function listVhostsLinkedElsewhere(
+  clusters: ClusterClients,
+  {links}: StoredLinks,
+  onlyVhost?: string,
+): Promise<string[]> {
+  const [oldVhosts, newVhosts] = await Promise.all([
+    listPreparedVhosts(clusters.old, onlyVhost),
+    listPreparedVhosts(clusters.new, onlyVhost),
+  ])
   for (const {vhost} of links) newVhosts.add(vhost)
   return [...oldVhosts].filter((vhost) => !newVhosts.has(vhost))
 }

@@ -1,5 +1,6 @@
 import * as connections from '../../client/api/connections/index.js'
 import * as limits from '../../client/api/limits.js'
+import {findOrList} from '../../client/api/lookup.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Json} from '../../lib/json.js'
@@ -61,7 +62,8 @@ const isBlockingLimit = (value: Json): boolean => value !== null && Number(value
 
 /** Returns a function that looks up the connection limit of a user; `null` if there is none. */
 async function fetchConnectionLimits(client: HttpClient, users: Users): Promise<(user: string) => Json> {
-  const allLimits = users.length > 0 ? await limits.listForUsers(client) : []
+  const find = async ({user}: Users[number]) => ({user, limits: await limits.getForUser(client, user)})
+  const allLimits = await findOrList(users, find, () => limits.listForUsers(client))
   const limitsByUser = new Map(allLimits.map((entry) => [entry.user, entry.limits[connectionLimitName]]))
   return (user) => limitsByUser.get(user) ?? null
 }

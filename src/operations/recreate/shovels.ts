@@ -18,13 +18,13 @@ import {quoteName} from './journal.js'
 export type Shovel = parameters.Parameter
 
 /**
- * Lists the dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters`.
+ * Lists the dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters/shovel`.
  *
  * @throws ToolError (69) if one in the virtual host of an object is too large to read. Those of other tenants are omitted.
  */
 export async function listShovels(client: HttpClient, objects: readonly ResourceRef[]): Promise<Shovel[]> {
   const requiredVhosts = objects.map(({vhost}) => vhost)
-  return (await parameters.list(client, requiredVhosts)).filter(({component}) => component === 'shovel')
+  return parameters.list(client, requiredVhosts, 'shovel')
 }
 
 const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost && a.name === b.name

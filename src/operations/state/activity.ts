@@ -1,6 +1,6 @@
 import * as channels from '../../client/api/channels.js'
+import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as environment from '../../client/api/nodes/environment.js'
-import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
 import {type QueueActivity, resolveDefaultType} from '../../model/behaviour/clients.js'
@@ -34,7 +34,7 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
     clients.listReceiversByQueue(client, vhost),
     clients.listConnections(client, vhost),
     channels.list(client, ['name', 'connection_details.name', 'global_prefetch_count'], vhost),
-    vhosts.list(client, ['default_queue_type', 'metadata']),
+    listNamedVhosts(client, [vhost], ['default_queue_type', 'metadata']),
     fetchHasRelaxedChecks(client),
   ])
   const hashBindings = state.topology.bindings.filter(

@@ -89,7 +89,7 @@ export async function fetchUpstreamRisks(
   const isStopped = (upstream?: string) =>
     changed.some(({component, name}) => component === 'federation-upstream-set' || name === (upstream ?? name))
   const vhosts = new Set(changed.map(({vhost}) => String(vhost)))
-  const all = await parameters.list(client, [...vhosts])
+  const all = await parameters.list(client, [...vhosts], 'federation-upstream')
   const affected = all.filter((each) => deletesBuffer(each) && isStopped(each.name))
   const risks: Risk[] = []
   for (const vhost of new Set(affected.map((each) => each.vhost))) {

@@ -19,7 +19,7 @@ beforeEach(() => {
   broker = new FakeBroker()
   broker.addQueue('orders', createMessages(3), {'x-queue-type': 'classic'})
   broker.addQueue('other')
-  respond({'/config/effective': accessRefused})
+  respond({'/config/effective': accessRefused, '/exchanges/amq.default': [200, {name: ''}]})
 })
 
 /** The status and body of responses, by path. */
@@ -40,7 +40,11 @@ const alarm = (resource: string): Responses => ({
   '/health/checks/alarms': [503, {status: 'failed', reason: 'There are alarms', alarms: [{node: 'n1', resource}]}],
 })
 const grant = {user: 'guest', vhost: '/', configure: '^orders$', write: '.*', read: ''}
-const restricted: Responses = {'/users/guest/permissions': [200, [grant]]}
+const restricted: Responses = {
+  '/permissions/guest': [200, grant],
+  '/permissions/web/guest': [404, notFound],
+  '/users/guest': [200, {name: 'guest'}],
+}
 const plugins = (...names: string[]): Responses => ({
   '/extensions': [200, []],
   '/nodes/rabbit%40one': [200, {applications: names.map((name) => ({name}))}],
@@ -90,7 +94,11 @@ describe('preflight', () => {
     ['a higher tag', {tag: 'management'}, user('policymaker')],
     ['a permission that it will grant', {...readsOrders, plannedGrants: [{...grant, read: '.*'}]}, restricted],
     ['an external administrator', readsOrders, {...restricted, ...user('administrator', {is_internal_user: false})}],
-    ['an external administrator on 3.x', readsOrders, {'/users/guest/permissions': [404, notFound]}],
+    [
+      'an external administrator on 3.x',
+      readsOrders,
+      {'/permissions/guest': [404, notFound], '/users/guest': [404, notFound]},
+    ],
     ['a shovel plugin without its management plugin', {plugins: ['rabbitmq_shovel']}, plugins('rabbitmq_shovel')],
     ['a minority of nodes that is down', stable, nodes({}, {}, stopped)],
     ['nodes that the user may not see', stable, {'/nodes': accessRefused}],

@@ -99,7 +99,7 @@ async function resetPermissions(
 type UserPermissions = Record<'user' | 'vhost' | 'configure' | 'write' | 'read', string>
 
 /** Limits the wait, because a user from another authentication backend is never granted the permissions. */
-const grantTimeoutMs = 5000
+export const grantTimeoutMs = 5000
 
 /**
  * The broker completes an import even if the connection is lost. It grants the permissions last, which must not happen
@@ -118,29 +118,8 @@ async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly st
   await poll(hasAllGrants, {until: Boolean, intervalMs: 100, timeoutMs: grantTimeoutMs})
 }
 
-/**
- * Waits up to five seconds while another run may be creating one of the virtual hosts: `GET /api/vhosts` and
- * `GET /api/permissions`. The broker lists a virtual host while it starts, and only then overwrites the creator's
- * permissions with its grant, which that run removes.
- */
-export async function waitForOtherCreators(
-  client: HttpClient,
-  vhosts: readonly string[],
-  caller: string,
-): Promise<void> {
-  if (vhosts.length === 0) return
-  const isBusy = async () => {
-    const query = {columns: 'name,cluster_state', ...noStatistics}
-    const states = await client.list<{name: string; cluster_state?: object}>('/vhosts', query)
-    const starting = states.filter(({cluster_state: nodes = {}}) => Object.values(nodes).includes('stopped'))
-    if (starting.some(({name}) => vhosts.includes(name))) return true
-    const grants = client.account.keepsCreatorPermissions ? [] : await client.list<UserPermissions>('/permissions')
-    return grants.some((grant) => grant.user === caller && vhosts.includes(grant.vhost) && isFullAccess(grant))
-  }
-  await poll(isBusy, {until: (busy) => !busy, intervalMs: 500, timeoutMs: grantTimeoutMs})
-}
-
-const isFullAccess = ({configure, write, read}: UserPermissions) =>
+/** Whether permissions are those that the API grants the creator of a virtual host. */
+export const isFullAccess = ({configure, write, read}: UserPermissions) =>
   [configure, write, read].every((pattern) => pattern === '.*')
 
 /** Returns the permissions that a user is granted in a new virtual host, or `undefined` if there are none. */

@@ -4,6 +4,7 @@ import {
   HttpError,
   InvalidName,
   ignoreError,
+  ignoreStatus,
   onStatus,
   ToolError,
   UnsupportedFeature,
@@ -12,6 +13,7 @@ import {consumeConcurrently} from '../../../lib/parallel.js'
 import {ExchangeNotFound, emptyIfUnsupported, InvalidRegexp, UserNotFound, VhostNotFound} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
 import {toPartialFailure} from '../../http/unknown_outcomes.js'
+import {findOrList} from '../lookup.js'
 import * as session from '../session/index.js'
 import * as users from '../users/index.js'
 import {nodeSupports} from '../versions.js'
@@ -49,6 +51,14 @@ export const list = (client: HttpClient) => client.list<Grant>('/permissions')
 export const listTopics = (client: HttpClient) => emptyIfUnsupported(client.list<TopicGrant>('/topic-permissions'))
 
 /**
+ * Fetches the permissions of a user in a virtual host: `GET /api/permissions/{vhost}/{user}` (administrators only).
+ *
+ * @returns `undefined` if there are none, or if the user or the virtual host does not exist
+ */
+export const find = async (client: HttpClient, vhost: string, username: string) =>
+  client.get<Grant>(path`/permissions/${vhost}/${username}`, {}, {configure: 'string'}).catch(ignoreStatus(404))
+
+/**
  * Lists the permissions in a virtual host: `GET /api/vhosts/{vhost}/permissions`.
  *
  * @throws VhostNotFound (65)
@@ -67,11 +77,19 @@ export const listForUser = (client: HttpClient, username: string) =>
 /**
  * Lists the permissions of the authenticated user, who must be an administrator: `GET /api/users/{user}/permissions`.
  *
+ * @param vhostNames if there are few, only these are read: `GET /api/permissions/{vhost}/{user}`
  * @returns `undefined` if OAuth 2, LDAP or another backend authenticates the user, since the API does not know them
  */
-export async function findOwn(client: HttpClient): Promise<Grant[] | undefined> {
+export async function findOwn(client: HttpClient, vhostNames?: readonly string[]): Promise<Grant[] | undefined> {
   const {name, is_internal_user: isInternal = true} = await session.whoami(client)
-  return isInternal ? listForUser(client, name).catch(ignoreError(UserNotFound)) : undefined
+  if (!isInternal) return undefined
+  const listAll = () => listForUser(client, name)
+  const findInVhosts = async (names: readonly string[]) => {
+    const grants = await findOrList(names, (vhost) => find(client, vhost, name), listAll)
+    // On 3.x, only this request tells a user of another backend from one without permissions.
+    return grants.length > 0 || (await users.exists(client, name)) ? grants : undefined
+  }
+  return (vhostNames ? findInVhosts(vhostNames) : listAll()).catch(ignoreError(UserNotFound))
 }
 
 /**

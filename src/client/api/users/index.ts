@@ -1,4 +1,13 @@
-import {HttpError, InvalidName, MissingFromApi, onStatus, ToolError, translateStatus} from '../../../lib/errors.js'
+import {
+  HttpError,
+  InvalidName,
+  ignoreError,
+  MissingFromApi,
+  onStatus,
+  ToolError,
+  translateStatus,
+  UnexpectedResponse,
+} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {rejectionError, UserExists, UserNotFound} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
@@ -27,6 +36,19 @@ export const list = (client: HttpClient, fields: string[]) =>
   client.list<User>('/users', {columns: fields.join(',')}, {name: 'string'})
 
 /**
+ * Lists the names that start with a prefix: one filtered page of `GET /api/users`, or all of them where that is not
+ * enough or the RabbitMQ version has no pages.
+ */
+export async function listNamesByPrefix(client: HttpClient, prefix: string): Promise<string[]> {
+  const query = {columns: 'name', name: prefix, page: '1', page_size: '500'}
+  const page = await client
+    .get<{items: User[]; page_count: number}>('/users', query, {items: 'list'})
+    .catch(ignoreError(UnexpectedResponse))
+  const listed = page && page.page_count <= 1 ? page.items : await list(client, ['name'])
+  return listed.map(({name}) => name).filter((name) => name.startsWith(prefix))
+}
+
+/**
  * Lists all users with their password hashes: `GET /api/users`, and `GET /api/definitions` if that omits a hash.
  * @throws MissingFromApi (69) if the export omits it too
  */
@@ -38,8 +60,8 @@ export async function listWithHashes(client: HttpClient): Promise<UserWithHash[]
     : (await listExported(client)).map(requireKnownHash)
 }
 
-/** Like `listWithHashes`, for one user. @throws UserNotFound */
-async function getWithHash(client: HttpClient, name: string): Promise<UserWithHash> {
+/** Like `listWithHashes`, for one user: `GET /api/users/{name}`. @throws UserNotFound (69) */
+export async function getWithHash(client: HttpClient, name: string): Promise<UserWithHash> {
   const userWithHash = withKnownHash(await get(client, name), minHashBytes)
   if (userWithHash) return userWithHash
   const exported = (await listExported(client)).find((user) => user.name === name)

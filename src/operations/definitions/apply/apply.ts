@@ -1,16 +1,18 @@
 import pRetry from 'p-retry'
 import * as bulk from '../../../client/api/definitions/bulk.js'
-import {waitForOtherCreators} from '../../../client/api/permissions/creators.js'
+import * as permissions from '../../../client/api/permissions/index.js'
+import {waitForOtherCreators} from '../../../client/api/permissions/other_creators.js'
 import * as queues from '../../../client/api/queues/index.js'
+import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import {isNotFound} from '../../../client/broker_errors.js'
 import {clock} from '../../../lib/clock.js'
-import {groupBy} from '../../../lib/collections.js'
+import {getOrCompute, groupBy} from '../../../lib/collections.js'
 import {ignoreError, isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {fetchNodeChooser} from '../../placement.js'
 import {binding, kinds, permission, policy, queue, user, vhost, vhostLimits} from '../kinds/index.js'
-import {type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {fetchItems, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {toQueueDefinition} from '../kinds/queues.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
 import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/plan.js'
@@ -19,8 +21,11 @@ import {orderPolicyChanges} from './policy_order.js'
 import {applyReplacements} from './replacements.js'
 import {checkObjects, checkRisks, type Execution, revalidate} from './revalidate.js'
 
-/** The number of objects in the first import, and the maximum in any import: brokers limit the request body size. */
-const initialImportSize = 200
+/**
+ * The minimum number of objects in an import, since a large broker takes seconds even for one. The maximum is there because
+ * brokers limit the request body size.
+ */
+const minImportSize = 200
 const maxImportSize = 5000
 
 /** Imports are sized to take about this long, so that progress is visible and the run can be stopped between them. */
@@ -145,15 +150,17 @@ async function applyStage(execution: Execution, changes: readonly Change[], chan
   const isCheckedHere = (change: Change) => !isReplaced(change) && change.kind !== vhost && !isPolicyKind(change.kind)
   await revalidate(execution, listPending(isCheckedHere), checkRisks)
   await createWithSpreadLeaders(execution, changes.filter(outcomes.isPending))
-  const importableChanges = listPending(
-    (change) => isAdministrator && change.kind.isImportable && change.action !== 'delete' && !isReplaced(change),
-  )
-  let importSize = initialImportSize
+  const isImportable = (change: Change) =>
+    isAdministrator && change.kind.isImportable && change.action !== 'delete' && !isReplaced(change)
+  await writeWithoutImport(execution, listPending(isImportable))
+  const importableChanges = listPending(isImportable)
+  let importSize = minImportSize
   while (importableChanges.length > 0 && !signal.aborted) {
     const startedAt = clock.now()
     await importChanges(execution, importableChanges.splice(0, importSize))
     const durationMs = Math.max(1, clock.now() - startedAt)
-    importSize = Math.min(maxImportSize, Math.ceil((importSize * targetImportDurationMs) / durationMs))
+    const idealSize = Math.ceil((importSize * targetImportDurationMs) / durationMs)
+    importSize = Math.min(maxImportSize, Math.max(minImportSize, idealSize))
   }
   await applyReplacements(execution, listPending(isReplaced))
   let isBrokerUnreachable = false
@@ -179,22 +186,40 @@ async function createWithSpreadLeaders(
     ({kind, action, item}) => kind === queue && action === 'create' && item.type === 'quorum',
   )
   for (const [vhost, group] of groupBy(creations, vhostNameOf)) {
-    let hasFailed = false
     const chooseNode = await fetchNodeChooser(client, vhost).catch(ignoreError(ToolError))
     const create = async (change: Change) => {
       const node = chooseNode?.(toQueueDefinition(change.item))
       if (node === undefined) return
       const {name, durable, auto_delete, arguments: args} = toQueueDefinition(toDefinition(queue, change.item))
-      try {
-        await queues.declare(client, vhost, name, {durable, auto_delete, arguments: args, node})
-        outcomes.complete(change)
-      } catch (error) {
-        if (!(error instanceof ToolError)) throw error
-        hasFailed = true
-      }
+      await queues.declare(client, vhost, name, {durable, auto_delete, arguments: args, node})
+      outcomes.complete(change)
     }
-    await consumeConcurrently(group, create, () => !hasFailed && !signal.aborted)
+    await consumeConcurrently(group, create, () => !signal.aborted).catch(ignoreError(ToolError))
   }
+}
+
+/** Read once, since a plan sets permissions before it creates any importable object. */
+const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined>>()
+
+/**
+ * Sends a few changes one by one, because after each import the broker runs the garbage collector on all its processes. A
+ * change that this does not complete stays pending and is imported, which needs no permissions in the virtual host.
+ */
+async function writeWithoutImport(execution: Execution, changes: readonly Change[]): Promise<void> {
+  const {client, outcomes, signal} = execution
+  if (changes.length === 0 || changes.length > maxNamedObjects) return
+  const vhosts = new Set(execution.changes.filter(({kind}) => kind.isImportable).map(vhostNameOf))
+  const fetchGrants = () => permissions.findOwn(client, [...vhosts]).catch(ignoreError(ToolError))
+  const grants = await getOrCompute(ownGrants, execution, fetchGrants)
+  // The permissions of a user of another backend are unknown, so the broker decides.
+  const permitted = changes.filter(({item}) => grants?.some((grant) => grant.vhost === item.vhost) ?? true)
+  const write = async (change: Change) => {
+    outcomes.inFlight.add(change)
+    // For a parameter, this is also the update.
+    await change.kind.create(client, change.item).finally(() => outcomes.inFlight.delete(change))
+    outcomes.complete(change)
+  }
+  await consumeConcurrently(permitted, write, () => !signal.aborted).catch(ignoreError(ToolError))
 }
 
 /** Changes that the broker rejects get no result, so that they are retried individually to obtain the reason. */
@@ -213,8 +238,8 @@ async function importChanges({client, outcomes}: Execution, changes: readonly Ch
     await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => bulk.isVhostPossiblyStarting(error)})
     for (const change of changes) outcomes.complete(change)
   } catch (error) {
-    const vhosts = [...new Set(changes.map(({item}) => String(item.vhost)))]
-    const liveItems = isDataError(error) ? await kind.list(client, vhosts).catch(() => undefined) : undefined
+    const planned = changes.map(({item}) => item)
+    const liveItems = isDataError(error) ? await fetchItems(client, kind, planned).catch(() => undefined) : undefined
     if (!liveItems) for (const change of changes) outcomes.failWith(change, error)
     const keys = new Set(liveItems?.map((item) => keyOf(kind, item)))
     const created = changes.filter(({action, item}) => action === 'create' && keys.has(keyOf(kind, item)))

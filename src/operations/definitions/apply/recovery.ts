@@ -1,7 +1,7 @@
 import {NothingChanged} from '../../../lib/errors.js'
 import {resumeRun} from '../../recreate/index.js'
 import type {ReplacementItem} from '../../recreate/item.js'
-import {byKindAndName} from '../kinds/index.js'
+import {sortByKindAndName} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import type {Outcomes} from '../plan/outcomes.js'
 import {type Change, listNeeds, movesMessages, type Plan, type Recovery, withEffects} from '../plan/plan.js'
@@ -65,5 +65,5 @@ export function withRecoveries(plan: Plan, {changes, recoveries, unchanged}: Pla
   const laterKeys = new Set(plan.changes.map(({kind, item}) => keyOf(kind, item)))
   const recovered = changes.filter(({kind, item}) => !laterKeys.has(keyOf(kind, item)))
   for (const change of recovered) outcomes.complete(change)
-  return {...plan, changes: [...plan.changes, ...recovered].sort(byKindAndName), recoveries, unchanged}
+  return {...plan, changes: sortByKindAndName([...plan.changes, ...recovered]), recoveries, unchanged}
 }

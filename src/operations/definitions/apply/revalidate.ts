@@ -7,14 +7,14 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import type {Io} from '../../../output/io.js'
 import {measureRisks} from '../../state/risks.js'
 import {parameter, vhost} from '../kinds/index.js'
-import {keyOf} from '../kinds/kind.js'
+import {fetchItems, keyOf} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 import {describeItem, quote} from '../load/naming.js'
 import {fetchLinkRisks} from '../plan/links.js'
 import {fetchVhostContents} from '../plan/live_state.js'
 import type {Outcomes} from '../plan/outcomes.js'
 import {type Change, isPolicyKind, isRiskOf, vhostNameOf} from '../plan/plan.js'
-import {findPlanRisks, loadPlanState, needsState, predictState} from '../plan/risks.js'
+import {findPlanRisks, loadPlanState, mayAffectObjects, needsState, predictState} from '../plan/risks.js'
 
 /** One run of a plan. */
 export interface Execution {
@@ -50,8 +50,8 @@ export async function revalidate(execution: Execution, changes: readonly Change[
  */
 export const checkObjects: Check = async ({client, outcomes}, changes) => {
   for (const [kind, group] of groupBy(changes.filter(mayOverwrite), (change) => change.kind)) {
-    const vhosts = [...new Set(group.map(({item}) => String(item.vhost)))]
-    const liveItems = new Map((await kind.list(client, vhosts)).map((item) => [keyOf(kind, item), item]))
+    const items = group.map(({item}) => item)
+    const liveItems = new Map((await fetchItems(client, kind, items)).map((item) => [keyOf(kind, item), item]))
     for (const change of group) {
       const liveItem = liveItems.get(keyOf(kind, change.item))
       if (toCanonicalJson(liveItem) === toCanonicalJson(outcomes.interimItems.get(change) ?? change.live)) continue
@@ -95,6 +95,7 @@ export const checkRisks: Check = async (execution, changes) => {
       return owner !== undefined && !(owner.effects.hasRisk && allowsLoss(risk))
     }
     const findRisks = (state: VhostState) => findRemainingRisks(state, planned, outcomes).filter(isRefused)
+    if (!(await mayAffectObjects(client, name, planned))) continue
     const state = await loadPlanState(client, name, planned)
     // A queue that stays because its deletion has failed may depend on an object that is still to be deleted.
     while (group.some(outcomes.isPending)) {

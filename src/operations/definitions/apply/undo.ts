@@ -1,9 +1,11 @@
 import * as overview from '../../../client/api/overview.js'
+import * as permissions from '../../../client/api/permissions/index.js'
+import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {binding, exchange, permission, topicPermission, user, vhost} from '../kinds/index.js'
 import {type Category, categories, type DefinitionItem, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
-import {fetchUserDefinedItems, fetchVhostContents} from '../plan/live_state.js'
+import {fetchVhostContents} from '../plan/live_state.js'
 import type {Change} from '../plan/plan.js'
 
 /**
@@ -25,8 +27,12 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
       for (const dependent of await topicPermission.list(client, [String(live.vhost)]))
         if (dependent.exchange === live.name) remember(topicPermission, dependent)
     if (kind === user)
-      for (const entry of await fetchUserDefinedItems(client, undefined, [permission, topicPermission]))
-        if (entry.item.user === live.name) remember(entry.kind, entry.item)
+      for (const [grantKind, list] of [
+        [permission, permissions.listForUser],
+        [topicPermission, permissions.listTopicsForUser],
+      ] as const)
+        for (const grant of (await ignoreNotFound<JsonObject[]>(list(client, String(live.name)))) ?? [])
+          remember(grantKind, grant)
   }
   const creations = changes.filter(({action}) => action === 'create')
   return {

@@ -1,13 +1,12 @@
 import {createHash, randomUUID} from 'node:crypto'
 import {assertAllBindingsListed} from '../../../client/api/queues/unavailable.js'
 import {nodeSupports} from '../../../client/api/versions.js'
-import {listNames} from '../../../client/api/vhosts.js'
 import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import {groupByCategory} from '../apply/undo.js'
-import {binding, byKindAndName, exchange, kinds, queue, topicPermission, user, vhost} from '../kinds/index.js'
+import {binding, exchange, kinds, queue, sortByKindAndName, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {mapScalars} from '../kinds/values.js'
 import {mayContainSecrets} from '../load/secrets.js'
@@ -30,20 +29,18 @@ export interface DumpResult {
  * @throws VhostNotFound (65)
  */
 export async function dump(client: HttpClient, onlyVhost?: string): Promise<DumpResult> {
-  const vhosts = onlyVhost === undefined ? await listNames(client) : [onlyVhost]
-  const live = await fetchLiveState(client, kinds, vhosts)
-  if (onlyVhost !== undefined && !live.find(vhost, {name: onlyVhost})) throw new VhostNotFound(onlyVhost)
+  const selectedKinds = kinds.filter((kind) => onlyVhost === undefined || isInVhost(kind))
+  const [live, hasTopicPermissions] = await Promise.all([
+    fetchLiveState(client, {vhosts: onlyVhost === undefined ? undefined : [onlyVhost], kinds: selectedKinds}),
+    nodeSupports(client, 'topicPermissions'),
+  ])
+  const allItems = live.list()
+  const vhosts = allItems.filter(({kind}) => kind === vhost).map(({item}) => String(item.name))
+  if (onlyVhost !== undefined && vhosts.length === 0) throw new VhostNotFound(onlyVhost)
   await assertAllBindingsListed(client, vhosts)
-  const hasTopicPermissions = await nodeSupports(client, 'topicPermissions')
-  const dumpedKinds = kinds.filter(
-    (kind) => (onlyVhost === undefined || isInVhost(kind)) && (kind !== topicPermission || hasTopicPermissions),
-  )
+  const dumpedKinds = selectedKinds.filter((kind) => kind !== topicPermission || hasTopicPermissions)
   const references = new ReferenceFactory()
-  const liveItems = live
-    .list()
-    // The contents of a virtual host that has just been created were not read.
-    .filter(({kind, item}) => dumpedKinds.includes(kind) && (kind !== vhost || vhosts.includes(String(item.name))))
-    .sort(byKindAndName)
+  const liveItems = sortByKindAndName(allItems.filter(({kind}) => dumpedKinds.includes(kind)))
   const items = liveItems
     .filter(({kind, item}) => isUserDefined(kind, item, live))
     .map(({kind, item}) => {

@@ -1,7 +1,7 @@
 import {Document, type Node, Pair, Scalar, YAMLMap, YAMLSeq} from 'yaml'
 
 import {Float} from '../../../lib/float.js'
-import {isObject, type Json, type JsonObjectWith, type JsonWith, stringify} from '../../../lib/json.js'
+import {isObject, type Json, type JsonObject, type JsonObjectWith, type JsonWith, stringify} from '../../../lib/json.js'
 import {escapeControlCharacters} from '../../../output/terminal.js'
 
 /** A string that contains references and is serialized verbatim. In all other strings, `${` is escaped. */
@@ -21,8 +21,23 @@ export async function serializeDefinitions(definitions: Template, isJson: boolea
   const escapeText = 'rabbitmq_version' in definitions ? (text: string) => text : escapeReferences
   const plainJson = toPlainJson(definitions, escapeText)
   if (isJson) return `${await stringify(plainJson)}\n`
+  const parts = Object.entries(plainJson as JsonObject).flatMap(([name, value]) => {
+    if (!Array.isArray(value) || value.length === 0) return toYaml({[name]: value})
+    return Array.from({length: Math.ceil(value.length / chunkSize)}, (_, index) => {
+      const text = toYaml({[name]: value.slice(index * chunkSize, (index + 1) * chunkSize)})
+      // The first line is the name of the list.
+      return index === 0 ? text : text.slice(text.indexOf('\n') + 1)
+    })
+  })
+  return parts.join('')
+}
+
+/** The number of items that are converted at a time, because their YAML nodes take about 2 kB each. */
+const chunkSize = 1000
+
+function toYaml(value: Json): string {
   const document = new Document(null, {compat: 'yaml-1.1'})
-  document.contents = toYamlNode(plainJson)
+  document.contents = toYamlNode(value)
   return escapeControlCharacters(document.toString({lineWidth: 0, flowCollectionPadding: false}))
 }
 

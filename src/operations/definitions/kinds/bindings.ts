@@ -1,6 +1,8 @@
 import * as bindings from '../../../client/api/bindings/index.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {withNullsAsText} from '../../../client/table_values.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
+import {itemSchema, type Kind, keyOf, listAcrossVhosts} from './kind.js'
 import {formatValue, toMap} from './values.js'
 
 /** A binding has no name: all of its fields identify it. */
@@ -26,16 +28,30 @@ export const binding: Kind = {
   }),
   normalize: ({vhost, source, destination_type = 'queue', destination, routing_key = '', arguments: args}) =>
     ({vhost, source, destination_type, destination, routing_key, arguments: toMap(args)}) as JsonObject,
-  list: (client, vhosts) =>
-    listAcrossVhosts(vhosts, async (vhost) => {
-      const fields = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']
-      const liveBindings = await bindings.listDeclared(client, vhost, fields)
-      return liveBindings.map((liveBinding) => binding.normalize({...liveBinding, vhost}))
-    }),
+  list: (client, vhosts) => listAcrossVhosts(vhosts, (vhost) => listWith(bindings.listDeclared, client, vhost)),
+  listAll: (client, vhosts) => listAcrossVhosts(vhosts, (vhost) => listWith(bindings.list, client, vhost)),
+  async find(client, item) {
+    const liveBindings = await bindings.listBetween(client, item as bindings.BindingIdentity)
+    const liveItems = liveBindings.map((each) => binding.normalize({...each, vhost: item.vhost ?? ''}))
+    const isSame = (each: JsonObject) => keyOf(binding, each) === keyOf(binding, item)
+    // An export has text for a null argument.
+    return liveItems.find(isSame) ?? liveItems.find((each) => isSame(withNullsAsText(each)))
+  },
   isBuiltIn: ({source}) => source === '',
   // MQTT and STOMP clients bind their queues to the `amq.*` exchanges.
   isExemptFromPrune: ({source}) => String(source).startsWith('amq.'),
   isImportable: true,
   create: (client, item) => bindings.create(client, item as bindings.BindingIdentity),
   remove: (client, item) => bindings.remove(client, item as bindings.BindingIdentity),
+}
+
+async function listWith(list: typeof bindings.list, client: HttpClient, vhost: string): Promise<JsonObject[]> {
+  const liveBindings = await list(client, vhost, [
+    'source',
+    'destination',
+    'destination_type',
+    'routing_key',
+    'arguments',
+  ])
+  return liveBindings.filter(({source}) => source !== '').map((each) => binding.normalize({...each, vhost}))
 }

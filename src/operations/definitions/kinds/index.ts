@@ -50,5 +50,8 @@ export const kindOf = (category: Category, item: JsonObject): Kind =>
   kinds.find((kind) => kind.category === category && (kind.includes?.(item) ?? true)) as Kind
 
 /** Sorts by the creation order of kinds, then by key, so that equal plans and dumps print identically. */
-export const byKindAndName = (a: DefinitionItem, b: DefinitionItem): number =>
-  kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || compareBytes(keyOf(a.kind, a.item), keyOf(b.kind, b.item))
+export const sortByKindAndName = <T extends DefinitionItem>(entries: readonly T[]): T[] =>
+  entries
+    .map((entry) => ({entry, order: kinds.indexOf(entry.kind), key: keyOf(entry.kind, entry.item)}))
+    .sort((a, b) => a.order - b.order || compareBytes(a.key, b.key))
+    .map(({entry}) => entry)

@@ -1,5 +1,8 @@
+import {findOrList} from '../../../client/api/lookup.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {groupValues} from '../../../lib/collections.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import type {FeatureName} from '../../../model/capabilities.js'
 import type {AccessLevel} from '../../preflight.js'
 import {isEmpty} from './values.js'
@@ -58,6 +61,8 @@ export interface Kind {
   align?: (desired: JsonObject, live: JsonObject) => JsonObject
   /** Lists the objects in the given virtual hosts, in normal form. Cluster-wide kinds ignore `vhosts`. */
   list: (client: HttpClient, vhosts: readonly string[]) => Promise<JsonObject[]>
+  /** Like `list`, with fewer requests, if an administrator asks for all virtual hosts of the cluster. */
+  listAll?: Kind['list']
   /** Fetches one object by its identity fields; `undefined` if it does not exist. */
   find?: (client: HttpClient, item: JsonObject) => Promise<JsonObject | undefined>
   /** Whether RabbitMQ creates the object itself. Files neither create nor change such objects. */
@@ -110,11 +115,20 @@ export async function listAcrossVhosts<T>(
   vhosts: readonly string[],
   list: (vhost: string) => Promise<T[]>,
 ): Promise<T[]> {
-  const results: T[] = []
-  for (let index = 0; index < vhosts.length; index += 8)
-    for (const items of await Promise.all(vhosts.slice(index, index + 8).map(list)))
-      for (const item of items) results.push(item)
-  return results
+  return (await mapConcurrently(vhosts, list)).flat()
+}
+
+/**
+ * Fetches the live objects that have the identity of some items, one by one if there are few.
+ *
+ * @returns in normal form; may include other objects of their virtual hosts
+ */
+export async function fetchItems(client: HttpClient, kind: Kind, items: readonly JsonObject[]): Promise<JsonObject[]> {
+  if (items.length === 0) return []
+  const {find} = kind
+  const list = () => kind.list(client, [...new Set(items.map((item) => String(item.vhost)))])
+  const distinctItems = groupValues(items, (item) => keyOf(kind, item)).map(([first]) => first)
+  return find ? findOrList(distinctItems, (item) => find(client, item), list) : list()
 }
 
 /** Whether objects of a kind belong to a virtual host. */

@@ -1,7 +1,10 @@
+import {findVhostExport} from '../../../client/api/definitions/index.js'
 import * as deletionMarks from '../../../client/api/exchanges/deletion_marks.js'
 import * as parameters from '../../../client/api/parameters.js'
+import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {mapValues} from '../../../lib/collections.js'
+import {ignoreError, TooLarge} from '../../../lib/errors.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {itemSchema, type Kind} from './kind.js'
 
@@ -43,9 +46,11 @@ export const parameter: Kind = {
     ({vhost, component, name, value: unwrapSingleUris(value)}) as JsonObject,
   async list(client, vhosts) {
     const liveParameters = await parameters.list(client, vhosts)
-    return liveParameters
-      .filter((item) => vhosts.includes(String(item.vhost)) && !excludedComponents.has(String(item.component)))
-      .map((item) => parameter.normalize(item))
+    return toLiveItems(liveParameters.filter((item) => vhosts.includes(item.vhost)))
+  },
+  async find(client, item) {
+    const liveParameter = await parameters.find(client, item as parameters.Parameter)
+    return liveParameter && parameter.normalize(liveParameter)
   },
   isBuiltIn: ({component, value}) =>
     component === deletionMarks.component || (component === 'shovel' && isSelfDeletingShovel(value)),
@@ -53,6 +58,21 @@ export const parameter: Kind = {
   create: set,
   update: set,
   remove: (client, item) => parameters.clear(client, item as parameters.Parameter),
+}
+
+const toLiveItems = (liveParameters: readonly JsonObject[]) =>
+  liveParameters.filter((item) => parameter.includes?.(item)).map((item) => parameter.normalize(item))
+
+/**
+ * Like `parameter.list`, from the export of one virtual host. That takes the broker longer the more queues it has, but
+ * no other request has only its parameters.
+ *
+ * @returns `undefined` if there is no such export for this user
+ */
+export async function findExportedParameters(client: HttpClient, vhost: string): Promise<JsonObject[] | undefined> {
+  if (!session.isAdministrator(await session.whoami(client))) return undefined
+  const exported = await findVhostExport(client, vhost, ['parameters']).catch(ignoreError(TooLarge))
+  return exported?.parameters && toLiveItems(exported.parameters.map((item) => ({...item, vhost})))
 }
 
 /** A shovel that deletes itself after a number of messages or seconds is a one-off task, not desired state. */

@@ -24,6 +24,8 @@ export const permission: Kind = {
   }),
   normalize: ({vhost, user, configure, write, read}) => ({vhost, user, configure, write, read}) as JsonObject,
   list: (client, vhosts) => listAcrossVhosts(vhosts, (vhost) => permissions.listInVhost(client, vhost)),
+  listAll: permissions.list,
+  find: (client, {vhost, user}) => permissions.find(client, String(vhost), String(user)),
   create: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
   update: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
   remove: (client, {vhost, user}) => permissions.clear(client, String(vhost), String(user)),
@@ -47,6 +49,7 @@ export const topicPermission: Kind = {
   }),
   normalize: ({vhost, user, exchange, write, read}) => ({vhost, user, exchange, write, read}) as JsonObject,
   list: (client, vhosts) => listAcrossVhosts(vhosts, (vhost) => permissions.listTopicsInVhost(client, vhost)),
+  listAll: permissions.listTopics,
   create: setTopic,
   update: setTopic,
   remove: (client, {vhost, user, exchange}) =>

@@ -25,6 +25,7 @@ function createPolicyOperations(kind: policies.PolicyKind) {
       const livePolicies = await listAcrossVhosts(vhosts, (vhost) => policies.listInVhost(client, kind, vhost))
       return livePolicies.map((livePolicy) => normalize(livePolicy))
     },
+    listAll: async (client: HttpClient) => (await policies.list(client, kind)).map((each) => normalize(each)),
     findBlocker({definition}: JsonObject, _live: unknown, version: string) {
       const newerKeys = Object.keys(toMap(definition)).filter((key) => isNewerSetting(key, version))
       if (newerKeys.length > 0) return `RabbitMQ ${version} rejects ${newerKeys.join(', ')}`

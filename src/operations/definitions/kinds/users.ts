@@ -1,9 +1,10 @@
 import * as limits from '../../../client/api/limits.js'
 import * as session from '../../../client/api/session/index.js'
 import * as users from '../../../client/api/users/index.js'
+import {UserNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {findUserNameError} from '../../../client/http/fixed_routes.js'
-import {HttpError} from '../../../lib/errors.js'
+import {HttpError, ignoreError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
 import {toClause} from '../../../lib/text.js'
 import {hashAlgorithms, matchesStoredHash} from '../../../model/password_hashes.js'
@@ -54,6 +55,14 @@ export const user: Kind = {
     const [liveUsers, userLimits] = await Promise.all([users.listWithHashes(client), limits.listForUsers(client)])
     const limitsByUser = new Map(userLimits.map(({user, limits}) => [user, limits]))
     return liveUsers.map((liveUser) => user.normalize({...liveUser, limits: limitsByUser.get(liveUser.name) ?? {}}))
+  },
+  async find(client, item) {
+    const name = String(item.name)
+    const [liveUser, userLimits] = await Promise.all([
+      users.getWithHash(client, name).catch(ignoreError(UserNotFound)),
+      limits.getForUser(client, name).catch(ignoreError(UserNotFound)),
+    ])
+    return liveUser && user.normalize({...liveUser, limits: userLimits ?? {}})
   },
   findBlocker({name}) {
     const error = findUserNameError(String(name))

@@ -4,6 +4,8 @@ import type {Kind} from './kind.js'
 import {parameterSchema} from './parameters.js'
 import {toMap} from './values.js'
 
+const hasLimits = (item: limits.VhostLimits) => Object.keys(item.limits).length > 0
+
 /** Virtual host limits. Definitions files list them as the parameter `limits` of the component `vhost-limits`. */
 export const vhostLimits: Kind = {
   name: 'limits',
@@ -16,10 +18,8 @@ export const vhostLimits: Kind = {
   includes: ({component}) => component === 'vhost-limits',
   normalize: ({vhost, value}) => ({vhost: vhost ?? '', limits: toMap(value)}),
   toDefinition: ({vhost = '', limits = {}}) => ({vhost, component: 'vhost-limits', name: 'limits', value: limits}),
-  async list(client, vhosts) {
-    const liveLimits = await limits.listForVhosts(client)
-    return liveLimits.filter(({vhost, limits}) => vhosts.includes(vhost) && Object.keys(limits).length > 0)
-  },
+  list: async (client, vhosts) => (await limits.listForVhosts(client, vhosts)).filter(hasLimits),
+  listAll: async (client) => (await limits.listForVhosts(client)).filter(hasLimits),
   create: (client, {vhost, limits: desired}) => limits.setForVhost(client, String(vhost), toMap(desired)),
   update: (client, {vhost, limits: desired}) => limits.setForVhost(client, String(vhost), toMap(desired)),
   remove: (client, {vhost}) => limits.clearForVhost(client, String(vhost)),

@@ -1,8 +1,12 @@
+import {listNamedVhosts} from '../../../client/api/lookup.js'
 import * as session from '../../../client/api/session/index.js'
 import * as vhosts from '../../../client/api/vhosts.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
 import {listVhostFeatures} from '../../../model/required_features.js'
 import {itemSchema, type Kind} from './kind.js'
+
+const vhostFields = ['name', 'description', 'tags', 'default_queue_type', 'metadata', 'protected_from_deletion']
 
 const metadataSchemas = {
   description: {type: 'string'},
@@ -42,16 +46,8 @@ export const vhost: Kind = {
       protected_from_deletion,
     })
   },
-  async list(client) {
-    const fields = ['name', 'description', 'tags', 'default_queue_type', 'metadata', 'protected_from_deletion']
-    const liveVhosts = await vhosts.list(client, fields)
-    return liveVhosts.map((liveVhost) => ({
-      description: '',
-      tags: [],
-      protected_from_deletion: false,
-      ...vhost.normalize(liveVhost),
-    }))
-  },
+  list: async (client) => (await vhosts.list(client, vhostFields)).map(toLiveItem),
+  find: async (client, {name}) => (await fetchVhostItems(client, [String(name)]))[0],
   align: ({default_queue_type: type, ...desired}, live) =>
     type === undefined || matchesDefaultType(type, live) ? desired : {...desired, default_queue_type: type},
   isExemptFromPrune: ({name, protected_from_deletion}) => name === '/' || protected_from_deletion === true,
@@ -71,6 +67,17 @@ export const vhost: Kind = {
   },
   remove: (client, {name}) => vhosts.remove(client, String(name)),
 }
+
+const toLiveItem = (liveVhost: vhosts.Vhost): JsonObject => ({
+  description: '',
+  tags: [],
+  protected_from_deletion: false,
+  ...vhost.normalize(liveVhost),
+})
+
+/** Like `vhost.list`, for those of some virtual hosts that exist. */
+export const fetchVhostItems = async (client: HttpClient, names: readonly string[]): Promise<JsonObject[]> =>
+  (await listNamedVhosts(client, names, vhostFields)).map(toLiveItem)
 
 /** If the broker reports no default queue type, it is classic. */
 const matchesDefaultType = (type: Json, {default_queue_type: liveType = 'classic'}: JsonObject) => type === liveType

@@ -1,8 +1,10 @@
 import * as overview from '../../../client/api/overview.js'
+import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import * as session from '../../../client/api/session/index.js'
 import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {findNullEntry, withNullsAsText} from '../../../client/table_values.js'
+import {countBy} from '../../../lib/collections.js'
 import {ConfigError, ignoreStatus} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import {isNewerSetting} from '../../../model/queue_arguments.js'
@@ -14,10 +16,11 @@ import type {Selection} from '../../recreate/recovery.js'
 import {describeUnmanagedShovel, listShovels, mustStop, type Shovel, usesItem} from '../../recreate/shovels.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {findBufferRisks} from '../../state/shovels.js'
-import {kinds, parameter, queue} from '../kinds/index.js'
+import {exchange, kinds, parameter, queue} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
+import {listDependencies} from './dependencies.js'
 import {analyseChanges, type LoadedVhost} from './effects.js'
 import {ItemFilter} from './item_filter.js'
 import {fetchLiveState, type LiveState, toResourceRef} from './live_state.js'
@@ -71,16 +74,20 @@ export async function compare(
   desired: DesiredState,
   options: ComparisonOptions,
 ): Promise<Comparison> {
-  const cluster = await overview.getClusterName(client)
-  if (desired.cluster !== undefined && desired.cluster !== cluster)
-    throw new ConfigError(`the files are for the cluster ${quote(desired.cluster)}, and this is ${quote(cluster)}.`)
+  // The files may be for a cluster whose objects this user cannot read.
+  const verifiedCluster = desired.cluster === undefined ? undefined : await overview.getClusterName(client)
+  if (verifiedCluster !== desired.cluster)
+    throw new ConfigError(
+      `the files are for the cluster ${quote(String(desired.cluster))}, and this is ${quote(String(verifiedCluster))}.`,
+    )
   const {filter = new ItemFilter(), isExcluded = () => false, loaded, findMigratedQueue} = options
   const replan = (client: HttpClient) => fetchPlan(client, desired, options, filter)
   const states = loaded && [...loaded.values()].map(({state}) => state)
-  const draft = await fetchPlan(client, desired, options, filter, states)
-  const listedItems = [...desired.present.values(), ...desired.absent.values()].filter(({kind, item}) =>
-    filter.matches(kind, item),
-  )
+  const [cluster, draft] = await Promise.all([
+    verifiedCluster ?? overview.getClusterName(client),
+    fetchPlan(client, desired, options, filter, states),
+  ])
+  const listedItems = selectListedItems(desired, filter)
   const analysis = await analyseChanges(
     client,
     draft.changes.filter((change) => !isExcluded(change)),
@@ -130,6 +137,10 @@ const describeIgnoredArguments = ({changes}: Plan, version: string): string[] =>
     .filter((name) => isNewerSetting(name, version))
     .map((name) => `the queue argument ${name} has no effect on RabbitMQ ${version}`)
 
+const selectListedItems = ({present, absent}: DesiredState, filter: ItemFilter): DefinitionItem[] =>
+  [...present.values(), ...absent.values()].filter(({kind, item}) => filter.matches(kind, item))
+
+/** Reads only the objects that the files name, unless there are many or others may be pruned. */
 async function fetchPlan(
   client: HttpClient,
   desired: DesiredState,
@@ -142,10 +153,23 @@ async function fetchPlan(
     ...[...desired.absent.values()].map(({kind}) => kind.category),
   ])
   const comparedKinds = kinds.filter((kind) => categories.has(kind.category) && filter.matchesKind(kind))
-  const live = await fetchLiveState(client, comparedKinds, desired.vhosts, states)
-  const [caller, nodeVersions] = await Promise.all([session.whoami(client), versions.list(client)])
+  const listedItems = selectListedItems(desired, filter)
+  const counts = countBy(listedItems, ({kind}) => kind)
+  const prunes = options.prune || options.pruneUsers || options.pruneVhosts
+  const listedKinds = comparedKinds.filter((kind) => prunes || !kind.find || (counts.get(kind) ?? 0) > maxNamedObjects)
+  const dependencies = listedItems.flatMap(({kind, item}) => listDependencies(kind, item))
+  const items = [
+    ...listedItems,
+    ...dependencies.filter(({kind, item}) => !(kind === exchange && kind.isBuiltIn?.(item))),
+  ]
+  const [live, caller, nodeVersions] = await Promise.all([
+    fetchLiveState(client, {vhosts: [...desired.vhosts], kinds: listedKinds, items, states}),
+    session.whoami(client),
+    versions.list(client),
+  ])
   return createPlan(withLiveNulls(desired, live), live, {
     ...options,
+    isComplete: listedKinds.length === comparedKinds.length,
     username: caller.name,
     versions: nodeVersions,
     isSelected: filter.matches,

@@ -1,3 +1,4 @@
+import {listNamedVhosts} from '../../../client/api/lookup.js'
 import * as overview from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
@@ -19,7 +20,7 @@ import {type Selection, selectsRun} from '../../recreate/recovery.js'
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
 import {loadWholeVhost} from '../../state/load.js'
 import {isTemporary} from '../../temporary.js'
-import {queue, vhost} from '../kinds/index.js'
+import {queue} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
 import {isPluginQueue, toLiveItem, toQueueDefinition} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
@@ -51,8 +52,11 @@ export interface QuorumConversion {
  * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if that would break its clients
  */
 export async function planQuorumConversion(client: HttpClient, options: ConversionOptions): Promise<QuorumConversion> {
-  const [{rabbitmq_version: version}, liveVhosts] = await Promise.all([overview.get(client), vhost.list(client, [])])
-  const journals = await listJournals(client)
+  const [{rabbitmq_version: version}, liveVhosts, journals] = await Promise.all([
+    overview.get(client),
+    listNamedVhosts(client, options.vhosts),
+    listJournals(client),
+  ])
   const conversions = []
   const loaded = new Map<string, LoadedVhost>()
   for (const name of options.vhosts) {

@@ -1,7 +1,8 @@
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions/index.js'
-import {listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
+import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
+import {listUnavailable, listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
 import {hasRates} from '../../../client/api/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -9,6 +10,7 @@ import {describeUnwritable} from '../../../client/table_values.js'
 import {clock} from '../../../lib/clock.js'
 import {countBy, groupBy} from '../../../lib/collections.js'
 import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {predictBehaviour} from '../../../model/behaviour/compare.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {countOf, describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
@@ -20,7 +22,7 @@ import {findStaleReplicaRisk, listDownNodes} from '../../recreate/queues/members
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
 import {listDefaultExchangePublishers} from '../../state/clients.js'
 import {measureRisks} from '../../state/risks.js'
-import {binding, byKindAndName, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
+import {binding, exchange, operatorPolicy, policy, queue, sortByKindAndName, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
 import {fetchLinkRisks} from './links.js'
 import {fetchVhostContents, toResourceRef} from './live_state.js'
@@ -34,7 +36,15 @@ import {
   vhostNameOf,
   withEffects,
 } from './plan.js'
-import {duringReplacement, findPlanRisks, loadPlanState, needsState, predictState, toRiskObject} from './risks.js'
+import {
+  duringReplacement,
+  findPlanRisks,
+  loadPlanState,
+  mayAffectObjects,
+  needsState,
+  predictState,
+  toRiskObject,
+} from './risks.js'
 
 type Analysis = Pick<Plan, 'changes' | 'risks'>
 
@@ -50,20 +60,18 @@ export async function analyseChanges(
   changes: readonly Change[],
   loaded?: ReadonlyMap<string, LoadedVhost>,
 ): Promise<Analysis> {
-  const analyses: Analysis[] = []
   const since = clock.now()
-  for (const [name, group] of groupBy(changes, vhostNameOf)) {
-    const isNew = group.some(({kind, action}) => kind === vhost && action === 'create')
-    const analysis =
-      isNew || !group.some(needsState) ? undefined : await analyseVhost(client, group, since, loaded?.get(name))
-    const analysed = analysis?.changes ?? group
-    analyses.push({
-      changes: isNew ? group : await withOutageBlockers(client, name, analysed),
-      risks: analysis?.risks ?? [],
-    })
-  }
+  const analyses = await mapConcurrently(groupBy(changes, vhostNameOf), async ([name, group]): Promise<Analysis> => {
+    if (group.some(({kind, action}) => kind === vhost && action === 'create')) return {changes: group, risks: []}
+    const known = loaded?.get(name)
+    const isAnalysed = known ? group.some(needsState) : await mayAffectObjects(client, name, group)
+    const analysis = isAnalysed
+      ? await analyseVhost(client, group, since, known)
+      : {changes: group.map((each) => (isPolicyKind(each.kind) ? withEffects(each, {queues: 0}) : each)), risks: []}
+    return {...analysis, changes: await withOutageBlockers(client, name, analysis.changes)}
+  })
   return {
-    changes: analyses.flatMap((each) => each.changes).sort(byKindAndName),
+    changes: sortByKindAndName(analyses.flatMap((each) => each.changes)),
     risks: [...analyses.flatMap((each) => each.risks), ...(await fetchLinkRisks(client, changes))],
   }
 }
@@ -219,7 +227,13 @@ function findUnwritableBinding({action, effects: {bindings = []}}: Change): stri
 async function withOutageBlockers(client: HttpClient, vhost: string, changes: readonly Change[]) {
   const isAffected = ({kind, action, effects}: Change) =>
     kind === exchange ? action !== 'create' : kind === binding || (kind === queue && effects.outage)
-  const hidingQueues = changes.some(isAffected) ? await listWithUnknownBindings(client, vhost) : []
+  const affected = changes.filter(isAffected)
+  if (affected.length === 0 || !(await treatsDownQueuesAsMissing(client))) return changes
+  const names = [...new Set(affected.map(({item}) => nameOf(item)))]
+  // Any queue may be bound to an exchange.
+  const hidingQueues = affected.some(({kind}) => kind === exchange)
+    ? await listWithUnknownBindings(client, vhost)
+    : (await listUnavailable(client, vhost, names)).filter(({type}) => type === 'classic')
   if (hidingQueues.length === 0) return changes
   const {rabbitmq_version: version} = await overview.get(client)
   return changes.map((change) => {

@@ -1,33 +1,56 @@
+import {isDeepStrictEqual} from 'node:util'
+import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {ignoreError} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
 import type {Risk} from '../../../model/risks/risk.js'
+import {NotLoaded} from '../../../model/routing.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {fetchCountIfKnown} from '../../state/counts.js'
-import {loadWholeVhost, predictNewVhost} from '../../state/load.js'
+import {loadVhost, type Needs, predictNewVhost, withoutTemporaryPolicies} from '../../state/load.js'
 import {fetchUpstreamRisks} from '../../state/risks.js'
 import {findBufferRisks, findDestinationRisks, toEnd} from '../../state/shovels.js'
-import {parameter} from '../kinds/index.js'
+import * as kinds from '../kinds/index.js'
+import type {Kind} from '../kinds/kind.js'
 import {type Change, vhostNameOf} from './plan.js'
 import {predictState} from './risks.js'
 
-type Loader = (vhost: string) => Promise<VhostState>
+type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
 /** Finds the risks of the federation upstreams and shovels among the pending changes of a plan. */
 export async function fetchLinkRisks(client: HttpClient, changes: readonly Change[]): Promise<Risk[]> {
   const states = new Map<string, Promise<VhostState>>()
-  const loadOrPredict: Loader = async (vhost) =>
-    (await loadWholeVhost(client, vhost).catch(ignoreError(VhostNotFound))) ?? predictNewVhost(client, vhost)
-  const load: Loader = (vhost) => getOrCompute(states, vhost, () => loadOrPredict(vhost))
-  const parameters = changes.filter(({kind}) => kind === parameter)
+  const loadOrPredict: Loader = async (vhost, needs) => {
+    const state = await loadVhost(client, vhost, needs).catch(ignoreError(VhostNotFound))
+    return state ? withoutTemporaryPolicies(state) : predictNewVhost(client, vhost)
+  }
+  const loadPart: Loader = (vhost, needs) =>
+    getOrCompute(states, JSON.stringify([vhost, needs]), () => loadOrPredict(vhost, needs))
+  const loadWhole: Loader = (vhost) => loadPart(vhost, {queues: 'all', exchanges: 'all'})
+  const parameters = changes.filter(({kind}) => kind === kinds.parameter)
   const items = parameters.map(({item}) => item)
   const risks = await fetchUpstreamRisks(client, items)
-  for (const change of parameters.filter(({item}) => item.component === 'shovel')) {
+  const shovelChanges = parameters.filter(({item}) => item.component === 'shovel')
+  const isLarge = changes.length > maxNamedObjects
+  for (const change of shovelChanges) {
     if (change.live) risks.push(...findBufferRisks(change.live))
-    if (change.action !== 'delete') risks.push(...(await fetchBacklogRisks(client, load, change, changes)))
+    if (change.action === 'delete') continue
+    const fetchWith = (load: Loader) => fetchBacklogRisks(client, load, change, changes)
+    // The plan may open a route that the loader has not followed.
+    const found =
+      isLarge || hasSecretNames(change) ? undefined : await fetchWith(loadPart).catch(ignoreError(NotLoaded))
+    risks.push(...(found ?? (await fetchWith(loadWhole))))
   }
   return risks
+}
+
+/** A name in a shovel may come from a secret, which must not become part of a request's path. */
+function hasSecretNames({item, redactedItem = item}: Change): boolean {
+  const listNames = (shovel: JsonObject) =>
+    [toEnd(shovel, 'src'), toEnd(shovel, 'dest')].flatMap(({queue, exchange, key}) => [queue, exchange, key])
+  return !isDeepStrictEqual(listNames(item), listNames(redactedItem))
 }
 
 /** The destination of a shovel counts only if its source may have a backlog: future messages go where the files say. */
@@ -36,12 +59,17 @@ async function fetchBacklogRisks(client: HttpClient, load: Loader, change: Chang
   const {localVhost: sourceVhost, queue: source} = toEnd(shovel, 'src')
   const {localVhost: vhost, queue, exchange} = toEnd(shovel, 'dest')
   if (source === undefined || vhost === undefined) return []
-  if (sourceVhost !== undefined && !(await load(sourceVhost)).findQueue(source)) return []
-  const predict: Loader = async (name) => {
+  if (sourceVhost !== undefined && !(await load(sourceVhost, {queues: [source]})).findQueue(source)) return []
+  const predict: Loader = async (name, {queues = [], exchanges = []}) => {
     const planned = changes.filter((each) => vhostNameOf(each) === name)
-    return predictState(await load(name), planned)
+    const withPlanned = (names: readonly string[] | 'all', kind: Kind) =>
+      names === 'all'
+        ? names
+        : [...new Set([...names, ...planned.filter((each) => each.kind === kind).map(({item}) => String(item.name))])]
+    const needs = {queues: withPlanned(queues, kinds.queue), exchanges: withPlanned(exchanges, kinds.exchange)}
+    return predictState(await load(name, needs), planned)
   }
-  const state = await predict(vhost)
+  const state = await predict(vhost, {queues: queue ? [queue] : [], exchanges: [exchange ?? '']})
   // A shovel cannot publish to a missing exchange.
   if (exchange && !state.routing.findExchange(exchange)) return []
   const {risks} = await findDestinationRisks(predict, shovel)

@@ -1,12 +1,16 @@
-import {listNames} from '../../../client/api/vhosts.js'
+import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {getOrCompute} from '../../../lib/collections.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {VhostState} from '../../../model/vhost_state.js'
+import {temporaryObjectName} from '../../recreate/item.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {isRmqctlObject} from '../../temporary.js'
-import {binding, exchange, kinds, permission, policy, queue, user, vhost} from '../kinds/index.js'
-import {type DefinitionItem, isInVhost, type Kind, keyOf} from '../kinds/kind.js'
+import {binding, exchange, kinds, parameter, policy, queue, vhost} from '../kinds/index.js'
+import {type DefinitionItem, fetchItems, isInVhost, type Kind, keyOf} from '../kinds/kind.js'
+import {findExportedParameters} from '../kinds/parameters.js'
 import {toLiveItem} from '../kinds/queues.js'
+import {fetchVhostItems} from '../kinds/vhosts.js'
 
 /** The objects on a broker, for some kinds and virtual hosts, indexed by kind and key. */
 export class LiveState {
@@ -28,34 +32,65 @@ export class LiveState {
     kinds.flatMap((kind) => Array.from(this.#objects.get(kind)?.values() ?? [], (item) => ({kind, item})))
 }
 
-/**
- * Fetches the objects of the requested kinds, and of the kinds that they depend on, in the given virtual hosts. The
- * list of virtual hosts is always fetched. Nonexistent virtual hosts and rmqctl's internal objects are skipped.
- *
- * @param states all of these virtual hosts, if they have just been loaded
- */
-export async function fetchLiveState(
-  client: HttpClient,
-  requestedKinds: readonly Kind[],
-  vhosts: Iterable<string>,
-  states?: readonly VhostState[],
-): Promise<LiveState> {
-  const requiredKinds = new Set(requestedKinds)
-  if (requiredKinds.has(permission)) requiredKinds.add(user)
-  if (requiredKinds.has(binding)) requiredKinds.add(queue).add(exchange)
-  const liveVhosts = await vhost.list(client, [])
-  const existingVhosts = [...vhosts].filter((name) => liveVhosts.some((liveVhost) => liveVhost.name === name))
-  let internalQueues: ResourceRef[] = []
-  const fetchKind = async (kind: Kind): Promise<[Kind, Map<string, JsonObject>]> => {
-    if (kind === vhost) return [kind, indexByKey(kind, liveVhosts)]
-    const shouldFetch = requiredKinds.has(kind) && (existingVhosts.length > 0 || !isInVhost(kind))
-    const items = shouldFetch ? ((states && listLoaded(kind, states)) ?? (await kind.list(client, existingVhosts))) : []
-    if (kind === queue) internalQueues = items.filter(isInternalItem).map(toResourceRef)
-    const visibleItems = items.filter((item) => !isInternalItem(item))
-    return [kind, indexByKey(kind, visibleItems)]
-  }
-  return new LiveState(new Map(await Promise.all(kinds.map(fetchKind))), internalQueues)
+/** The part of a broker to read. */
+interface Scope {
+  /** Default: all. The virtual hosts themselves are always read. */
+  vhosts?: readonly string[] | undefined
+  /** The kinds of which all objects are needed. */
+  kinds: readonly Kind[]
+  /** Further objects, with at least their identity fields. */
+  items?: readonly DefinitionItem[]
+  /** All of the virtual hosts, if they have just been loaded. */
+  states?: readonly VhostState[] | undefined
 }
+
+/** The time to export a virtual host grows with the product of its queues and bindings. */
+const maxExportedQueues = 1000
+
+/** Fetches the objects in a scope. Nonexistent virtual hosts and rmqctl's internal objects are skipped. */
+export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<LiveState> {
+  const {items = [], states} = scope
+  const listedKinds = new Set(scope.kinds)
+  // Whether a binding is pruned depends on its ends.
+  if (listedKinds.has(binding)) listedKinds.add(queue).add(exchange)
+  const selectItems = (kind: Kind) => items.filter((each) => each.kind === kind).map(({item}) => item)
+  const vhostNames = scope.vhosts && [...scope.vhosts, ...selectItems(vhost).map(({name}) => String(name))]
+  const hasAllVhosts = !vhostNames || listedKinds.has(vhost)
+  const liveVhosts = await (hasAllVhosts ? vhost.list(client, []) : fetchVhostItems(client, vhostNames))
+  const vhosts = liveVhosts.map(({name}) => String(name)).filter((name) => scope.vhosts?.includes(name) ?? true)
+  const isWholeCluster =
+    hasAllVhosts &&
+    vhosts.length > 1 &&
+    vhosts.length === liveVhosts.length &&
+    session.isAdministrator(await session.whoami(client))
+
+  const fetchNamed = async (kind: Kind) => {
+    const named = selectItems(kind).filter((item) => !isInVhost(kind) || vhosts.includes(String(item.vhost)))
+    // An interrupted replacement may have left one without a journal.
+    const temporaryQueues = kind === queue ? named.map(toTemporaryQueue) : []
+    return (await Promise.all([named, temporaryQueues].map((each) => fetchItems(client, kind, each)))).flat()
+  }
+  const fetchListed = async (kind: Kind) => {
+    if (isInVhost(kind) && vhosts.length === 0) return []
+    const [onlyVhost] = vhosts.length === 1 && kind === parameter && listedKinds.has(queue) ? vhosts : []
+    const isExported = onlyVhost !== undefined && (await fetchOnce(queue)).length <= maxExportedQueues
+    const exported = isExported ? await findExportedParameters(client, onlyVhost) : undefined
+    return exported ?? ((isWholeCluster && kind.listAll) || kind.list)(client, vhosts)
+  }
+  const fetched = new Map([[vhost, Promise.resolve(liveVhosts)]])
+  const fetchKind = async (kind: Kind) =>
+    (states && listLoaded(kind, states)) ?? (listedKinds.has(kind) ? fetchListed(kind) : fetchNamed(kind))
+  const fetchOnce = (kind: Kind): Promise<JsonObject[]> => getOrCompute(fetched, kind, () => fetchKind(kind))
+  const objects = await Promise.all(
+    kinds.map(async (kind) => [kind, indexVisible(kind, await fetchOnce(kind))] as const),
+  )
+  return new LiveState(new Map(objects), (await fetchOnce(queue)).filter(isInternalItem).map(toResourceRef))
+}
+
+const toTemporaryQueue = (item: JsonObject): JsonObject => ({
+  ...item,
+  name: temporaryObjectName({kind: 'queue', name: String(item.name)}),
+})
 
 function listLoaded(kind: Kind, states: readonly VhostState[]): JsonObject[] | undefined {
   if (kind === policy) return states.flatMap(({facts}) => facts.rules.policies.map((each) => policy.normalize(each)))
@@ -73,13 +108,9 @@ export async function fetchUserDefinedItems(
   onlyVhost?: string,
   selectedKinds: readonly Kind[] = kinds,
 ): Promise<DefinitionItem[]> {
-  const vhostNames = onlyVhost === undefined ? await listNames(client) : [onlyVhost]
-  const isSelected = ({kind, item}: DefinitionItem) => kind !== vhost || vhostNames.includes(String(item.name))
-  const live = await fetchLiveState(client, selectedKinds, vhostNames)
-  return live
-    .list()
-    .filter(({kind, item}) => !kind.isBuiltIn?.(item) && item.exclusive !== true)
-    .filter(isSelected)
+  const vhosts = onlyVhost === undefined ? undefined : [onlyVhost]
+  const live = await fetchLiveState(client, {vhosts, kinds: selectedKinds.filter((kind) => kind !== vhost)})
+  return live.list().filter(({kind, item}) => !kind.isBuiltIn?.(item) && item.exclusive !== true)
 }
 
 /** Fetches all objects in a virtual host except built-in ones, exclusive queues and rmqctl's internal objects. */
@@ -93,4 +124,5 @@ export const isInternalItem = (item: JsonObject) =>
 /** Identifies a queue or an exchange. */
 export const toResourceRef = (item: JsonObject): ResourceRef => ({vhost: String(item.vhost), name: String(item.name)})
 
-const indexByKey = (kind: Kind, items: readonly JsonObject[]) => new Map(items.map((item) => [keyOf(kind, item), item]))
+const indexVisible = (kind: Kind, items: readonly JsonObject[]) =>
+  new Map(items.filter((item) => kind === vhost || !isInternalItem(item)).map((item) => [keyOf(kind, item), item]))

@@ -9,7 +9,7 @@ import type {Risk} from '../../../model/risks/risk.js'
 import type {ItemRef} from '../../recreate/item.js'
 import type {UnfinishedRun} from '../../recreate/recovery.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {binding, byKindAndName, operatorPolicy, permission, policy, queue, user, vhost} from '../kinds/index.js'
+import {binding, operatorPolicy, permission, policy, queue, sortByKindAndName, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, nameOf, toDefinition} from '../kinds/kind.js'
 import {compare, type Difference} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
@@ -142,9 +142,10 @@ export type Plan = Readonly<{
   unchanged: number
   /**
    * The number of live objects, in the categories and virtual hosts of the files, that no file lists and that are kept.
+   * It is unknown if only the objects of the files were read.
    */
-  unmanaged: number
-  /** Whether `--prune` would delete any unmanaged object. */
+  unmanaged: Count
+  /** Whether `--prune` may delete any unmanaged object. */
   isPrunable: boolean
   /** Unmanaged objects that `--prune-vhosts` or `--prune-users` would delete if the broker did not protect them. */
   protectedItems: DefinitionItem[]
@@ -170,6 +171,8 @@ interface PlanOptions extends PruneOptions {
   username: string
   /** The versions of the running nodes, such as `4.0.5`. */
   versions: readonly string[]
+  /** Whether the live state has all objects in the scopes of the files. */
+  isComplete: boolean
   /** Whether an object is selected by `--only`. */
   isSelected: (kind: Kind, item: JsonObject) => boolean
 }
@@ -203,12 +206,13 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
   return {
     recoveries: [],
     internalQueues: live.internalQueues,
-    changes: allChanges.sort(byKindAndName),
+    changes: sortByKindAndName(allChanges),
     risks: [],
     unchanged: comparisons.length - changes.length,
-    unmanaged: unmanaged.length - prunedItems.length,
+    unmanaged: options.isComplete ? unmanaged.length - prunedItems.length : 'unknown',
     isPrunable:
-      !options.prune && unmanaged.some((entry) => shouldPrune(entry, desired, live, {...options, prune: true})),
+      !options.prune &&
+      (!options.isComplete || unmanaged.some((entry) => shouldPrune(entry, desired, live, {...options, prune: true}))),
     protectedItems: unmanaged.filter((entry) => isProtectedFromPrune(entry, options)),
     builtIn: desired.builtIn.filter(isSelected).length,
     dangling: danglingItems.length,

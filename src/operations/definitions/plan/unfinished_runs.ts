@@ -1,6 +1,5 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {formatList} from '../../../lib/text.js'
-import {compileBytePattern} from '../../../model/byte_pattern.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import {type ItemRef, temporaryObjectName} from '../../recreate/item.js'
 import {describeJournal, isVerified, type Journal, quoteName, readJournals} from '../../recreate/journal.js'
@@ -10,7 +9,7 @@ import {usesItem} from '../../recreate/shovels.js'
 import {binding, exchange, parameter, queue, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
 import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.js'
-import {duringReplacement} from './risks.js'
+import {duringReplacement, mayMatch} from './risks.js'
 
 const toKey = ({kind, vhost, name}: ItemRef) => keyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 
@@ -116,12 +115,4 @@ function affects(journal: Journal, change: Change): boolean {
   const names = journal.items.flatMap((replaced) => [replaced.name, temporaryObjectName(replaced)])
   const patterns = [item, live ?? item].map(({pattern}) => String(pattern))
   return item.vhost === journal.vhost && patterns.some((pattern) => mayMatch(pattern, names))
-}
-
-function mayMatch(pattern: string, names: readonly string[]): boolean {
-  try {
-    return names.some(compileBytePattern(pattern))
-  } catch {
-    return true
-  }
 }

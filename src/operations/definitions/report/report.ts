@@ -191,7 +191,7 @@ export function formatSummary({plan, missingFlags, outcomes}: PlanReport): strin
   ]
   const totals = [!hasWrites(plan) ? 'There is nothing to change' : counts.join(', ')]
   if (unchanged > 0) totals.push(`${unchanged} unchanged`)
-  if (unmanaged > 0) totals.push(`${pluralize(unmanaged, 'unmanaged object')} ignored`)
+  if (unmanaged !== 'unknown' && unmanaged > 0) totals.push(`${pluralize(unmanaged, 'unmanaged object')} ignored`)
 
   const lines = [`${totals.filter(Boolean).join('; ')}.`]
   for (const item of plan.protectedItems) lines.push(`The ${describeItem(item)} is protected and was not pruned.`)
@@ -217,7 +217,7 @@ export function toPlanJson({cluster, plan, failure, outcomes}: PlanReport): Json
     format: 1,
     cluster,
     unchanged: plan.unchanged,
-    ignored: plan.unmanaged + plan.builtIn + plan.dangling,
+    ignored: plan.unmanaged === 'unknown' ? null : plan.unmanaged + plan.builtIn + plan.dangling,
     needs: listRequiredFlags(plan),
     ...omitUndefined({failure}),
     overrides: plan.overrides.map(({file, target, fields}) => ({

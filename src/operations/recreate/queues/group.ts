@@ -190,9 +190,9 @@ export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGro
  * can still declare queues, and at least as many as the preflight check has made sure of.
  */
 export async function fetchGroupSize(client: HttpClient, vhost: string): Promise<number> {
-  const vhostLimits = await limits.listForVhosts(client).catch(ignoreStatus(401, 403))
+  const vhostLimits = await limits.listForVhosts(client, [vhost]).catch(ignoreStatus(401, 403))
   if (!vhostLimits) return minGroupSize
-  const limit = Number(vhostLimits.find((each) => each.vhost === vhost)?.limits['max-queues'] ?? -1)
+  const limit = Number(vhostLimits[0]?.limits['max-queues'] ?? -1)
   if (limit < 0) return maxGroupSize
   const spareCount = limit - (await queues.list(client, vhost, ['name'])).length
   return Math.max(minGroupSize, Math.min(maxGroupSize, Math.floor(spareCount / 2)))

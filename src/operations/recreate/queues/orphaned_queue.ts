@@ -1,7 +1,7 @@
+import {listNamedVhosts} from '../../../client/api/lookup.js'
 import * as messages from '../../../client/api/messages/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {hasStatistics} from '../../../client/api/statistics.js'
-import * as vhosts from '../../../client/api/vhosts.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {HttpError, TimedOut, ToolError} from '../../../lib/errors.js'
@@ -46,8 +46,8 @@ export async function removeOrphanedQueue(
 
 /** A queue that has lost quorum is also unresponsive and has no statistics, but it may contain messages. */
 async function assertMembersRunning(client: HttpClient, {vhost, name}: ResourceRef, members: string[] = []) {
-  const liveVhosts = await vhosts.list(client, ['name', 'cluster_state'])
-  const states = liveVhosts.find((liveVhost) => liveVhost.name === vhost)?.cluster_state
+  const [liveVhost] = await listNamedVhosts(client, [vhost], ['cluster_state'])
+  const states = liveVhost?.cluster_state
   const downMembers = members.filter((member) => states?.[member] !== 'running')
   if (downMembers.length > 0)
     throw new ToolError(`the queue '${name}' cannot be checked while ${downMembers.join(', ')} is down.`, 'unavailable')

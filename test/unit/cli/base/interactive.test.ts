@@ -1,12 +1,10 @@
 import {writeFileSync} from 'node:fs'
-
 import {describe, expect, it} from 'vitest'
-
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
+import {FakeBroker} from '../../../helpers/fake_broker.js'
 import {management, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {createClassicQueue, mockBroker} from '../../../helpers/provisioning.js'
 import {withStreams} from '../../../helpers/run.js'
 
 mockNetwork()
@@ -80,15 +78,18 @@ it('suggests a similar virtual host, but not in compatibility mode', async () =>
 })
 
 it('diff explains how to list unmanaged objects that --prune would delete', async () => {
-  const file = writeDefinitionsFile('queues: [{name: a}]')
-  const noteWith = async (other: object) => {
-    mockBroker([createClassicQueue('a'), other])
-    return (await run('diff', file)).stderr
+  const broker = new FakeBroker()
+  const noteFor = async (count: number) => {
+    const queues = Array.from({length: count}, (_, index) => ({name: `q${index}`}))
+    return (await run('diff', writeDefinitionsFile(JSON.stringify({queues})))).stderr
   }
-  expect(await noteWith(createClassicQueue('b'))).toBe(
-    'Note: add --prune to show objects that exist only on the broker.\n',
-  )
-  expect(await noteWith(createClassicQueue('b', {auto_delete: true}))).toBe('')
+  const note = 'Note: add --prune to show objects that exist only on the broker.\n'
+  const other = broker.addQueue('other')
+  expect(await noteFor(21)).toBe(note)
+  other.overrides = {auto_delete: true}
+  expect(await noteFor(21)).toBe('')
+  // For a small file, the other queues are not read.
+  expect(await noteFor(1)).toBe(note)
 })
 
 it('names the command that checks a connection, with its options', async () => {

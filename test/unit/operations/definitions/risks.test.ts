@@ -26,7 +26,7 @@ const setPolicy = (definition: object, pattern?: string) => broker.policies.set(
 const setOperatorPolicy = (definition: object) =>
   broker.on(/^GET \/operator-policies/, () => [200, [toPolicy(definition)]])
 /** Runs a function after the plan, when its first change is written. */
-const afterPlan = (change: () => unknown) => broker.on(/^POST \/definitions/, () => void change())
+const afterPlan = (change: () => unknown) => broker.on(/^PUT \/exchanges/, () => void change())
 const firstChange = 'exchanges: [{name: first}]\n'
 
 function addRoute(exchange: string, queue: string) {
@@ -175,7 +175,7 @@ describe('a dead-letter route', () => {
       exitCode: 3,
       stdout: expect.stringContaining('the queue "jobs" would now lose messages'),
     })
-    expect(broker.writes).toEqual(['POST /definitions'])
+    expect(broker.writes).toEqual(['PUT /exchanges/first'])
   })
 
   it('is not interrupted between the deletion of a policy and the replacement that restores it', async () => {
@@ -268,7 +268,14 @@ describe('a new shovel', () => {
       exitCode: 3,
       stdout: expect.stringContaining('the queue "b" would now lose messages'),
     })
-    expect(broker.writes).toEqual(['POST /definitions'])
+    expect(broker.writes).toEqual(['PUT /exchanges/first'])
+  })
+
+  it('reads only the objects that it touches', async () => {
+    for (const name of ['a', 'b', 'other']) broker.addQueue(name, createMessages(3))
+    await run('diff', '-p', '/', writeDefinitionsFile(toFile('b')))
+    expect(broker.requests).toContain('GET /queues/b')
+    expect(broker.requests.filter((each) => /^GET \/(queues|exchanges|bindings)$/.test(each))).toEqual([])
   })
 
   it('has the risks of the queue that it would declare, whose name may be a secret', async () => {

@@ -99,7 +99,8 @@ describe('the cost of convert_queues', {timeout: 120_000}, () => {
     broker.on(/^GET \/nodes/, () => [200, [{name: 'rabbit@one', running: true}]])
     const [few, many] = [await countRequests('few', 1), await countRequests('many', 4)]
     expect(many.costly).toEqual(few.costly)
-    expect((many.total - few.total) / 9).toBeLessThan(25)
+    // Three of them take the place of listings, as long as there are at most 20 queues.
+    expect((many.total - few.total) / 9).toBeLessThan(28)
   })
 })
 

@@ -392,7 +392,7 @@ describe('with an interrupted run', () => {
       exitCode: 0,
       stderr: "Note: the replacement of 'orders' in vhost '/' is unfinished.\n",
     })
-    expect(broker.writes).toEqual(['POST /definitions'])
+    expect(broker.writes).toEqual(['PUT /queues/other'])
   })
 
   it('apply does not claim that nothing was changed if it has finished the run', async () => {
