@@ -25,6 +25,8 @@ type Request = [method: string, path: string, body?: object]
  * These needs are facts about RabbitMQ, written down independently of the capability table.
  */
 export interface Case {
+  /** Tells cases with the same arguments apart in test/scale/growth.ts. */
+  label?: string
   /** The arguments, separated by spaces. The test adds `-p` if the command has it. `{file}` is the path of `file`. */
   args?: string
   /** Whether to leave out `-p`. */
@@ -544,6 +546,7 @@ const definitions: Record<string, Case | Case[]> = {
   ],
   apply: [
     {
+      label: 'new vhost',
       args: '{file}',
       file: {
         ...newQueue,
@@ -555,12 +558,14 @@ const definitions: Record<string, Case | Case[]> = {
     },
     {args: '{file}', file: newQuorumQueue, since: '3.8', leaves: ['/queues/{vhost}/new', {type: 'quorum'}]},
     {
+      label: 'new vhost',
       args: '{file}',
       file: {vhosts: [{name: '{vhost}-new', default_queue_type: 'quorum'}]},
       since: '3.10.8',
       leaves: ['/vhosts/{vhost}-new', {metadata: {default_queue_type: 'quorum'}}],
     },
     {
+      label: 'policy',
       args: '{file}',
       file: {policies: [{name: 'short', pattern: '^source$', definition: {'max-length': 1}}]},
       exitCode: 2,

@@ -78,7 +78,7 @@ function describeSuspects(costs: Record<Growth, Cost>): string {
 const isInRange = ({since, before}: Pick<Case, 'since' | 'before'>, version: string) =>
   (!since || meetsMinVersion(since, version)) && !(before && meetsMinVersion(before, version))
 
-const toTitle = ({id}: Command, {args = ''}: Case) => `${id} ${args}`.trim()
+const toTitle = ({id}: Command, {args = '', label}: Case) => [id, args, label && `(${label})`].filter(Boolean).join(' ')
 
 /** The steps of a migration have two clusters, and a test of their own. */
 const listCases = ({id, args}: Command): Case[] =>

@@ -97,4 +97,51 @@ export const exceptions: readonly Exception[] = [
     growth: 'cluster',
     reason: 'it concerns the replicas of all queues',
   },
+  {
+    commands: ['dump (cluster)', 'export_definitions - (cluster)'],
+    growth: 'cluster',
+    reason: 'they are asked about all objects of the cluster',
+  },
+  {
+    commands: ['dump', 'export_definitions'],
+    growth: 'vhost',
+    reason: 'they are asked about all objects of the virtual host',
+  },
+  {
+    commands: ['import_definitions', 'apply {file} (new vhost)'],
+    growth: 'cluster',
+    reason: 'after an import, the broker runs the garbage collector on all its processes. See add_vhost',
+  },
+  {
+    commands: ['apply {file} --prune'],
+    growth: 'vhost',
+    reason: 'it is asked about the objects that the files do not list',
+  },
+  {
+    commands: ['apply {file} (policy)', 'update_policy', 'update_operator_policy'],
+    growth: 'vhost',
+    reason: 'a pattern may match any name, and any queue may dead-letter into a queue that it matches',
+  },
+  {
+    commands: ['apply {file} --replace', 'apply {file} --replace --disconnect', 'convert_queues'],
+    growth: 'vhost',
+    reason:
+      'any queue of the virtual host may dead-letter into a replaced queue, and loses messages while that is missing',
+  },
+  {
+    commands: ['apply --abort'],
+    growth: 'vhost',
+    reason: 'without a journal, only the names of all queues tell which queue a temporary queue belongs to',
+  },
+  {
+    commands: ['list_parameters'],
+    growth: 'cluster',
+    reason:
+      'only an export has all components of one virtual host. That needs the administrator tag, and goes through all queues and bindings',
+  },
+  {
+    commands: ['declare_federation_upstream'],
+    growth: 'cluster',
+    reason: 'the broker restarts the links of all upstreams of the same name, in any virtual host',
+  },
 ]

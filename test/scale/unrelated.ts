@@ -63,8 +63,8 @@ export async function addTenants(broker: Broker): Promise<() => Promise<unknown>
     await (await connection.createChannel()).consume(name, () => {})
   }
   await vi.waitFor(async () => {
-    const channels: {consumer_count?: number}[] = await sendRequest(broker, 'GET', '/channels')
-    expect(channels.filter((channel) => channel.consumer_count).length).toBeGreaterThan(count)
+    const channels: {vhost: string; consumer_count?: number}[] = await sendRequest(broker, 'GET', '/channels')
+    expect(channels.filter((channel) => channel.consumer_count && names.includes(channel.vhost))).toHaveLength(count)
   }, clusterPollOptions)
   return () => Promise.allSettled(connections.map((connection) => connection.close()))
 }
