@@ -45,7 +45,7 @@ export const binding: Kind = {
   remove: (client, item) => bindings.remove(client, item as bindings.BindingIdentity),
 }
 
-async function listWith(list: typeof bindings.list, client: HttpClient, vhost: string): Promise<JsonObject[]> {
+async function listWith(list: typeof bindings.listDeclared, client: HttpClient, vhost: string): Promise<JsonObject[]> {
   const liveBindings = await list(client, vhost, [
     'source',
     'destination',
