@@ -42,7 +42,7 @@ function broker({
   mockResponse('/api/parameters/shovel', [])
   mockResponse('/api/exchanges/%2F', [{name: ''}])
   mockResponse('/api/exchanges/%2F/amq.default', {name: ''})
-  mockResponse('/api/channels', channels)
+  mockResponse('/api/vhosts/%2F/channels', channels)
   mockResponse('/api/bindings/%2F', [])
   management().persist().get('/api/config/effective').optionally().reply(200, settings, {'content-type': 'text/plain'})
   mockResponse(
@@ -53,7 +53,7 @@ function broker({
     })),
   )
   mockResponse(
-    '/api/connections',
+    /\/connections$/,
     consumers.map(([name, product], at) => ({
       ...{name: connection(at), user: 'web', peer_host: '10.0.0.1'},
       client_properties: {product, connection_name: `app-${name}`},

@@ -54,7 +54,8 @@ export function mockQueueUsage(queues: object[]) {
     'policies/%2F',
     'operator-policies/%2F',
     'connections',
-    'channels',
+    'vhosts/%2F/connections',
+    'vhosts/%2F/channels',
   ]
   for (const path of [...emptyLists, 'global-parameters']) responses[`/${path}`] = []
   for (const [path, body] of Object.entries(responses))
