@@ -20,6 +20,8 @@ export function deriveResponse(bodies: Record<string, unknown>, pathname: string
     case 'vhosts 1':
     case 'users 1':
       return one(select(String(resource), {name: first}))
+    case 'vhosts 2':
+      return [200, select(String(second), {vhost: first})]
     case 'users 2':
       return [200, select(String(second), {user: first})]
     case 'permissions 2':

@@ -3,7 +3,7 @@ import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
+import {mockNetwork, omittedQueues} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
 mockNetwork()
@@ -26,6 +26,7 @@ beforeEach(() => {
 /** Does what 3.10.8 does when the node of a classic queue stops. test/safety/degraded_cluster.test.ts shows it on a real cluster. */
 function stopNode(): void {
   remote.overrides.state = 'down'
+  omittedQueues.push({name: 'remote', vhost: '/', type: 'classic', arguments: {}, ...remote.overrides})
   broker.bindings = broker.bindings.filter(({destination}) => destination !== 'remote')
 }
 
