@@ -359,7 +359,7 @@ export class HttpClient {
   }
 
   /**
-   * Returns a client that calls `guard` before each request other than GET, and does not send the request if `guard`
+   * Returns a client that calls `guard` before each attempt other than a GET, and does not send the request if `guard`
    * throws. It shares this client's connections and deadline.
    */
   withGuard(guard: () => Promise<void>): HttpClient {
@@ -449,8 +449,8 @@ export class HttpClient {
 
   async #send(request: HttpRequest): Promise<HttpResponse> {
     const {credentials, guard} = this.#overrides
-    if (guard && request.method !== 'GET') await guard()
-    const response = await this.#failover.send(avoidFixedRoutes(request), credentials)
+    const guarded = request.method === 'GET' ? request : {...request, guard}
+    const response = await this.#failover.send(avoidFixedRoutes(guarded), credentials)
     // 3.6 labels an empty response as HTML.
     if (response.status < 300 && (!isHtml(response) || (response.status === 204 && hasBrokerHeaders(response)))) {
       this.#failover.recordSuccess(request)

@@ -54,6 +54,8 @@ export interface HttpRequest {
   responseTimeoutMs?: number | Promise<number> | undefined
   /** The number of retries after a 429. By default there are none. */
   retries?: number | undefined
+  /** See `HttpClient.withGuard`. */
+  guard?: (() => Promise<void>) | undefined
 }
 
 /** One management API URL and its connection pool. */
@@ -170,7 +172,11 @@ export class Endpoint {
       return rest && this.hasResponded ? {...rest, endpointMs: rest.remainingMs} : rest
     }
     const limits = {retries: request.retries ?? 0, maxWaitMs: () => getBudget()?.remainingMs ?? defaultLimits.idleMs}
-    const send = () => this.#rateLimitQueue.send(() => this.#attempt(request, getBudget(), credentials), limits)
+    const attempt = async () => {
+      await request.guard?.()
+      return this.#attempt(request, getBudget(), credentials)
+    }
+    const send = () => this.#rateLimitQueue.send(attempt, limits)
     const description = `Waiting for ${this.#label} to respond to ${formatRequest(request)}`
     return this.#hooks.onRequest?.(description, send) ?? send()
   }

@@ -170,6 +170,15 @@ describe('a rate limiter', () => {
     expect(accepted.toSorted()).toEqual(paths.map((path) => `/api${path}`).sort())
   })
 
+  it('does not get a write again if its guard fails after the wait', async () => {
+    const guard = async () => {
+      if (times.length > 0) throw new Error('the lease is lost')
+    }
+    const client = open(await flaky(1, replies(429)), {retries: 2}).withGuard(guard)
+    await expect(client.delete('/a')).rejects.toThrow('the lease is lost')
+    expect(times).toHaveLength(1)
+  })
+
   it('lets a read through whose path needs a probe', async () => {
     expect(await open((await limited(500)).url, {retries: 2}).get('/queues/%2F/a')).toEqual({})
   })
