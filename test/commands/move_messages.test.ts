@@ -32,7 +32,7 @@ describe('move_messages', () => {
 
   it('stops and cleans up before a fixed token expires', async () => {
     broker.addQueue('a', createMessages(2500))
-    broker.on(/^POST \/definitions/, ({parameters}) => void (parameters && vi.advanceTimersByTime(250_000)))
+    broker.on(/^PUT \/parameters\/shovel/, () => void vi.advanceTimersByTime(250_000))
     expect(await run('move_messages', 'a', 'b', '--token', createToken(300))).toMatchObject({
       exitCode: 3,
       stderr: expect.stringMatching(/of 2500 messages were moved.*\. The token is about to expire/),
@@ -74,9 +74,9 @@ describe('move_messages', () => {
     })
 
     it('deletes its shovel at the timeout, and reports its progress', async () => {
-      broker.on(/^POST \/definitions/, ({parameters}) => {
+      broker.on(/^PUT \/parameters\/shovel/, (_, [, name = '']) => {
         broker.queues.get('a')?.messages.splice(0, 700)
-        for (const {name} of parameters as {name: string}[]) broker.shovels.set(name, {})
+        broker.shovels.set(name, {})
         return [204]
       })
       expect(await run('move_messages', 'a', 'b', '--timeout', '2')).toMatchObject({
@@ -121,9 +121,9 @@ describe('move_messages', () => {
     beforeEach(() => void broker.addQueue('a', createMessages(1500)))
 
     it('exits with 3 if the broker stores the next one but never starts it', async () => {
-      broker.on(/^POST \/definitions/, ({parameters}) => {
+      broker.on(/^PUT \/parameters\/shovel/, (_, [, name = '']) => {
         if (broker.startedShovels.length === 0) return undefined
-        for (const {name} of parameters as {name: string}[]) broker.shovels.set(name, {})
+        broker.shovels.set(name, {})
         return [204]
       })
       await expectPartialMove("the shovel is not moving messages out of 'a'")
@@ -133,9 +133,9 @@ describe('move_messages', () => {
       ['never starts', 0],
       ['stalls', 30],
     ])('does not mistake new messages for the progress of one that %s', async (_, unacknowledged) => {
-      broker.on(/^POST \/definitions/, ({parameters}) => {
+      broker.on(/^PUT \/parameters\/shovel/, (_, [, name = '']) => {
         if (broker.startedShovels.length === 0) return undefined
-        for (const {name} of parameters as {name: string}[]) broker.shovels.set(name, {})
+        broker.shovels.set(name, {})
         return [204]
       })
       let published = 0
@@ -157,7 +157,7 @@ describe('move_messages', () => {
 
     it('exits with 3 if the broker refuses the next one', async () => {
       const refusal = {error: 'bad_request', reason: 'limit reached'}
-      broker.on(/^POST \/definitions/, () => (broker.startedShovels.length > 0 ? [400, refusal] : undefined))
+      broker.on(/^PUT \/parameters\/shovel/, () => (broker.startedShovels.length > 0 ? [400, refusal] : undefined))
       await expectPartialMove('the broker rejected the shovel: limit reached')
     })
   })
@@ -209,7 +209,7 @@ describe('move_messages', () => {
 
   it('loses no message that the destination rejects, because a publisher has filled it meanwhile', async () => {
     const {messages} = broker.addQueue('b', [], {'x-max-length': 3, 'x-overflow': 'reject-publish'})
-    broker.on(/^POST \/definitions/, () => void messages.push({payload: 'other'}))
+    broker.on(/^PUT \/parameters\/shovel/, () => void messages.push({payload: 'other'}))
     await run('move_messages', 'a', 'b')
     expect(contents()).toEqual({a: ['m3'], b: ['other', 'm1', 'm2']})
   })
@@ -229,7 +229,7 @@ describe('move_messages', () => {
 
   it('exits with 3 if the destination goes down during the move', async () => {
     const destination = broker.addQueue('b')
-    broker.on(/^POST \/definitions/, () => {
+    broker.on(/^PUT \/parameters\/shovel/, () => {
       destination.overrides = {state: 'down'}
     })
     expect(await run('move_messages', 'a', 'b')).toMatchObject({
@@ -258,7 +258,7 @@ describe('move_messages', () => {
   })
 
   it('exits with 69 and removes its exchange if the shovel plugin is disabled', async () => {
-    broker.on(/^POST \/definitions/, () => [400, {error: 'bad_request', reason: 'component shovel not found'}])
+    broker.on(/^PUT \/parameters\/shovel/, () => [400, {error: 'bad_request', reason: 'component shovel not found'}])
     expect(await run('move_messages', 'a', 'b')).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining('enable rabbitmq_shovel'),
@@ -267,9 +267,20 @@ describe('move_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  it.each([
+    [401, 'Access refused.'],
+    [400, 'Validation failed\n\nuser "guest" may not connect to vhost "/"\n'],
+  ])('imports its shovel only if the PUT of an administrator gets %d', async (status, reason) => {
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+    expect(broker.writes).not.toContain('POST /definitions')
+    broker.on(/^PUT \/parameters\/shovel/, () => [status, {error: 'refused', reason}])
+    expect(await run('move_messages', 'b', 'a')).toMatchObject({exitCode: 0})
+    expect(contents()).toEqual({a: ['m1', 'm2', 'm3'], b: []})
+  })
+
   it('exits with 69 and explains what to do if a shovel supervisor is down', async () => {
     const reason = '{noproc,{gen_server,call,[<15110.638.0>,which_children,infinity]}}'
-    broker.on(/^POST \/definitions/, () => [400, {error: 'bad_request', reason}])
+    broker.on(/^PUT \/parameters\/shovel/, () => [400, {error: 'bad_request', reason}])
     expect(await run('move_messages', 'a', 'b')).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining('restart the nodes one at a time'),
@@ -313,10 +324,10 @@ describe('move_messages', () => {
       broker.addExchange(route, 'fanout')
       const endsAt = Date.now() + 60_000
       let deletedAt = 0
-      broker.on(/^GET \/parameters$/, () => {
+      broker.on(/^GET \/parameters\/shovel$/, () => {
         if (Date.now() < endsAt && Date.now() % 3000 < 1500) broker.shovels.set(earlierName('a'), {'src-queue': 'a'})
       })
-      broker.on(/^GET \/parameters\/shovel/, () => broker.shovels.clear())
+      broker.on(/^GET \/parameters\/shovel\//, () => broker.shovels.clear())
       broker.on(new RegExp(`^DELETE /exchanges/${route}`), () => {
         deletedAt = Date.now()
       })

@@ -83,7 +83,7 @@ describe('requeue_messages', () => {
   ])('loses nothing if the queue %s is deleted and declared again meanwhile', async (name, exitCode, stayed) => {
     broker.addQueue('idle', [], toFailed)
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
-    broker.on(/^POST \/definitions/, () => {
+    broker.on(/^PUT \/parameters\/shovel/, () => {
       broker.bindings = broker.bindings.filter(({destination}) => destination !== name)
       return undefined
     })

@@ -39,7 +39,7 @@ describe('trace_tail on a broker', () => {
 
   it('prints publishes and deliveries if tracing is on', async () => {
     const original = {exchange_name: 'events', routing_keys: ['paid']}
-    broker.on(/^GET \/vhosts$/, () => [200, [{name: '/', tracing: true}]])
+    broker.on(/^GET \/vhosts$/, () => [200, {name: '/', tracing: true}])
     broker.on(/^POST \/queues/, () => [
       200,
       [copy('publish.events', 'm1', {...original, routed_queues: ['orders']}), copy('deliver.orders', 'm1', original)],

@@ -32,7 +32,8 @@ interface Binding {
 }
 
 /** Runs before the broker handles a request. A returned reply replaces the broker's response. */
-type Hook = ((body: Fields) => Reply | Promise<Reply> | undefined) | ((body: Fields) => void)
+type Hook =
+  ((body: Fields, names: string[]) => Reply | Promise<Reply> | undefined) | ((body: Fields, names: string[]) => void)
 
 /** Creates messages with the payloads `m1`, `m2` and so on. */
 export const createMessages = (count: number, headers?: Fields): FakeMessage[] =>
@@ -118,11 +119,11 @@ export class FakeBroker {
     const path = url.pathname.replace(/^\/api|\/%2F(?=\/|$)/g, '')
     const request = `${method} ${path}`
     this.requests.push(request)
+    const [kind = '', ...names] = path.slice(1).split('/').map(decodeURIComponent)
     for (const [pattern, hook] of this.#hooks) {
-      const reply = pattern.test(request) && hook(body)
+      const reply = pattern.test(request) && hook(body, names)
       if (reply) return reply
     }
-    const [kind = '', ...names] = path.slice(1).split('/').map(decodeURIComponent)
     if (method !== 'GET') return this.#write(`${method} ${kind}`, names, body)
     if (url.pathname === '/api/vhosts/%2F') return [200, {name: '/'}]
     if (/^\/api\/vhosts\/[^/]+$/.test(url.pathname)) return [404, notFound]

@@ -23,6 +23,7 @@ afterAll(() => cluster?.stop())
 
 const rmqctl = (...args: string[]) => runRmqctl(first, args, asRmqctl)
 
+const shovelStart = /^PUT \/api\/parameters\/shovel/
 const file = (definitions: object) => writeDefinitionsFile(JSON.stringify(definitions))
 
 async function declare(node: Broker, vhost: string, name: string, count: number, args: object = {}): Promise<void> {
@@ -367,7 +368,7 @@ describe('a node that stops while a command runs', () => {
     })
     await declare(first, vhost, 'spare', many.length, args)
     const move = ['move_messages', '-p', vhost, 'spare', 'orders']
-    const {exitCode, stderr} = await runStopping(/^POST \/api\/definitions/, move)
+    const {exitCode, stderr} = await runStopping(shovelStart, move)
     expect([...(await idsIn(vhost, 'spare')), ...(await idsIn(vhost, 'orders'))].sort()).toEqual(many.sort())
     expect(stderr).toContain(`is down on node ${third.node}`)
     expect(exitCode).toBe(3)
@@ -383,7 +384,7 @@ describe('a node that stops while a command runs', () => {
       (await sendRequest(first, 'GET', `/queues/${vhost}/spare`)).message_stats?.redeliver
     // Without a delivery limit, the messages are requeued at the tail.
     if (isVersionAtLeast('4.0')) await expect.poll(countRedeliveries, clusterPollOptions).toBe(30)
-    const {exitCode} = await runStopping(/^POST \/api\/definitions/, ['move_messages', '-p', vhost, 'spare', 'orders'])
+    const {exitCode} = await runStopping(shovelStart, ['move_messages', '-p', vhost, 'spare', 'orders'])
     expect(new Set([...(await idsIn(vhost, 'spare')), ...(await idsIn(vhost, 'orders'))]).size).toBe(count)
     expect(exitCode).toBe(3)
     expect(await sendRequest(first, 'GET', `/policies/${vhost}`)).toEqual([])
@@ -395,7 +396,7 @@ describe('a node that stops while a command runs', () => {
     await declare(third, 'there', 'empty', 0)
     await declare(first, 'here', 'spare', ids.length)
     const move = ['move_messages', '-p', 'here', 'spare', 'empty', '--to-vhost', 'there']
-    const {exitCode} = await runStopping(/^POST \/api\/definitions/, move)
+    const {exitCode} = await runStopping(shovelStart, move)
     expect([...(await idsIn('here', 'spare')), ...(await idsIn('there', 'empty'))].sort()).toEqual(ids.toSorted())
     expect(exitCode).toBe(3)
   })
@@ -409,7 +410,7 @@ describe('a node that stops while a command runs', () => {
     })
     await fillQueue(third, 'dead', 'orders', ids.length, {expiration: '0'})
     await expect.poll(() => peek('dead', 'failed'), clusterPollOptions).toEqual(ids)
-    const {exitCode} = await runStopping(/^POST \/api\/definitions/, ['requeue_messages', '-p', 'dead', 'failed'])
+    const {exitCode} = await runStopping(shovelStart, ['requeue_messages', '-p', 'dead', 'failed'])
     expect([...(await idsIn('dead', 'failed')), ...(await idsIn('dead', 'orders'))].sort()).toEqual(ids.toSorted())
     expect(exitCode).toBe(3)
   })

@@ -114,7 +114,7 @@ describe.concurrent('requeue_messages', () => {
     const proxy = new InterceptingProxy(broker.url)
     onTestFinished(proxy.close)
     const url = await proxy.http(async (request, response) => {
-      if (request.method === 'POST' && request.url?.startsWith('/api/definitions'))
+      if (request.method === 'PUT' && request.url?.startsWith('/api/parameters/shovel'))
         await callApi(broker, 'DELETE', `/queues/${segment}/gone`)
       await passThrough(request, response, proxy)
     })

@@ -101,8 +101,8 @@ export async function listUnstarted(
   const missing = defined.filter((shovel) => !startedKeys.has(toKey(shovel)))
   // Only administrators see the parameters of virtual hosts whose statuses are hidden from them.
   if (missing.length === 0 || !session.isAdministrator(await session.whoami(client))) return missing
-  const hiddenVhosts = await listInaccessibleVhosts(client)
-  return hiddenVhosts && missing.filter(({vhost}) => !hiddenVhosts.includes(vhost))
+  const grants = await permissions.findOwn(client, [...new Set(missing.map(({vhost}) => vhost))])
+  return grants && missing.filter(({vhost}) => grants.some((grant) => grant.vhost === vhost))
 }
 
 type ShovelRef = Required<Pick<Shovel, 'vhost' | 'name'>>
@@ -132,29 +132,24 @@ export function parseUri(uri: string): {address: string; vhost: string} | undefi
 }
 
 /**
- * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`, or `POST /api/definitions` for an
- * administrator, who then needs no permissions in the virtual host. It replaces a shovel of the same name, and deletes
- * one that fails to start.
+ * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. It replaces a shovel of the same name, and
+ * deletes one that fails to start.
  *
- * @param hasPermissions whether the user is known to have them. That avoids the import, after which the broker runs
- *   the garbage collector on all its processes.
+ * An administrator without permissions in a virtual host of the shovel falls back to `POST /api/definitions`, after which
+ * the broker runs the garbage collector on all its processes.
+ *
  * @throws ToolError (69) if the shovel plugin is disabled or the broker rejects the shovel
  * @throws UnknownOutcome if the response was lost and the shovel may have run already
  */
-export async function start(
-  client: HttpClient,
-  vhost: string,
-  name: string,
-  value: ShovelDefinition,
-  {hasPermissions = false} = {},
-): Promise<void> {
+export async function start(client: HttpClient, vhost: string, name: string, value: ShovelDefinition): Promise<void> {
   const parameterPath = path`/parameters/shovel/${vhost}/${name}`
   // The shovel may have finished and deleted itself, and a retry would run it again.
   const outcomeIfLost = async () => ((await isDefined(client, vhost, name)) ? 'done' : 'unknown')
   try {
-    if (!hasPermissions && session.isAdministrator(await session.whoami(client)))
+    await client.put(parameterPath, {value}, {outcomeIfLost}).catch(async (error) => {
+      if (!lacksVhostAccess(error) || !session.isAdministrator(await session.whoami(client))) throw error
       await client.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {outcomeIfLost})
-    else await client.put(parameterPath, {value}, {outcomeIfLost})
+    })
   } catch (error) {
     // The broker stores the parameter first (seen on 4.2.5), and would start the shovel when a node restarts.
     if (HttpError.is(error, 400, 500)) await remove(client, vhost, name).catch(ignoreError(ToolError))
@@ -168,6 +163,10 @@ export async function start(
     throw HttpError.is(error, 400) ? new ToolError(explainRejection(error.reason), 'unavailable') : error
   }
 }
+
+/** 4.3 responds with 404 for the virtual host of the path. The shovel plugin checks those of the URIs. */
+const lacksVhostAccess = (error: unknown) =>
+  HttpError.is(error, 401, 403, 404) || (HttpError.is(error, 400) && error.reason.includes('may not connect to vhost'))
 
 /** A long outage of one node can crash the supervisors of the others too, and they are not restarted (seen on 4.2.5). */
 const crashedSupervisorAdvice =

@@ -106,7 +106,7 @@ export async function runTestShovel(client: HttpClient, queue: ResourceRef): Pro
     // 3.8.19 crashes on a count of 0 if the shovel may reconnect.
     'reconnect-delay': 0,
   }
-  await shovels.start(client, vhost, name, definition, {hasPermissions: true}).catch((error) => {
+  await shovels.start(client, vhost, name, definition).catch((error) => {
     if (!UnknownOutcome.findInCauses(error)) throw error
   })
   const hasEnded = async () => !(await shovels.isDefined(client, vhost, name))

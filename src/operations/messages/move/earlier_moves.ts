@@ -24,9 +24,7 @@ const quietPeriodMs = 6000
 export async function finishEarlierMoves(client: HttpClient, source: ResourceRef, vhost: string): Promise<void> {
   const pattern = toMoveNamePattern(source)
   const selectNames = (objects: {name: string}[]) => objects.map(({name}) => name).filter((name) => pattern.test(name))
-  // The policymakers of other virtual hosts can give their parameters any name.
-  const isSourceShovel = ({vhost, component}: parameters.Parameter) => vhost === source.vhost && component === 'shovel'
-  const listShovels = async () => selectNames((await parameters.list(client, [source.vhost])).filter(isSourceShovel))
+  const listShovels = async () => selectNames(await parameters.listInVhost(client, source.vhost, 'shovel'))
   const [exchangeNames, queueNames, policyNames, shovelNames] = await Promise.all([
     exchanges.listNamesByPrefix(client, vhost, movePrefix).then((names) => names.filter((name) => pattern.test(name))),
     queues.list(client, vhost, ['name', 'state'], {prefix: movePrefix, source: 'metadata'}).then(selectNames),

@@ -36,8 +36,6 @@ export interface ChunkOptions {
    * is used again, and each of those slows down the start of every later shovel (seen on 4.2.5).
    */
   shovelName: string
-  /** See `shovels.start`. */
-  hasPermissions?: boolean
   /** Called after each poll with the number of ready messages in the source. */
   onProgress?: (ready: number) => void
   /** Ends the wait for a broker that does not respond. */
@@ -86,7 +84,7 @@ const mayReconnect = (client: HttpClient): Promise<boolean> => clusterSupports(c
 export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
   const shovel = {vhost: chunk.source.vhost, name: chunk.shovelName}
   const definition = {...toShovelDefinition(chunk), 'reconnect-delay': (await mayReconnect(client)) ? 1 : 0}
-  const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, definition, chunk).then(
+  const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, definition).then(
     () => false,
     (error) => {
       if (!UnknownOutcome.findInCauses(error)) throw error

@@ -1,6 +1,6 @@
 import {randomUUID} from 'node:crypto'
-
 import * as bindings from '../../../client/api/bindings/index.js'
+import {listNamedVhosts} from '../../../client/api/lookup.js'
 import * as messages from '../../../client/api/messages/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import * as vhosts from '../../../client/api/vhosts.js'
@@ -63,7 +63,7 @@ export const tapPrefix = 'rmqctl-trace-'
  * @throws ToolError (69) if tracing is off and may not be enabled
  */
 export async function ensureTracing(client: HttpClient, vhost: string, mayEnable: boolean): Promise<string> {
-  const isEnabled = (await vhosts.list(client, ['name', 'tracing'])).find(({name}) => name === vhost)?.tracing
+  const isEnabled = (await listNamedVhosts(client, [vhost], ['tracing']))[0]?.tracing
   // Any client can declare a queue with the name of a tap, so only `mayEnable` permits disabling tracing.
   if (isEnabled)
     return mayEnable && (await listAutoDisableTaps(client, vhost)).length > 0 ? autoDisableTapPrefix : tapPrefix

@@ -23,7 +23,7 @@ export class ShovelScheduler {
     const cancelTimer = clock.setTimer(endTurn, headStartMs)
     try {
       const name = this.#unusedNames.pop() ?? generateTemporaryName('move')
-      const outcome = await moveChunk(client, {...chunk, shovelName: name, hasPermissions: true})
+      const outcome = await moveChunk(client, {...chunk, shovelName: name})
       // Otherwise the shovel may still be running, and starting it again would duplicate messages.
       if (!outcome.wasDisrupted) this.#unusedNames.push(name)
       return outcome

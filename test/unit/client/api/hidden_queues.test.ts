@@ -48,7 +48,7 @@ describe('a classic queue on another node, before 3.13', () => {
   })
 
   it('leaves them in the source if it stops during the move', async () => {
-    broker.on(/^POST \/definitions/, stopNode)
+    broker.on(/^PUT \/parameters\/shovel/, stopNode)
     expect(await run('move_messages', 'local', 'remote')).toMatchObject({exitCode: 3})
     expect(broker.getPayloads('local')).toEqual(all)
     expect(broker.leftovers).toEqual([])
