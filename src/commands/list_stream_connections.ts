@@ -55,9 +55,9 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   protected readonly listing = {subject: 'stream connections'}
 
   protected override async items(requiredFields: string[]) {
-    const connections = await streams.listConnections(this.client, requiredFields)
+    const connections = await streams.listConnections(this.client, requiredFields, this.query.vhostFilter)
     if (!requiredFields.includes('subscriptions')) return connections
-    const counts = await streams.countSubscriptions(this.client)
+    const counts = await streams.countSubscriptions(this.client, this.query.vhostFilter)
     return connections.map((connection) => ({...connection, subscriptions: counts.get(connection.name) ?? 0}))
   }
 }

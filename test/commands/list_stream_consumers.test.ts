@@ -5,7 +5,7 @@ import {run} from '../helpers/run.js'
 
 const get = (columns?: string) =>
   management()
-    .get('/api/stream/consumers')
+    .get(/^\/api\/stream\/consumers/)
     .query(columns ? {columns: `connection_details.name,subscription_id,${columns},queue.vhost`} : true)
 const consumer = {
   connection_details: {name: '127.0.0.1:9999 -> 127.0.0.1:5552', node: 'rabbit@one'},
@@ -72,7 +72,7 @@ describe('list_stream_consumers', () => {
     [401, 77],
   ] as const) {
     it(`exits with ${exitCode} when the broker returns ${status}`, async () => {
-      get('queue.name').reply(status, notFound)
+      get('queue.name').twice().reply(status, notFound)
       expect(await run(...argv, 'stream')).toMatchObject({exitCode, stdout: ''})
     })
   }

@@ -3,7 +3,10 @@ import {describe, expect, it} from 'vitest'
 import {management, mockOverview, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
-const get = () => management().get('/api/stream/publishers').query(true)
+const get = () =>
+  management()
+    .get(/^\/api\/stream\/publishers/)
+    .query(true)
 const publisher = {
   connection_details: {name: '127.0.0.1:9999 -> 127.0.0.1:5552', node: 'rabbit@one'},
   queue: {name: 's ä', vhost: '/'},
@@ -30,7 +33,7 @@ describe('list_stream_publishers', () => {
 
   it('requests only the columns that it prints', async () => {
     management()
-      .get('/api/stream/publishers')
+      .get('/api/stream/publishers/%2F')
       .query({columns: 'connection_details.name,publisher_id,reference,connection_details.node,queue.vhost'})
       .reply(200, [publisher])
     expect(await run('-s', ...argv, 'reference', 'node')).toMatchObject({stdout: 'r "ä"\trabbit@one\n'})
@@ -71,7 +74,7 @@ describe('list_stream_publishers', () => {
     [401, 77],
   ] as const) {
     it(`exits with ${exitCode} when the broker returns ${status}`, async () => {
-      get().reply(status, notFound)
+      get().twice().reply(status, notFound)
       expect(await run(...argv, 'stream')).toMatchObject({exitCode})
     })
   }

@@ -1,5 +1,5 @@
 import {countBy} from '../../../lib/collections.js'
-import {HttpError, ToolError, translateStatus} from '../../../lib/errors.js'
+import {HttpError, InvalidName, ignoreError, ignoreStatus, ToolError, translateStatus} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {resolveEffectivePolicy} from '../../../model/effective_policy.js'
 import {ignoreNotFound, PluginDisabled, StreamUnavailable} from '../../broker_errors.js'
@@ -45,60 +45,80 @@ export interface StreamTracking {
 }
 
 /**
- * Lists the stream protocol connections: `GET /api/stream/connections`.
+ * Lists the stream protocol connections: `GET /api/stream/connections[/{vhost}]`.
  *
+ * @param vhost the result may include those of other virtual hosts
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
-export const listConnections = async (client: HttpClient, fields: string[]) =>
+export const listConnections = async (client: HttpClient, fields: string[], vhost?: string) =>
   markDuplicateNames(
-    await list<Connection & Partial<StreamClient>>(client, '/stream/connections', fields),
+    await list<Connection & Partial<StreamClient>>(client, 'connections', fields, vhost),
     ({name}) => name,
   )
 
 /**
- * Lists the stream consumers of a virtual host, or of all: `GET /api/stream/consumers`. Returns an empty array for an unknown
+ * Lists the stream consumers of a virtual host, or of all: `GET /api/stream/consumers[/{vhost}]`. Returns an empty array for an unknown
  * virtual host.
  *
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
 export const listConsumers = (client: HttpClient, vhost: string | undefined, fields: string[]) =>
-  listInVhost<StreamConsumer>(client, '/stream/consumers', vhost, fields)
+  listInVhost<StreamConsumer>(client, 'consumers', vhost, fields)
 
 /**
- * Lists the stream publishers of a virtual host, or of all: `GET /api/stream/publishers`. Returns an empty array for an unknown
+ * Lists the stream publishers of a virtual host, or of all: `GET /api/stream/publishers[/{vhost}]`. Returns an empty array for an unknown
  * virtual host.
  *
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
 export const listPublishers = (client: HttpClient, vhost: string | undefined, fields: string[]) =>
-  listInVhost<StreamPublisher>(client, '/stream/publishers', vhost, fields)
+  listInVhost<StreamPublisher>(client, 'publishers', vhost, fields)
 
 /**
- * Counts stream subscriptions, keyed by connection name: `GET /api/stream/consumers`.
+ * Counts stream subscriptions, keyed by connection name: `GET /api/stream/consumers[/{vhost}]`.
  *
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
-export async function countSubscriptions(client: HttpClient): Promise<Map<string, number>> {
-  const consumers = await list<StreamConsumer>(client, '/stream/consumers', ['connection_details.name'])
+export async function countSubscriptions(client: HttpClient, vhost?: string): Promise<Map<string, number>> {
+  const consumers = await list<StreamConsumer>(client, 'consumers', ['connection_details.name'], vhost)
   return countBy(consumers, (consumer) => consumer.connection_details.name)
 }
 
+type Resource = 'connections' | 'consumers' | 'publishers'
+
 async function listInVhost<T extends StreamClient>(
   client: HttpClient,
-  path: string,
+  resource: Resource,
   vhost: string | undefined,
   fields: string[],
 ): Promise<T[]> {
-  const items = await list<T>(client, path, [...fields, 'queue.vhost'])
+  const items = await list<T>(client, resource, [...fields, 'queue.vhost'], vhost)
   if (vhost === undefined) return items.map((item) => ({...item, vhost: item.queue.vhost}))
   return items.filter(({queue}) => queue.vhost === vhost)
 }
 
-async function list<T extends Partial<StreamClient>>(client: HttpClient, path: string, fields: string[]): Promise<T[]> {
+async function list<T extends Partial<StreamClient>>(
+  client: HttpClient,
+  resource: Resource,
+  fields: string[],
+  vhost?: string,
+): Promise<T[]> {
   const shape: ResponseShape<Partial<StreamClient>> = {queue: 'object', connection_details: 'object'}
-  const items = await client
-    .list<T>(path, {columns: [...new Set(fields)].join()}, shape as ResponseShape<T>)
-    .catch(translateStatus({404: () => new PluginDisabled('stream clients', 'rabbitmq_stream_management')}))
+  const request = (listPath: string) =>
+    client.list<T>(listPath, {columns: [...new Set(fields)].join()}, shape as ResponseShape<T>)
+  const requestInVhost = async (name: string) => request(path`/stream/${resource}/${name}`)
+  // Only the list of all tells an unknown virtual host from a disabled plugin, and needs no permissions in it.
+  const inVhost =
+    vhost === undefined
+      ? undefined
+      : await requestInVhost(vhost)
+          .catch(ignoreStatus(401, 403, 404))
+          .catch(ignoreError(InvalidName))
+  const items =
+    inVhost ??
+    (await request(`/stream/${resource}`).catch(
+      translateStatus({404: () => new PluginDisabled('stream clients', 'rabbitmq_stream_management')}),
+    ))
   if (items.length === 0) await assertStatistics(client, 'stream clients')
   return items
 }
