@@ -6,7 +6,7 @@ import {checkFilePermissions} from '../config/check.js'
 import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {groupBy} from '../lib/collections.js'
-import {ToolError} from '../lib/errors.js'
+import {TooLarge, ToolError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {addHistories} from '../operations/diagnostics/activity.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
@@ -21,7 +21,7 @@ import {
   formatFindingsBySeverity,
 } from '../operations/diagnostics/text.js'
 import {findInterrupted, interruptionRules} from '../operations/recreate/interrupted.js'
-import {addLimits} from '../operations/snapshot/limits.js'
+import {createLimitLoader} from '../operations/snapshot/limits.js'
 import {fetchLinks, withLinks} from '../operations/snapshot/links.js'
 import {hasInaccessibleVhosts, mapSnapshots, type Snapshot} from '../operations/snapshot/snapshot.js'
 import {mayBeInUse} from '../operations/temporary.js'
@@ -115,13 +115,15 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       const links = fetchLinks(client, vhost)
       // Its failure is reported when a snapshot needs it.
       links.catch(() => {})
+      const addLimits = createLimitLoader(client)
       const parts = await mapSnapshots(client, vhost, async (snapshot, scope) => {
         if (vhost !== undefined && snapshot.hidden.includes('queues'))
           throw new ToolError(
             `virtual host '${vhost}' cannot be checked, because the user has no permissions in it: run set_permissions.`,
             'noPermission',
           )
-        return checkSnapshot(client, withLinks(snapshot, await links, scope), scope)
+        const withHistories = await addHistories(client, withLinks(snapshot, await links, scope))
+        return checkSnapshot(client, await addLimits(withHistories, scope), scope)
       })
       const note = parts[0]?.note
       if (note) this.io.warn(`Note: ${note}.`)
@@ -134,6 +136,10 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
         findings: prependCommandFlags(findings, this.connectionArgs),
         hidden: [...new Set(parts.flatMap(({hidden}) => hidden))],
       }
+    } catch (error) {
+      const detail = 'check one virtual host at a time with --vhost.'
+      const isAvoidable = error instanceof TooLarge && this.flags.vhost === undefined
+      throw isAvoidable ? new TooLarge({summary: error.summary, detail}, {cause: error}) : error
     } finally {
       await client.close()
     }
@@ -145,9 +151,8 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   }
 }
 
-/** Completes a snapshot and runs the rules. The result does not refer to it, so that its memory can be freed. */
-async function checkSnapshot(client: HttpClient, initial: Snapshot, vhost: string | undefined) {
-  const snapshot = await addLimits(client, await addHistories(client, initial), vhost)
+/** Runs the rules on a snapshot. The result does not refer to it, so that its memory can be freed. */
+async function checkSnapshot(client: HttpClient, snapshot: Snapshot, vhost: string | undefined) {
   const cluster = new ClusterView(snapshot)
   // Another rmqctl may be moving messages at this moment.
   const persistent = runRules(healthRules, cluster).filter(

@@ -70,6 +70,8 @@ const api =
     if (url.startsWith('/api/nodes?')) return send(200, nodes)
     if (url.startsWith('/api/whoami')) return send(200, whoami)
     if (url.startsWith('/api/users/alice/permissions')) return send(200, permissions)
+    if (url === '/api/permissions/%2F/alice' && permissions[0]) return send(200, permissions[0])
+    if (url.startsWith('/api/users/alice')) return send(200, whoami)
     if (/^\/api\/vhosts(\?|$)/.test(url))
       return send(
         200,

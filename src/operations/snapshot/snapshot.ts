@@ -54,7 +54,7 @@ export interface Snapshot {
   /** Filled in by `withLinks`, like `links`. */
   shovels: Pick<shovels.Shovel, 'vhost' | 'name' | 'state' | 'reason'>[]
   links: federation.FederationLink[]
-  /** The limits of virtual hosts and users. Filled in by `addLimits`. */
+  /** The limits of virtual hosts and users. Filled in by `createLimitLoader`. */
   limits?: LimitUsage[]
   /** The mirrored queues that have an unsynchronised mirror. */
   unsynchronisedQueues?: Queue[]

@@ -174,7 +174,7 @@ async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user:
   }
   if (!session.isAdministrator(user))
     return okResult('vhost', `${name} exists; only administrators can see permissions`)
-  const grants = await permissions.findOwn(client)
+  const grants = await permissions.findOwn(client, [vhost])
   if (!grants) return okResult('vhost', `${name} exists; the permissions come from another authorization backend`)
   const grant = grants.find((candidate) => candidate.vhost === vhost)
   if (!grant) {
