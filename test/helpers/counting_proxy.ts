@@ -1,7 +1,7 @@
 import {InterceptingProxy} from './intercepting_proxy.js'
 
 /** A request that has passed the proxy. */
-export interface CountedRequest {
+interface CountedRequest {
   /** The method and the decoded path and query, such as `GET /api/vhosts?columns=name`. */
   line: string
   /** The size of the response body. */

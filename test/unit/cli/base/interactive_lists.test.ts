@@ -93,10 +93,7 @@ describe('a list on a terminal', () => {
   })
 
   it('names the virtual host that --vhost filters by', async () => {
-    management()
-      .get('/api/connections')
-      .query(true)
-      .reply(200, [{name: 'a', vhost: 'web'}])
+    management().get('/api/vhosts/orders/connections').query(true).reply(200, [])
     whoami()
     management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
     const {stdout} = await runAs('rmqctl', plain, 'list_connections', '-p', 'orders')
@@ -156,7 +153,7 @@ describe('a list on a terminal', () => {
     const connection = '10.0.0.5:50123 -> 10.0.0.1:5672'
     const api = management()
     api
-      .get('/api/connections')
+      .get(/^\/api\/(vhosts\/orders\/)?connections/)
       .query(true)
       .times(2)
       .reply(200, [{name: connection, user_provided_name: 'billing'}])

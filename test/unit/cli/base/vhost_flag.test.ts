@@ -20,7 +20,10 @@ const connections = (columns: string) =>
 
 describe('--vhost', () => {
   it('makes a list of all virtual hosts print only one, with any columns', async () => {
-    connections('name,vhost,protocol,type,node')
+    management()
+      .get('/api/vhosts/orders/connections')
+      .query({columns: 'name,vhost,protocol,type,node'})
+      .reply(200, [{name: 'a', vhost: 'orders', protocol: 'AMQP 0-9-1', type: 'network'}])
     const outcome = await run('list_connections', '-s', '-p', 'orders', 'name')
     expect(outcome).toEqual({exitCode: 0, stdout: 'a\n', stderr: ''})
   })
