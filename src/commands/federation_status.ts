@@ -3,6 +3,7 @@ import {StatusCommand} from '../cli/base/status.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
+import {listInVhostOrAll} from '../client/api/lookup.js'
 import * as session from '../client/api/session/index.js'
 import {assertNotHidden} from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
@@ -37,8 +38,9 @@ export default class FederationStatus extends StatusCommand<typeof FederationSta
   }
 
   protected override async work() {
-    const all = await federation.list(this.client, this.flags['only-down'] ? 'down' : 'all')
     const {explicitVhost} = this
+    const scope = this.flags['only-down'] ? 'down' : 'all'
+    const all = await listInVhostOrAll(explicitVhost, (name) => federation.list(this.client, scope, name))
     const links = all
       .filter(({node, vhost}) => node === this.flags.node && (explicitVhost === undefined || vhost === explicitVhost))
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))

@@ -1,6 +1,7 @@
 import {StatusCommand} from '../cli/base/status.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toLinkRows, toShovelRecord} from '../cli/views/links.js'
+import {listInVhostOrAll} from '../client/api/lookup.js'
 import * as session from '../client/api/session/index.js'
 import * as shovels from '../client/api/shovels.js'
 import {nodeSupports} from '../client/api/versions.js'
@@ -24,11 +25,11 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
   }
 
   protected override async work() {
-    const all = await shovels.list(this.client)
+    const {explicitVhost} = this
+    const all = await listInVhostOrAll(explicitVhost, (name) => shovels.list(this.client, name))
     // Before 3.13.2 rabbitmqctl lists only the shovels of the node itself.
     const isNodeLocal = all.length > 0 && !(await nodeSupports(this.client, 'cliClusterWideShovels'))
     const listed = isNodeLocal ? all.filter(({node}) => node === this.flags.node) : all
-    const {explicitVhost} = this
     const links = listed
       .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
@@ -39,12 +40,14 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
 
   async #reportHiddenShovels() {
     const user = await session.whoami(this.client)
-    const hidden = session.isAdministrator(user) ? await shovels.listInaccessibleVhosts(this.client) : undefined
+    const {client, explicitVhost} = this
+    const hidden = session.isAdministrator(user)
+      ? await shovels.listInaccessibleVhosts(client, explicitVhost)
+      : undefined
     if (!hidden) return this.io.warn(formatPermissionNote(user.name, 'shovels'))
     if (hidden.length === 0) return
     // Unlike other objects, shovels are hidden even from an administrator.
-    if (this.explicitVhost !== undefined && hidden.includes(this.explicitVhost))
-      throw noAccessError(user.name, this.explicitVhost)
+    if (explicitVhost !== undefined) throw noAccessError(user.name, explicitVhost)
     const names = hidden.map((vhost) => `'${vhost}'`).join(', ')
     this.io.warn(`Note: the shovels in ${names} are hidden, because user '${user.name}' has no permissions there.`)
   }

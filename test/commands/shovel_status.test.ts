@@ -191,9 +191,12 @@ describe('shovel_status', () => {
 
   it('refuses a virtual host in which an administrator has no permissions', async () => {
     mockOverview()
-    get().reply(200, [])
-    management().get('/api/exchanges/orders/amq.default').query(true).reply(200, {name: ''})
-    allowVhosts(['/'], ['/', 'orders'])
+    mockWhoami(['administrator'])
+    const api = management().get('/api/shovels/orders').reply(200, [])
+    api.get('/api/exchanges/orders/amq.default').query(true).reply(200, {name: ''})
+    api.get('/api/permissions/orders/guest').reply(404, notFound)
+    api.get('/api/users/guest').query(true).reply(200, {name: 'guest'})
+    api.get('/api/vhosts/orders').query(true).reply(200, {name: 'orders'})
     expect(await run('shovel_status', '-p', 'orders')).toMatchObject({
       exitCode: 77,
       stderr: "Error: user 'guest' has no access to virtual host 'orders'.\n",

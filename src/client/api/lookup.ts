@@ -8,6 +8,7 @@ import {
 } from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {QueueUnavailable} from '../../model/queue_counts.js'
+import {PluginDisabled} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {maxNamedObjects} from './queues/single.js'
 import {noStatistics} from './statistics.js'
@@ -61,4 +62,25 @@ export async function listNamedVhosts(
   return (await findOrList([...selected], find, () => vhosts.list(client, fields))).filter(({name}) =>
     selected.has(name),
   )
+}
+
+/**
+ * Lists one virtual host, or all of them if the broker refuses that. Only the list of all tells an unknown virtual host from
+ * a disabled plugin, and it needs no permissions in the virtual host.
+ *
+ * @param list gets `undefined` for all virtual hosts
+ * @returns may include the items of other virtual hosts
+ */
+export async function listInVhostOrAll<T>(
+  vhost: string | undefined,
+  list: (vhost?: string) => Promise<T[]>,
+): Promise<T[]> {
+  if (vhost === undefined) return list()
+  try {
+    return await list(vhost)
+  } catch (error) {
+    if (HttpError.is(error, 401, 403, 404) || error instanceof PluginDisabled || error instanceof InvalidName)
+      return list()
+    throw error
+  }
 }

@@ -3,6 +3,7 @@ import {HttpError, ignoreError, onStatus, ToolError, translateStatus} from '../.
 import type {JsonObject} from '../../lib/json.js'
 import {ignoreNotFound, PluginDisabled, ShovelNotFound} from '../broker_errors.js'
 import {type HttpClient, path} from '../http/client.js'
+import {listNamedVhosts} from './lookup.js'
 import * as permissions from './permissions/index.js'
 import * as session from './session/index.js'
 import * as vhosts from './vhosts.js'
@@ -68,12 +69,15 @@ export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]
  * Lists the virtual hosts in which the user has no permissions: `GET /api/users/{user}/permissions` and
  * `GET /api/vhosts`. Their shovels are not listed, even for administrators.
  *
+ * @param onlyVhost default: all
  * @returns `undefined` for a user of another backend, such as OAuth 2
  */
-export async function listInaccessibleVhosts(client: HttpClient): Promise<string[] | undefined> {
-  const grants = await permissions.findOwn(client)
+export async function listInaccessibleVhosts(client: HttpClient, onlyVhost?: string): Promise<string[] | undefined> {
+  const selected = onlyVhost === undefined ? undefined : [onlyVhost]
+  const grants = await permissions.findOwn(client, selected)
   if (!grants) return undefined
-  return (await vhosts.listNames(client)).filter((vhost) => !grants.some((grant) => grant.vhost === vhost))
+  const existing = await (selected ? listNamedVhosts(client, selected) : vhosts.list(client, []))
+  return existing.map(({name}) => name).filter((name) => !grants.some(({vhost}) => vhost === name))
 }
 
 /**

@@ -1,15 +1,17 @@
 import {countBy} from '../../../lib/collections.js'
-import {HttpError, InvalidName, ignoreError, ignoreStatus, ToolError, translateStatus} from '../../../lib/errors.js'
+import {HttpError, ToolError, translateStatus} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {resolveEffectivePolicy} from '../../../model/effective_policy.js'
 import {ignoreNotFound, PluginDisabled, StreamUnavailable} from '../../broker_errors.js'
 import {type HttpClient, path} from '../../http/client.js'
 import type {ResponseShape} from '../../http/validate.js'
 import {type Connection, markDuplicateNames} from '../connections/index.js'
+import {listInVhostOrAll} from '../lookup.js'
 import {fetchPolicyRules} from '../policies/rules.js'
 import * as queues from '../queues/index.js'
 import {assertStatistics} from '../statistics.js'
 import {assertSupported} from '../versions.js'
+import {toListPath} from '../vhosts.js'
 import {parseMaxAgeMs} from './arguments.js'
 
 /** The fields that stream consumers and publishers share. */
@@ -104,21 +106,10 @@ async function list<T extends Partial<StreamClient>>(
   vhost?: string,
 ): Promise<T[]> {
   const shape: ResponseShape<Partial<StreamClient>> = {queue: 'object', connection_details: 'object'}
-  const request = (listPath: string) =>
-    client.list<T>(listPath, {columns: [...new Set(fields)].join()}, shape as ResponseShape<T>)
-  const requestInVhost = async (name: string) => request(path`/stream/${resource}/${name}`)
-  // Only the list of all tells an unknown virtual host from a disabled plugin, and needs no permissions in it.
-  const inVhost =
-    vhost === undefined
-      ? undefined
-      : await requestInVhost(vhost)
-          .catch(ignoreStatus(401, 403, 404))
-          .catch(ignoreError(InvalidName))
-  const items =
-    inVhost ??
-    (await request(`/stream/${resource}`).catch(
-      translateStatus({404: () => new PluginDisabled('stream clients', 'rabbitmq_stream_management')}),
-    ))
+  const query = {columns: [...new Set(fields)].join()}
+  const items = await listInVhostOrAll(vhost, async (name) =>
+    client.list<T>(`/stream${toListPath(resource, name)}`, query, shape as ResponseShape<T>),
+  ).catch(translateStatus({404: () => new PluginDisabled('stream clients', 'rabbitmq_stream_management')}))
   if (items.length === 0) await assertStatistics(client, 'stream clients')
   return items
 }

@@ -216,7 +216,7 @@ async function removeIdleShovel(
   shovel: ResourceRef,
   depth: QueueDepth,
 ): Promise<Partial<ShovelOutcome>> {
-  const statuses = await shovels.list(client).catch(() => [])
+  const statuses = await shovels.list(client, shovel.vhost).catch(() => [])
   const reason = statuses.find(({vhost, name}) => name === shovel.name && vhost === shovel.vhost)?.reason ?? ''
   await removeShovel(client, shovel)
   if (depth.messages_ready === 0) return {isStarved: true}

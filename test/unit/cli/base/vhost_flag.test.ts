@@ -38,11 +38,8 @@ describe('--vhost', () => {
     mockOverview()
     const shovel = {type: 'dynamic', state: 'running', node: 'rabbit@one', timestamp: '2026-01-02 3:04:05'}
     management()
-      .get('/api/shovels')
-      .reply(200, [
-        {...shovel, name: 'a', vhost: 'orders'},
-        {...shovel, name: 'b', vhost: '/'},
-      ])
+      .get('/api/shovels/orders')
+      .reply(200, [{...shovel, name: 'a', vhost: 'orders'}])
     mockWhoami(['monitoring'])
     const {stdout} = await run('shovel_status', '-p', 'orders', '--formatter', 'json')
     expect(JSON.parse(stdout)).toMatchObject([{name: 'a', vhost: 'orders'}])
@@ -78,7 +75,10 @@ describe.each([
   ])('%s', async (_, status, vhosts, outcome) => {
     mockOverview()
     mockWhoami(['monitoring'])
-    const api = management().get(path).reply(200, [])
+    const api = management()
+      .get(`${path}/orders`)
+      .reply(status, status === 200 ? [] : {reason: 'Not Found'})
+    if (status !== 200) api.get(path).reply(200, [])
     api
       .get('/api/exchanges/orders/amq.default')
       .query(true)
