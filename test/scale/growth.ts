@@ -34,7 +34,12 @@ export const exceptions: readonly Exception[] = [
     reason: 'it selects among all queues of the virtual host',
   },
   {
-    commands: ['list_users', 'list_vhosts', 'list_user_limits --global', 'report'],
+    commands: ['list_connections -p shop', 'list_channels -p shop'],
+    growth: 'nothing',
+    reason: 'unlike the next row, it names a virtual host',
+  },
+  {
+    commands: ['list_connections', 'list_channels', 'list_users', 'list_vhosts', 'list_user_limits --global', 'report'],
     growth: 'cluster',
     reason: 'it lists the objects of the cluster',
   },
@@ -97,6 +102,30 @@ export const exceptions: readonly Exception[] = [
     growth: 'cluster',
     reason: 'it concerns the replicas of all queues',
   },
+  {
+    commands: ['doctor -p shop'],
+    growth: 'vhost',
+    reason: 'it checks all objects of the virtual host',
+  },
+  {commands: ['doctor', 'check_upgrade'], growth: 'cluster', reason: 'it checks all objects of the cluster'},
+  {commands: ['top'], growth: 'cluster', reason: 'only the overview with statistics has the rates of the cluster'},
+  {
+    commands: ['describe_queue orders'],
+    growth: 'vhost',
+    reason:
+      'a backlog without consumers is harmless if any other queue dead-letters into it. Checked up to 1,000 queues',
+  },
+  {
+    commands: ['describe_queue ordres', 'get_messages suorce'],
+    growth: 'cluster',
+    reason: 'the hint for a mistyped name searches the names of the queues, but queries none',
+  },
+  {
+    commands: ['move_messages'],
+    growth: 'vhost',
+    reason: 'the broker searches the names of the queues for those of an interrupted move, but queries none',
+  },
+  {commands: ['requeue_messages'], growth: 'vhost', reason: 'any queue may dead-letter into the source'},
   {
     commands: ['dump (cluster)', 'export_definitions - (cluster)'],
     growth: 'cluster',
