@@ -92,8 +92,10 @@ export default class Apply extends ApiCommand<typeof Apply> {
 
   protected override reportInterruption() {}
 
-  protected override preview() {
-    return this.flags.abort ? this.#abort() : this.#planRunner.preview()
+  protected override async preview() {
+    if (this.flags.abort) return this.#abort()
+    await this.#planRunner.preview()
+    await super.preview()
   }
 
   protected override progress() {

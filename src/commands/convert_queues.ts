@@ -103,8 +103,10 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
 
   protected override reportInterruption() {}
 
-  protected override preview() {
-    return this.flags.abort ? this.#abort() : this.#planRunner.preview()
+  protected override async preview() {
+    if (this.flags.abort) return this.#abort()
+    await this.#planRunner.preview()
+    await super.preview()
   }
 
   protected override progress() {

@@ -57,7 +57,10 @@ describe('apply', () => {
     async (type) => {
       mockBroker([createClassicQueue('a', {arguments: {'x-queue-type': 'undefined'}})])
       const path = writeDefinitionsFile(`queues: [{name: a, type: ${type}, arguments: {x-queue-type: undefined}}]`)
-      expect(await run('apply', '--dry-run', path)).toMatchObject({exitCode: 0, stderr: ''})
+      expect(await run('apply', '--dry-run', path)).toMatchObject({
+        exitCode: 0,
+        stderr: 'Dry run: nothing was changed.\n',
+      })
     },
   )
 

@@ -94,7 +94,7 @@ describe('rolling_restart', () => {
         await run(...urls('mq2'), 'rolling_restart', '--exec', 'echo {host} --password hunter2', '--dry-run'),
       ).toEqual({
         exitCode: 0,
-        stderr: '',
+        stderr: 'Dry run: nothing was changed.\n',
         stdout: `Rolling restart of prod (RabbitMQ 4.2.5):
   1. rabbit@mq1  echo mq1 --password '****'
   2. rabbit@mq3  echo mq3 --password '****'

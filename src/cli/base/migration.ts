@@ -93,8 +93,9 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   protected override reportInterruption() {}
 
-  protected override preview() {
-    return this.planRunner.preview()
+  protected override async preview() {
+    await this.planRunner.preview()
+    await super.preview()
   }
 
   protected override progress() {

@@ -138,7 +138,7 @@ describe('rolling_restart, when one statistics collector is behind the other', (
     await suspendCollector('queue_metrics')
     await fillQueue(mq2, '/', 'busy', 5)
     await expect.poll(getStatistics).toMatchObject({messages: 15, messages_persistent: 10})
-    expect(await fixture.run(['--dry-run'])).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await fixture.run(['--dry-run'])).toMatchObject({exitCode: 0, stderr: 'Dry run: nothing was changed.\n'})
   })
 
   it('finds transient messages that the total does not include yet', async () => {
