@@ -45,8 +45,15 @@ const scans: Record<Exclude<Growth, 'nothing'>, RegExp> = {
   vhost: /^GET \/api\/queues\/[^/?]+(\?|$)/,
 }
 
+/** Before 3.13.1, only a listing that is filtered by its name has the counts of a queue, or shows that it is down. */
+const isSingleQueueListing = (line: string, version: string) =>
+  !meetsMinVersion('3.13.1', version) && /^GET \/api\/queues\/[^/?]+\?.*&name=\^[^&]+\$&/.test(line)
+
 /** Statistics and timing cause differences up to these. The unrelated objects cause several times as much. */
 const noise = {requests: 6, bytes: 1500}
+
+/** The limit for the responses to a command that is about a small virtual host. */
+const maxSmallBytes = 60_000
 
 /** Counts a request that is repeated while a command waits only once. */
 function withoutPolling({requests}: Cost) {
@@ -54,11 +61,13 @@ function withoutPolling({requests}: Cost) {
   return {requests: sizes.size, bytes: [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0)}
 }
 
-function findGrowth(costs: Record<Growth, Cost>): Growth {
+function findGrowth(costs: Record<Growth, Cost>, version: string): Growth {
   const baseline = withoutPolling(costs.nothing)
   const hasGrown = (growth: keyof typeof scans) => {
     const {requests, bytes} = withoutPolling(costs[growth])
-    const isScan = costs[growth].requests.some(({line}) => scans[growth].test(line))
+    const isScan = costs[growth].requests.some(
+      ({line}) => scans[growth].test(line) && !isSingleQueueListing(line, version),
+    )
     return isScan || requests > baseline.requests + noise.requests || bytes > baseline.bytes + noise.bytes
   }
   return (['cluster', 'vhost'] as const).find(hasGrown) ?? 'nothing'
@@ -104,7 +113,8 @@ describe('the cost of a command grows only as growth.ts says', () => {
         const exception = exceptions.find(
           (each) => isInRange(each, version) && names.some((name) => each.commands.includes(name)),
         )
-        expect(findGrowth(costs), describeSuspects(costs)).toBe(exception?.growth ?? 'nothing')
+        expect(findGrowth(costs, version), describeSuspects(costs)).toBe(exception?.growth ?? 'nothing')
+        if (exception?.growth !== 'cluster') expect(withoutPolling(cluster).bytes).toBeLessThan(maxSmallBytes)
       })
 })
 

@@ -34,6 +34,18 @@ export const exceptions: readonly Exception[] = [
     reason: 'it selects among all queues of the virtual host',
   },
   {
+    commands: ['list_connections -p shop'],
+    growth: 'cluster',
+    before: '3.11',
+    reason: 'only the list of all connections has those that are not in the statistics yet',
+  },
+  {
+    commands: ['describe_exchange', 'declare_shovel carry --src-queue source --dest-exchange amq.fanout'],
+    growth: 'vhost',
+    before: '3.13',
+    reason: 'a queue that is down may be bound to the exchange, and only a listing shows it',
+  },
+  {
     commands: ['list_connections -p shop', 'list_channels -p shop'],
     growth: 'nothing',
     reason: 'unlike the next row, it names a virtual host',
@@ -78,6 +90,7 @@ export const exceptions: readonly Exception[] = [
     growth: 'cluster',
     reason: 'an unknown name may be the address or the client-provided name of any connection',
   },
+  {commands: ['queues:shrink rabbit@nosuch'], growth: 'nothing', since: '4.3', reason: 'it checks the node first'},
   {commands: ['set_permissions_globally'], growth: 'cluster', reason: 'it changes every virtual host'},
   {
     commands: [
