@@ -12,7 +12,7 @@ export default class ListUnresponsiveQueues extends ViaCommand<typeof ListUnresp
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders name']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues', 'monitoring']
-  static override viaReason = 'the management API reads statistics and does not probe queues'
+  static override viaReason = 'the management API cannot probe every type of queue'
   static override columns = columnNames('name', 'durable', 'auto_delete', 'arguments', 'pid', 'recoverable_slaves')
   static override args = columnArgs
   static override flags = {

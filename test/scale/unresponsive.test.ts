@@ -63,6 +63,12 @@ describe.concurrent('while one queue is unresponsive', () => {
     if (canQueryOneQueue) expect(stdout).toMatch(/^stuck\t$/m)
   })
 
+  it('list_queues --all-vhosts finds it within a short --timeout', async () => {
+    const {exitCode, stdout, stderr} = await run('list_queues', '--all-vhosts', '--timeout', '24')
+    expect(exitCode, stderr).toBe(0)
+    expect(stdout).toMatch(/^shop\torders\t3$/m)
+  })
+
   it('doctor reports it, and checks the others', async () => {
     const {exitCode, stdout} = await run('doctor', '--formatter', 'json')
     const {findings} = JSON.parse(stdout)

@@ -14,7 +14,7 @@ import {selectFields, statisticsDelayMs} from '../../data_sources.js'
 import {type HttpClient, path} from '../../http/client.js'
 import {assertStatistics, hasStatistics, noStatistics, queueTotalsOnly} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
-import {hasOwnCounts, isNotFoundConclusive, queryQueue} from './single.js'
+import {hasOwnCounts, isNotFoundConclusive, queryQueue, queueTimeoutMs} from './single.js'
 
 /** Selects the queue with a name, or up to 500 queues whose names start with a prefix. */
 interface NameFilter {
@@ -225,8 +225,11 @@ async function listWithTotals(client: HttpClient, request: QueueRequest, fields:
   return queues
 }
 
-/** How much longer than the metadata store the queues may take to respond to a listing. */
-const listingTimeoutMs = 20_000
+/**
+ * How much longer than the metadata store the queues may take to respond to a listing: ten seconds, and a millisecond for
+ * each. A short --timeout must leave time for the split requests.
+ */
+const toListingTimeoutMs = (queueCount: number, remainingMs: number) => Math.min(10_000, remainingMs / 4) + queueCount
 
 /**
  * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`. One unresponsive queue
@@ -243,8 +246,12 @@ export async function listWithAndWithoutTotals(
   // A queue reports the mirrors that it once had (seen on 3.13.7).
   const reportedFields = fields.filter((field) => !mirrorFields.includes(field))
   const records = request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics)
-  const startTimeout = () => listingTimeoutMs
-  const sender = client.withResponseTimeout(records.then(startTimeout, startTimeout))
+  const {remainingMs} = client
+  const queueCount = records.then(
+    ({length}) => length,
+    () => 0,
+  )
+  const sender = client.withResponseTimeout(queueCount.then((count) => toListingTimeoutMs(count, remainingMs)))
   const [reports, declared] = await Promise.all([
     request(reportedFields, queueTotalsOnly, sender).catch(ignoreError(NoResponse)),
     records,
@@ -262,7 +269,7 @@ export async function listWithAndWithoutTotals(
       })
     return (await mapConcurrently(groups, listGroup)).flat()
   }
-  return [await client.waitFor('a queue that does not respond', split), declared]
+  return [await client.waitFor('an unresponsive queue', split), declared]
 }
 
 /** Each takes a connection for 15 seconds. A frozen node would make it all of its queues. */
@@ -271,11 +278,13 @@ const maxUnresponsiveQueues = 16
 /** Queries queues one by one, in place of a listing. Those whose counts only a listing has are marked. */
 async function queryEach(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<Queue[]> {
   let unresponsiveCount = 0
+  const timeoutMs = Math.min(queueTimeoutMs, client.remainingMs / 2)
   const reports = await mapConcurrently(queues, async ({vhost, name, type}): Promise<Queue> => {
     const identity = {name, ...(fields.includes('vhost') && {vhost})} as Queue
     const isQueried = type !== 'stream' && unresponsiveCount < maxUnresponsiveQueues
     const report =
-      isQueried && (await queryQueue(client, {vhost, name}, [...fields, 'messages']).catch(ignoreError(InvalidName)))
+      isQueried &&
+      (await queryQueue(client, {vhost, name}, [...fields, 'messages'], timeoutMs).catch(ignoreError(InvalidName)))
     if (report && report.state === 'unresponsive') unresponsiveCount++
     if (report && !isAvailable(report)) return {...identity, state: report.state}
     return report && (await hasOwnCounts(client, report)) ? report : {...identity, [countsFromStatistics]: 'blocked'}

@@ -10,7 +10,7 @@ import * as vhosts from '../vhosts.js'
 export const maxNamedObjects = 20
 
 /** The default of `rabbitmqctl list_unresponsive_queues --queue-timeout`. */
-const queueTimeoutMs = 15_000
+export const queueTimeoutMs = 15_000
 
 /**
  * Asks one queue for its state and counts: `GET /api/queues/{vhost}/{name}?enable_queue_totals=true`. Unlike a listing,

@@ -21,21 +21,24 @@ export const queueDownRule = healthRule('queue-down', 'down', ({queues}) =>
 
 /** Its process is alive but does not reply, so the broker reports it as running. */
 export const unresponsiveQueueRule = healthRule('unresponsive-queue', 'stuck', ({queues}) => {
-  const toCommand = (vhost: string) => ['list_unresponsive_queues', '-p', vhost]
   const consequence = 'its clients hang, and so does every listing of message counts in the virtual host'
   const unresponsive = queues.filter(({state}) => state === 'unresponsive')
   const findings = unresponsive.map((queue) => ({
-    ...queueFinding(queue, `${describeState(queue)}: ${consequence}`),
-    command: toCommand(queue.vhost),
+    ...queueFinding(queue, `${describeState(queue)}: ${consequence}. If it does not recover, restart that node`),
+    command: queueCommandArgs('check_queue', queue),
   }))
   // Before 3.13.1, the API does not tell which queue it is.
   const blocked = queues.filter((queue) => queue[countsFromStatistics] === 'blocked')
   const vhosts = new Set(blocked.map(({vhost}) => vhost))
   for (const {vhost} of unresponsive) vhosts.delete(vhost)
-  const message = `has an unresponsive queue: ${consequence}`
+  const message = `has an unresponsive queue: ${consequence}. Only rabbitmqctl on a node can name it`
   return [
     ...findings,
-    ...[...vhosts].map((vhost) => ({objects: [vhostSubject(vhost)], message, command: toCommand(vhost)})),
+    ...[...vhosts].map((vhost) => ({
+      objects: [vhostSubject(vhost)],
+      message,
+      command: ['list_unresponsive_queues', '-p', vhost],
+    })),
   ]
 })
 
