@@ -1,4 +1,12 @@
-import {ConfigError, HttpError, isTimeoutOrRateLimit, isTransient, ToolError, UnknownOutcome} from '../../lib/errors.js'
+import {
+  ConfigError,
+  HttpError,
+  isTimeoutOrRateLimit,
+  isTransient,
+  ResponseOverdue,
+  ToolError,
+  UnknownOutcome,
+} from '../../lib/errors.js'
 import type {ChangeTracker} from './changes.js'
 import type {RequestLine} from './response.js'
 
@@ -17,7 +25,8 @@ export type ChangeOutcome = 'done' | 'undone' | 'unknown'
 export function toUnknownOutcome(error: unknown, request: RequestLine, isSettled: boolean): unknown {
   // A certificate or configuration error stops a request before it is sent.
   if (!(error instanceof ToolError) || error instanceof ConfigError) return error
-  return new UnknownOutcome(error, describeLostResponse(request), isSettled)
+  const pending = error instanceof ResponseOverdue ? ' It can also take effect later.' : ''
+  return new UnknownOutcome(error, `${describeLostResponse(request)}${pending}`, isSettled)
 }
 
 /** A stopping node needs time to hand over its work, and a reverse proxy needs time to notice that the node is down. */

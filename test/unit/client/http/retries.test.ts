@@ -224,7 +224,7 @@ describe('a request without a response for 60 seconds', () => {
 
   it('is not sent again if it is a change', async () => {
     const error = await expectToolError(open(await flaky(9, afterLimit(resets)), {retries: 2}).put('/x', {}))
-    expect(error.message).toMatch(/may have taken effect/)
+    expect(error.message).toMatch(/may have taken effect\. It can also take effect later/)
     expect(times).toHaveLength(1)
   })
 
