@@ -2,8 +2,8 @@ import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {connect as connectSocket, createServer, type Socket} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-
-import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
+import amqp from 'amqplib'
+import {afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -81,6 +81,17 @@ describe('top', () => {
     await start(broker.url, {columns: 60, rows: 12})
     await end()
     await expectRestored(exitCode)
+  })
+
+  it('shows only the connections of its virtual host', async () => {
+    for (const name of ['/', vhost]) {
+      const url = `amqp://127.0.0.1:${broker.amqpPort}/${encodeURIComponent(name)}`
+      const connection = await amqp.connect(url, {clientProperties: {connection_name: `app-in-${name}`}})
+      onTestFinished(() => connection.close())
+    }
+    await start()
+    await terminal.type('c')
+    expect(await terminal.waitFor(new RegExp(`app-in-${vhost}`))).not.toContain('app-in-/')
   })
 
   it('resumes after Ctrl-Z and fg', async () => {

@@ -20,7 +20,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   const [nodes, {items, total}, connections, vhostList] = await Promise.all([
     listUsage(client).then((usage) => withAlarms(client, usage)),
     listFirstPage(client, selection, !totals.disable_stats),
-    view === 'connections' ? listBusiest(client, rows) : [],
+    view === 'connections' ? listBusiest(client, rows, vhost) : undefined,
     view === 'vhosts' ? vhosts.listNames(client) : [],
   ])
   const downQueues = nodes.every(({running}) => running) ? [] : await listDownQueues(client, selection)
@@ -37,6 +37,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
     queues,
     queueCount: Math.max(total, queues.length),
     hint,
+    vhost,
     connections,
     vhosts: vhostList.sort(),
     tookMs: performance.now() - startMs,

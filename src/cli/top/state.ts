@@ -10,7 +10,10 @@ export interface TopSnapshot {
   queues: MonitoredQueue[]
   /** The total number of matching queues. */
   queueCount: number
-  connections: MonitoredConnection[]
+  /** The virtual host of the queues and connections; `undefined` for all. */
+  vhost?: string | undefined
+  /** `undefined` if another view was shown. */
+  connections?: MonitoredConnection[] | undefined
   vhosts: string[]
   /** Explains why the list of queues is empty. */
   hint?: string | undefined

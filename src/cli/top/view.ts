@@ -49,7 +49,7 @@ export function drawScreen(
 }
 
 function drawHeader(
-  {totals, nodes, queueCount, tookMs, fetchedAt}: TopSnapshot,
+  {totals, nodes, vhost, queueCount, tookMs, fetchedAt}: TopSnapshot,
   viewState: TopViewState,
   refreshStatus: RefreshStatus,
   viewport: Viewport,
@@ -67,8 +67,9 @@ function drawHeader(
     {text: drawSparkline(values, 15, viewport.isAscii), style: 'cyan'},
     `  ${minutes} min `,
   ]
+  const status = title.length + refreshText.length < viewport.columns ? refreshText : `${formatTime(fetchedAt)} `
   return [
-    justify({text: title, style: 'bold'}, [viewState.isPaused ? 'paused ' : refreshText], viewport.columns),
+    justify({text: title, style: 'bold'}, [viewState.isPaused ? 'paused ' : status], viewport.columns),
     ...drawOutage(refreshStatus),
     justify(
       formatMetrics('messages', viewport, [
@@ -94,7 +95,7 @@ function drawHeader(
     [
       ` ${formatCount(objects.queues ?? queueCount)} queues ${separator} ${formatCount(objects.connections)} connections ${separator} ${formatCount(objects.channels)} channels ${separator} ${formatCount(objects.consumers)} consumers`,
     ],
-    drawFilter(queueCount, viewState),
+    vhost === viewState.vhost ? drawFilter(queueCount, viewState) : [],
   ]
 }
 
@@ -147,9 +148,13 @@ function drawNodeSummary(nodes: readonly MonitoredNode[], {isAscii}: Viewport): 
   })
 }
 
+const loading: ScreenLine[] = [[' Loading ...']]
+
 function drawBody(snapshot: TopSnapshot, viewState: TopViewState, viewport: Viewport): ScreenLine[] {
+  const isCurrent = snapshot.vhost === viewState.vhost
   switch (viewState.view) {
     case 'queues':
+      if (!isCurrent) return loading
       return snapshot.queues.length > 0
         ? drawQueueTable(snapshot.queues, viewState, viewport)
         : [[` No queues. ${snapshot.hint ?? ''}`]]
@@ -161,6 +166,7 @@ function drawBody(snapshot: TopSnapshot, viewState: TopViewState, viewport: View
     case 'nodes':
       return drawTable(nodeColumns, snapshot.nodes, viewport)
     case 'connections':
+      if (!isCurrent || !snapshot.connections) return loading
       if (snapshot.connections.length === 0) return [[' No connections.']]
       return drawTable(connectionColumns, snapshot.connections, viewport)
     case 'vhosts': {

@@ -164,6 +164,20 @@ describe('the screen of top', () => {
     expect(text).toMatch(/^ 10\.0\.0\.6:50124 +10\.0\.0\.6:50124 +bill .* running /m)
   })
 
+  it.each([
+    ['connections', {...snapshot, connections: undefined}, pressAll('c')],
+    ['queues of another virtual host', snapshot, createViewState('orders')],
+  ])('shows nothing in place of the %s before they are loaded', (_, loaded, viewState) => {
+    const lines = drawScreen(loaded, viewState, {seconds: 5}, {columns: 120, rows: 20, isAscii: true})
+    const screen = lines.map((line) => renderLine(line, 120, false)).join('\n')
+    expect(screen).toContain('Loading ...')
+    expect(screen).not.toMatch(/No connections|queues in orders|long/)
+  })
+
+  it('keeps the time of the last refresh on a narrow screen', () => {
+    expect(text(createViewState(), 60)[0]).toMatch(/1 of 1 nodes +\d\d:\d\d:\d\d *$/)
+  })
+
   it('marks the totals as incomplete while a node is down', () => {
     const nodes = snapshot.nodes.map((node) => ({...node, running: false}))
     const lines = drawScreen(

@@ -338,9 +338,17 @@ export interface MonitoredConnection extends Partial<Connection> {
   send_oct_details?: MetricDetails
 }
 
-/** Lists the connections from which the broker receives the most bytes per second: `GET /api/connections`. */
-export async function listBusiest(client: HttpClient, count: number): Promise<MonitoredConnection[]> {
+/**
+ * Lists the connections from which the broker receives the most bytes per second: `GET /api/connections`, or
+ * `GET /api/vhosts/{vhost}/connections`.
+ */
+export async function listBusiest(client: HttpClient, count: number, vhost?: string): Promise<MonitoredConnection[]> {
   const columns = 'name,user_provided_name,user,vhost,state,channels,recv_oct_details.rate,send_oct_details.rate'
+  if (vhost !== undefined) {
+    const listed: MonitoredConnection[] = await listAllProtocols(client, columns.split(','), vhost)
+    const rateOf = ({recv_oct_details: received}: MonitoredConnection) => received?.rate ?? 0
+    return listed.toSorted((a, b) => rateOf(b) - rateOf(a)).slice(0, count)
+  }
   const query = {page: '1', page_size: `${count}`, sort: 'recv_oct_details.rate', sort_reverse: 'true', columns}
   return (await client.get<{items: MonitoredConnection[]}>('/connections', query, {items: 'list'})).items
 }
