@@ -43,12 +43,15 @@ export default class Report extends StatusCommand<typeof Report> {
     const names = (await vhosts.listNames(this.client)).sort(compareBytes)
     for (const part of nodeToolParts) this.io.warn(formatOmissionWarning(part, "it requires the node's CLI tools."))
     for (const part of listNodeParts(version)) await this.#runPart(this.context, part)
+    // These responses are the same for each virtual host.
+    this.connection.client = this.client.withCache(/^\/api\/(whoami|overview|parameters|global-parameters)(\?|$)/)
+    const warnings = new Set<string>()
     const runVhost = async (vhost: string) => {
       const output = new DeferredOutput(this.context)
       for (const part of listVhostParts(version)) await this.#runPart(output.context, part, vhost)
       return output
     }
-    for await (const output of mapInOrder(names, runVhost)) output.flush()
+    for await (const output of mapInOrder(names, runVhost)) output.flush(warnings)
     if (this.#failedCount > 0)
       throw new ToolError(`The report is incomplete. Failed sections: ${this.#failedCount}.`, 'partial')
   }

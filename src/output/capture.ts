@@ -54,21 +54,27 @@ export class Capture {
 export class DeferredOutput {
   /** The context to run the commands in. */
   readonly context: Context
-  readonly #writes: (() => void)[] = []
+  readonly #writes: {text: string; isStderr: boolean}[] = []
+  readonly #io: Io
 
   constructor(parent: Context) {
     const {io} = parent
-    const defer = (stream: Output, print: (text: string) => void): Output => ({
+    this.#io = io
+    const defer = (stream: Output): Output => ({
       ...stream,
       isBuffered: true,
-      write: (chunk) => this.#writes.push(() => print(`${chunk}`)),
+      write: (chunk) => this.#writes.push({text: `${chunk}`, isStderr: stream === io.stderr}),
     })
-    const stdout = defer(io.stdout, (text) => io.printRedacted(text))
-    const stderr = defer(io.stderr, (text) => io.writeRedacted(io.stderr, text))
+    const [stdout, stderr] = [defer(io.stdout), defer(io.stderr)]
     this.context = {...parent, io: new Io({stdin: Readable.from([]), stdout, stderr}, io.options, io)}
   }
 
-  flush(): void {
-    for (const write of this.#writes.splice(0)) write()
+  /** @param messages those that have been printed to stderr, which are not repeated. It adds the others. */
+  flush(messages: Set<string>): void {
+    for (const {text, isStderr} of this.#writes.splice(0)) {
+      if (!isStderr) this.#io.printRedacted(text)
+      else if (!messages.has(text)) this.#io.writeRedacted(this.#io.stderr, text)
+      if (isStderr) messages.add(text)
+    }
   }
 }

@@ -19,8 +19,12 @@ const empty: Record<string, object> = {
 }
 
 /** Mocks the requests of all sections. Paths in `failing` get that status instead. */
-function arrange(failing: Record<string, number> = {}, version = '4.3.6') {
-  const bodies: Record<string, object> = {...empty, '/overview': {...empty['/overview'], rabbitmq_version: version}}
+function arrange(failing: Record<string, number> = {}, version = '4.3.6', lists: Record<string, object> = {}) {
+  const bodies: Record<string, object> = {
+    ...empty,
+    ...lists,
+    '/overview': {...empty['/overview'], rabbitmq_version: version},
+  }
   const requested: string[] = []
   management()
     .get(/^\/api/)
@@ -74,6 +78,15 @@ describe('report', () => {
     const requested = arrange()
     await run('diagnostics', 'report')
     expect(requested).toEqual(expect.arrayContaining(['/connections', '/channels', '/queues/%2F', '/queues/b']))
+  })
+
+  it('repeats neither a cluster-wide request nor a warning for each vhost', async () => {
+    const counts = {messages: 0, messages_ready: 0, messages_unacknowledged: 0, consumers: 0}
+    const queues = (vhost: string) => [{vhost, name: 'q', type: 'classic', effective_policy_definition: {}, ...counts}]
+    const requested = arrange({}, '4.3.6', {'/queues/b': queues('b'), '/queues/%2F': queues('/')})
+    const {stderr} = await run('report')
+    expect(requested.filter((path) => path.endsWith('parameters'))).toEqual(['/global-parameters', '/parameters'])
+    expect(stderr.match(/exclusive_consumer_pid/g)).toHaveLength(1)
   })
 
   it('prints no banners with -q', async () => {

@@ -1,3 +1,4 @@
+import {getOrCompute} from '../../lib/collections.js'
 import {
   HttpError,
   InvalidName,
@@ -101,6 +102,8 @@ interface ClientOverrides {
   /** Set with `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
   statisticsWait?: StatisticsWait | undefined
   responseTimeoutMs?: HttpRequest['responseTimeoutMs']
+  /** See `withCache`. */
+  cache?: {paths: RegExp; responses: Map<string, Promise<HttpResponse>>}
 }
 
 const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
@@ -375,6 +378,15 @@ export class HttpClient {
   }
 
   /**
+   * Returns a client that sends each GET of some paths only once, as do the clients that are derived from it.
+   *
+   * @param paths tested against the path with `/api` and the query
+   */
+  withCache(paths: RegExp): HttpClient {
+    return new HttpClient(this.#failover, {...this.#overrides, cache: {paths, responses: new Map()}})
+  }
+
+  /**
    * Returns a client for another command. It shares this client's connections, but has its own deadline and change
    * tracker.
    */
@@ -447,7 +459,15 @@ export class HttpClient {
     return status
   }
 
-  async #send(request: HttpRequest): Promise<HttpResponse> {
+  #send(request: HttpRequest): Promise<HttpResponse> {
+    const {cache} = this.#overrides
+    if (request.method !== 'GET' || !cache?.paths.test(request.path)) return this.#sendUncached(request)
+    const response = getOrCompute(cache.responses, request.path, () => this.#sendUncached(request))
+    response.catch(() => cache.responses.delete(request.path))
+    return response
+  }
+
+  async #sendUncached(request: HttpRequest): Promise<HttpResponse> {
     const {credentials, guard} = this.#overrides
     const guarded = request.method === 'GET' ? request : {...request, guard}
     const response = await this.#failover.send(avoidFixedRoutes(guarded), credentials)
