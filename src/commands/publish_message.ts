@@ -59,10 +59,11 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     const publications = new Publications(concurrency)
     this.#publications = publications
     const {errors} = publications
-    const removeHook = this.context.shutdown.addHook(() => {
+    const removeHook = this.context.shutdown.addHook(async () => {
+      await publications.interrupt()
       const next = this.client.changes.inFlight.size > 0 ? ' The next one may have been published too.' : ''
       this.io.error(`Interrupted: ${publications.summary}.${concurrency > 1 ? publications.caveat : next}`)
-      return restorer.close()
+      await restorer.close()
     })
     let unroutableCount = 0
     try {

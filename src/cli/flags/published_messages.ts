@@ -38,7 +38,7 @@ export const publishFlags = {
     max: 100,
     dependsOn: ['from'],
     helpValue: '<count>',
-    summary: 'With --from: publish this many messages at once, which gives up their order (default: 1)',
+    summary: 'With --from: publish this many messages at once, up to 100, which gives up their order (default: 1)',
   }),
   'allow-data-loss': Flags.boolean({
     summary:

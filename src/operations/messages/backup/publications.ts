@@ -6,6 +6,9 @@ import {pluralize} from '../../../lib/text.js'
 /** An estimate from a shorter time would be mostly noise. */
 const minSampleMs = 2000
 
+/** How long an interrupted command waits for the messages in flight. */
+const gracePeriodMs = 3000
+
 /** Publishes messages with limited concurrency, and knows which lines of their file have been published. */
 export class Publications {
   count = 0
@@ -16,6 +19,7 @@ export class Publications {
   /** The lines that were started but not confirmed, in ascending order, and whether each may have been published. */
   readonly #unconfirmed = new Map<number, boolean>()
   #lastLine = 0
+  #isInterrupted = false
   #startedAt: number | undefined
 
   constructor(limit: number) {
@@ -28,6 +32,8 @@ export class Publications {
    * @param line its line number, if it is from a file of messages
    */
   async add(line: number | undefined, publish: () => Promise<void>): Promise<void> {
+    // The process is about to exit.
+    if (this.#isInterrupted) await new Promise(() => {})
     if (this.errors.length > 0) return
     this.#startedAt ??= clock.now()
     const publication = this.#track(line ?? 0, publish).finally(() => this.#inFlight.delete(publication))
@@ -51,6 +57,15 @@ export class Publications {
   /** Waits for the messages in flight. */
   async settle(): Promise<void> {
     await Promise.all(this.#inFlight)
+  }
+
+  /**
+   * Starts no more messages, and waits briefly for those in flight. The outcome of an aborted publish is unknown, and the
+   * broker can leak its connection (seen on 4.2.5).
+   */
+  async interrupt(): Promise<void> {
+    this.#isInterrupted = true
+    await Promise.race([this.settle(), clock.sleep(gracePeriodMs)])
   }
 
   /** Such as `12 messages were published, up to line 24 except lines 20, 22`. All other lines remain to be published. */

@@ -1,3 +1,4 @@
+import {setImmediate} from 'node:timers/promises'
 import {expect, it, vi} from 'vitest'
 import {Publications} from '../../../../src/operations/messages/backup/publications.js'
 import {useFakeClock} from '../../../helpers/clock.js'
@@ -15,4 +16,15 @@ it.each([1, 32])('estimates the time left of a restore after two seconds, with a
   await publish(180, 9000)
   expect(publications.describeProgress(1000)).toBe('200 of 1000 messages published, about 40 seconds left')
   expect(publications.describeProgress(undefined)).toBe('200 messages published')
+})
+
+it('lets the messages in flight finish when it is interrupted, and starts no other', async () => {
+  const publications = new Publications(8)
+  const publish = vi.fn(() => setImmediate())
+  for (const line of [1, 2]) await publications.add(line, publish)
+  const interruption = publications.interrupt()
+  void publications.add(3, publish)
+  await interruption
+  expect(publish).toHaveBeenCalledTimes(2)
+  expect([publications.summary, publications.caveat]).toEqual(['2 messages were published, up to line 2', ''])
 })
