@@ -168,6 +168,7 @@ describe('list_connections', () => {
     get().reply(200, [])
     mockWhoami(['management'])
     management().get('/api/connections/username/guest').query(true).reply(200, [])
+    management().get('/api/overview').query({columns: 'disable_stats'}).optionally().reply(200, {})
     const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
     expect(await run('diagnostics', 'list_connections')).toEqual({exitCode: 0, stdout: banner, stderr})
   })

@@ -17,7 +17,10 @@ export const mockOverview = (version = '4.3.6', times = 1) =>
 
 /** Mocks the request with which a command finds out that statistics are disabled. */
 export const mockDisabledStatistics = (times = 1) =>
-  management().get('/api/channels/none').times(times).reply(400, {error: 'bad_request', reason: 'Stats are disabled'})
+  management()
+    .get('/api/channels/none')
+    .times(times)
+    .reply(400, {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'})
 
 /** Mocks the request for the current user's tags. */
 export const mockWhoami = (tags: readonly string[] | string) =>

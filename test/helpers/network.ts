@@ -74,13 +74,14 @@ const healthyBroker: [path: string | RegExp, query: Record<string, string>, body
     {columns: 'node,rabbitmq_version', disable_stats: 'true'},
     {node: 'rabbit@one', rabbitmq_version: '4.3.6'},
   ],
+  ['/whoami', {}, {name: 'guest', tags: ['administrator']}],
   ['/channels/none', {}, {error: 'Object Not Found', reason: 'Not Found'}, 404],
   ['/overview', {columns: 'object_totals', disable_stats: 'true'}, {object_totals: {queues: 0, exchanges: 7}}],
   ['/nodes', {columns: 'running,applications.name,applications.version'}, []],
   ['/nodes', {columns: 'name,running,being_drained', disable_stats: 'true'}, []],
   [/\/exchanges\/[^/]+\/amq\.default$/, {disable_stats: 'true', columns: 'name'}, {name: ''}],
   ['/overview', {columns: 'object_totals', disable_stats: 'true'}, {object_totals: {}}],
-  ['/vhost-limits', {}, []],
+  [/\/vhost-limits(\/[^/]+)?$/, {}, []],
   ['/extensions', {}, [{javascript: 'shovel.js'}]],
   ['/health/checks/alarms', {}, {status: 'ok'}],
 ]
@@ -88,7 +89,6 @@ const healthyBroker: [path: string | RegExp, query: Record<string, string>, body
 /** The responses of a broker whose statistics already have every connection and plugin. */
 const settledBroker: typeof healthyBroker = [
   ['/connections', {disable_stats: 'true', columns: 'name,vhost,user,node'}, []],
-  ['/whoami', {}, {name: 'guest', tags: ['administrator']}],
   [/\/vhosts\/[^/]+\/permissions$/, {}, []],
   ['/users', {columns: 'name', page: '1', page_size: '25'}, {items: []}],
   ['/config/effective', {}, {error: 'not_authorised', reason: 'Not administrator user'}, 401],

@@ -1,5 +1,6 @@
-import {onStatus, StatisticsDisabled} from '../../lib/errors.js'
+import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
+import * as session from './session/index.js'
 
 /** Resets the management statistics database of a node: `DELETE /api/reset/{node}`. */
 export const reset = (client: HttpClient, node: string) => client.delete(path`/reset/${node}`)
@@ -19,33 +20,35 @@ export const noStatistics = {disable_stats: 'true'} as const
 export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as const
 
 /**
- * Looks up a channel that does not exist, and returns the status. That involves the statistics of all nodes, at a
- * hundredth of the cost of `GET /api/overview`, which sums them up whatever its `columns` are.
+ * Whether management statistics are enabled: `GET /api/channels/none`. They are disabled in the plain Docker image, for
+ * example. That request has a hundredth of the cost of `GET /api/overview`, which sums them up whatever its `columns` are.
+ * A user without the monitoring tag needs the overview, because the lookup of an unknown channel crashes for it (3.10.8 to
+ * 4.3.6).
  */
-const probeStatistics = (client: HttpClient, ...statuses: number[]): Promise<number> =>
-  client.getText('/channels/none').then(
-    () => 200,
-    onStatus([400, 404, ...statuses], ({status}) => status),
-  )
+export async function hasStatistics(client: HttpClient): Promise<boolean> {
+  if (!session.canMonitor(await session.whoami(client)))
+    return !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats
+  const lookUp = () => client.getText('/channels/none').catch(ignoreStatus(404))
+  return (await lookUp().then(() => true, ignoreError(StatisticsDisabled))) ?? false
+}
 
 /**
- * Whether all nodes collect statistics: `GET /api/channels/none`. The collector process can terminate permanently while
- * its node keeps running (seen on 3.10.8).
+ * Whether all nodes collect statistics: `GET /api/nodes`, or `GET /api/overview` without the monitoring tag. The collector
+ * process can terminate permanently while its node keeps running (seen on 3.10.8).
  */
-export const areCollected = async (client: HttpClient): Promise<boolean> => (await probeStatistics(client, 500)) !== 500
-
-/**
- * Whether management statistics are enabled: `GET /api/channels/none`, which responds with 400 if they are not. They are
- * disabled in the plain Docker image, for example.
- */
-export const hasStatistics = async (client: HttpClient): Promise<boolean> => (await probeStatistics(client)) !== 400
+export async function areCollected(client: HttpClient): Promise<boolean> {
+  const request = session.canMonitor(await session.whoami(client))
+    ? client.list('/nodes', {columns: 'name'})
+    : client.get('/overview', {columns: 'queue_totals'})
+  return (await request.catch(ignoreStatus(500))) !== undefined
+}
 
 /** Whether message rates are collected, which `management.rates_mode = none` turns off: `GET /api/overview`. */
 export const hasRates = async (client: HttpClient) =>
   (await client.get<{rates_mode?: string}>('/overview', {columns: 'rates_mode', ...noStatistics})).rates_mode !== 'none'
 
 /**
- * Checks that management statistics are enabled: `GET /api/channels/none`. Without them, most endpoints omit fields or whole
+ * Checks that management statistics are enabled, with `hasStatistics`. Without them, most endpoints omit fields or whole
  * objects instead of failing, so call it before reporting that something is absent.
  *
  * @param subject a noun phrase for the message, such as `connections`

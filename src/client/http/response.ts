@@ -197,7 +197,7 @@ const toOneLine = (text: string) => text.replace(/[\p{Cc}\p{Cf}\s]+/gu, ' ').tri
 
 /** Names what a path returns, such as `channels` or `stream consumers`. */
 function describeResource(path: string): string {
-  const [resource = path, streamResource] = path.replace(/^\/api\/|\?.*/g, '').split('/')
+  const [resource = path, streamResource] = path.replace(/^\/api\/(vhosts\/[^/]+\/)?|\?.*/g, '').split('/')
   if (resource !== 'stream') return resource
   return /\/tracking(\?|$)/.test(path) ? 'stream offsets' : `stream ${streamResource}`
 }

@@ -50,7 +50,9 @@ const plugins = (...names: string[]): Responses => ({
   '/nodes/rabbit%40one': [200, {applications: names.map((name) => ({name}))}],
 })
 const noShovels = plugins('rabbitmq_management')
-const noStatistics: Responses = {'/channels/none': [400, {error: 'bad_request', reason: 'Stats are disabled'}]}
+const noStatistics: Responses = {
+  '/channels/none': [400, {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'}],
+}
 const stopped = {running: false}
 const readsOrders = {permissions: [{vhost: '/', access: 'read', name: 'orders'}]} as const
 const stable = {needsMajority: true, needsOneVersion: true}

@@ -43,7 +43,9 @@ export async function listTracked(client: HttpClient, vhost?: string): Promise<T
     return (requests && (await Promise.all(requests).catch(ignoreError(InvalidName))))?.flat()
   }
   const hasList = await nodeSupports(client, 'trackedConnections')
-  const prefersUsers = !hasList || (vhost !== undefined && (await nodeSupports(client, 'closingByUser')))
+  // Other users see only their own connections in the list, and 3.10.8 responds with 500 if they ask by name.
+  const isScoped = vhost !== undefined && session.isAdministrator(await session.whoami(client))
+  const prefersUsers = !hasList || (isScoped && (await nodeSupports(client, 'closingByUser')))
   const listed =
     (prefersUsers ? await listByUser() : undefined) ?? (hasList ? await request('/connections') : undefined)
   return listed?.filter((connection) => (vhost ?? connection.vhost) === connection.vhost).map(withAddresses)
