@@ -32,23 +32,20 @@ describe('requeue_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  it.each(['classic', 'quorum'])(
-    'routes only to the queues that the messages of a %s queue name, among many',
-    async (type) => {
-      for (let index = 0; index < 50; index++) broker.addQueue(`other-${index}`, [], toFailed)
-      broker.addQueue('failed', [deadLetter('orders'), {payload: 'other'}, deadLetter('other-7')], {
-        'x-queue-type': type,
-      })
-      expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
-      expect(['orders', 'other-7', 'failed'].map(broker.getPayloads)).toEqual([
-        ['from orders'],
-        ['from other-7'],
-        ['other'],
-      ])
-      expect(broker.writes.filter((request) => request.startsWith('PUT /queues'))).toHaveLength(3)
-      expect(broker.leftovers).toEqual([])
-    },
-  )
+  // A peek would reorder a quorum queue, and count toward its delivery limit.
+  it.each(['classic', 'quorum'])('peeks only at a classic queue to route to few of many origins: %s', async (type) => {
+    for (let index = 0; index < 50; index++) broker.addQueue(`other-${index}`, [], toFailed)
+    broker.addQueue('failed', [deadLetter('orders'), {payload: 'other'}, deadLetter('other-7')], {'x-queue-type': type})
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+    expect(['orders', 'other-7', 'failed'].map(broker.getPayloads)).toEqual([
+      ['from orders'],
+      ['from other-7'],
+      ['other'],
+    ])
+    if (type === 'quorum') expect(broker.writes).not.toContain('POST /queues/failed/get')
+    else expect(broker.writes.filter((request) => request.startsWith('PUT /queues'))).toHaveLength(3)
+    expect(broker.leftovers).toEqual([])
+  })
 
   describe('with more messages than a counter queue keeps', () => {
     const counts = "2300 messages requeued to 'orders'\n200 messages requeued to 'mails'\n0 messages remained"

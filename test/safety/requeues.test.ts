@@ -41,9 +41,10 @@ describe.concurrent('requeue_messages', () => {
       await waitForMessages(broker, vhost, 'dead', 80)
       const {stdout, stderr} = await rmqctl('requeue_messages', '--formatter', 'json', '--trace-http', 'dead')
       expect(JSON.parse(stdout)).toEqual({queues: {work3: 40, work17: 40}, remaining: 0})
-      expect(stderr.match(/^PUT \S+\/api\/queues\//gm)).toHaveLength(3)
-      for (const name of ['work3', 'work17'])
-        expect((await drainQueue(broker, vhost, name)).toSorted()).toEqual(numbers(40).toSorted())
+      // A peek would reorder a quorum queue, and count toward its delivery limit.
+      if (type === 'quorum') expect(stderr).not.toMatch(/^POST \S+\/get /m)
+      else expect(stderr.match(/^PUT \S+\/api\/queues\//gm)).toHaveLength(3)
+      for (const name of ['work3', 'work17']) expect(await drainQueue(broker, vhost, name)).toEqual(numbers(40))
     })
 
   for (const type of ['classic', 'quorum'])

@@ -5,9 +5,6 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError} from '../../../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import type {VhostState} from '../../../model/vhost_state.js'
-import type {Context} from '../../../output/context.js'
-import {fetchMovableCount} from '../../state/counts.js'
-import {withPeeks} from '../peek.js'
 import type {MoveSource} from './source_destination.js'
 
 /** The queues that dead letters may come from. */
@@ -57,22 +54,20 @@ const maxPeekedMessages = 1000
 
 /**
  * Peeks at the messages to requeue, and returns the origins that none of them names. The route to an origin takes about
- * ten requests, and a policy can make an origin of every queue. Returns none if there are few origins or many messages.
+ * ten requests, and a policy can make an origin of every queue. Returns none if there are few origins or many messages,
+ * and for a quorum queue: a peek would reorder its messages and count toward their delivery limit.
  */
 export async function findUnnamedOrigins(
   client: HttpClient,
-  context: Context,
   source: MoveSource,
   {queues, byFirstDeathQueue}: DeadLetterOrigins,
-  total: number,
+  count: number,
 ): Promise<string[]> {
-  if (queues.length <= maxNamedObjects || total === 0 || source.risk) return []
-  // A peek can change the order of a quorum queue, so any of its messages may be next.
-  const count = source.type === 'classic' ? total : await fetchMovableCount(client, source)
-  if (count > maxPeekedMessages) return []
-  const peeked = await withPeeks(client, context, source, (peek) =>
-    peek(() => messages.get(client, source, {count, ackMode: 'keep', truncate: 0})),
-  ).catch(ignoreError(messages.UnreadableMessages))
+  if (source.type !== 'classic' || queues.length <= maxNamedObjects || count === 0 || count > maxPeekedMessages)
+    return []
+  const peeked = await messages
+    .get(client, source, {count, ackMode: 'keep', truncate: 0})
+    .catch(ignoreError(messages.UnreadableMessages))
   if (!peeked || peeked.length < count) return []
   const named = new Set(
     peeked.flatMap((message) => {

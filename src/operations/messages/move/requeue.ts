@@ -46,13 +46,7 @@ export async function requeueDeadLetters(
   {isLossAllowed, ...options}: Pick<MoveOptions, 'total' | 'signal'> & {isLossAllowed: boolean},
 ): Promise<RequeueResult> {
   const state = await loadVhost(client, source.vhost, {queues: 'all'})
-  const unnamed = await findUnnamedOrigins(
-    client,
-    context,
-    source,
-    findDeadLetterOrigins(state, source.name),
-    options.total,
-  )
+  const unnamed = await findUnnamedOrigins(client, source, findDeadLetterOrigins(state, source.name), options.total)
   const candidates = findDeadLetterOrigins(state, source.name, unnamed)
   const incoming = {source, messages: options.total}
   const since = clock.now()
