@@ -1,4 +1,4 @@
-import {beforeAll, expect, it} from 'vitest'
+import {beforeAll, expect, it, onTestFinished} from 'vitest'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
@@ -30,6 +30,12 @@ it.each(['queues', 'exchanges', 'bindings', 'consumers', 'policies', 'operator_p
     expect(stdout).toMatch(noun === 'consumers' ? /^$/ : /^(visible\t.*\n)+$/)
   },
 )
+
+it('the note does not depend on the name of the first hidden virtual host', async () => {
+  await send('POST', '/definitions', {vhosts: [{name: '..'}]})
+  onTestFinished(async () => void (await broker.rabbitmqctl('delete_vhost', '..')))
+  expect((await run('list_exchanges', '--all-vhosts')).stderr).toMatch(/^Note: .*'hidden'/)
+})
 
 it('list_vhost_limits --all-vhosts prints what --global does', async () => {
   expect(await run('list_vhost_limits', '-q', '--all-vhosts')).toEqual(await run('list_vhost_limits', '-q', '--global'))

@@ -51,15 +51,16 @@ export async function* listInAllVhosts<R extends object>(
   let hidden = names.filter((name) => !accessible.has(name))
   if (all) {
     // Whether a list needs permissions depends on the RabbitMQ version, so one virtual host stands for all.
-    if (hidden[0] !== undefined) await listIfAccessible(hidden[0])
-    if (refusals.size === 0) hidden = []
+    const sample = hidden.find((name) => !['.', '..', ''].includes(name))
+    if (sample !== undefined) await listIfAccessible(sample)
+    if (sample !== undefined && refusals.size === 0) hidden = []
     const omitted = new Set<unknown>(hidden)
     yield all.filter((item) => !omitted.has((item as {vhost?: string}).vhost))
   } else {
     yield* mapInOrder(names.toSorted(compareBytes), listIfAccessible)
     hidden = names.filter((name) => refusals.has(name))
   }
-  if (hidden.length === names.length) throw [...refusals.values()][0]
+  if (hidden.length === names.length && refusals.size > 0) throw [...refusals.values()][0]
   if (hidden.length === 0) return
   const quoted = hidden.map((name) => `'${name}'`)
   io.warn(
