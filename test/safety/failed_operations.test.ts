@@ -77,6 +77,13 @@ describe('the preflight check', () => {
     expect(await rmqctl(...convert('crowded'))).toMatchObject({exitCode: 0})
   })
 
+  it('needs capacity for the queues that it creates', async () => {
+    await createOrders('full')
+    await sendRequest(broker, 'PUT', '/vhost-limits/full/max-queues', {value: 3})
+    const queues = ['a', 'b', 'c', 'd'].map((name) => ({name}))
+    await expectRefusal(['apply', '-p', 'full', file({queues})], "vhost 'full' is limited to 3 queues")
+  })
+
   it('needs the permission to restore the bindings', async () => {
     await createOrders('narrow')
     await sendRequest(broker, 'POST', '/bindings/narrow/e/amq.direct/q/orders', {routing_key: 'paid'})

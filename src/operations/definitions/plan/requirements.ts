@@ -9,7 +9,7 @@ import type {Redactor} from '../../../output/redactor.js'
 import {preflight, type Requirements, type ResourceAccess} from '../../preflight.js'
 import {temporaryObjectName} from '../../recreate/item.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../recreate/requirements.js'
-import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind} from '../kinds/index.js'
+import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind, vhostLimits} from '../kinds/index.js'
 import {type Change, movesMessages, type Plan, type Recovery} from './plan.js'
 
 /**
@@ -86,6 +86,11 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
       countAdditionalQueues(count) - (existingCounts.get(vhost) ?? 0),
     ]),
   )
+  // Concurrent declarations can get past the broker's own check.
+  const hasNewLimits = (vhost: string) => changes.some(({kind, item}) => kind === vhostLimits && item.vhost === vhost)
+  const creations = changes.filter(({kind, action}) => kind === queue && action === 'create')
+  const createdCounts = [...countBy(creations, ({item}) => String(item.vhost))]
+  const newQueues = new Map(createdCounts.filter(([vhost]) => !hasNewLimits(vhost) && !newVhosts.includes(vhost)))
   const blockedUsers = [...new Set(replacements.flatMap((change) => change.effects.blockedUsers ?? []))]
   const hasShovel = changes.some(
     ({kind, action, item}) => kind === parameter && action !== 'delete' && item.component === 'shovel',
@@ -111,7 +116,7 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
       purpose: 'restart the shovels of a replaced queue',
       tag: 'administrator',
     },
-    {purpose: 'create objects', newVhosts, plannedGrants},
+    {purpose: 'create objects', newVhosts, plannedGrants, additionalQueues: newQueues},
     hasShovel && {purpose: 'create shovels', plugins: ['rabbitmq_shovel']},
     {
       purpose: 'delete queues, exchanges and bindings',
