@@ -67,6 +67,8 @@ async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'na
   if (!report) return (await isNotFoundConclusive(client, queue.vhost)) ? [] : undefined
   if (report.state === 'unresponsive') return [report]
   if (!(await hasOwnCounts(client, report))) return undefined
+  const isComplete = fields.every((field) => ['name', ...totalFields].includes(field))
+  if (isComplete && isAvailable(report) && !(await awaitCounts(client, [report], fields))) return [report]
   const request: QueueRequest = async (columns, query, sender = client) => {
     const response = sender.get<Queue>(path`/queues/${queue.vhost}/${queue.name}`, toQuery(columns, query), queueShape)
     return [(await response.catch(ignoreStatus(404))) ?? []].flat()
