@@ -37,7 +37,7 @@ const jobs: Job[] = [
     request: ['GET', `/queues/small?${totals}`],
     floor: 1,
   },
-  {rmqctl: 'list_queues --all-vhosts', rabbitmqadmin: 'queues list', request: ['GET', `/queues?${totals}`], floor: 1},
+  {rmqctl: 'list_queues --all-vhosts', request: ['GET', `/queues?${totals}`], floor: 1},
   {
     rmqctl: 'list_connections -p small',
     rabbitmqadmin: 'connections list',
