@@ -29,11 +29,12 @@ describe.concurrent('requeue_messages', () => {
     it(`finds the origins of the messages in a ${type} queue among many that dead-letter to it`, async ({
       isolatedVhost,
     }) => {
-      const {vhost, rmqctl, declare} = isolatedVhost
+      const {vhost, segment, rmqctl, declare} = isolatedVhost
       const definition = {'dead-letter-exchange': '', 'dead-letter-routing-key': 'dead'}
-      await callApi(broker, 'PUT', `/policies/${vhost}/failures`, {pattern: '^work', definition})
+      await callApi(broker, 'PUT', `/policies/${segment}/failures`, {pattern: '^work', definition})
       await declare('dead', '--type', type)
-      for (const number of numbers(25)) await callApi(broker, 'PUT', `/queues/${vhost}/work${number}`, {durable: true})
+      for (const number of numbers(25))
+        await callApi(broker, 'PUT', `/queues/${segment}/work${number}`, {durable: true})
       for (const name of ['work3', 'work17']) {
         await fillQueue(broker, vhost, name, 40)
         await rejectAll(broker, vhost, name, 40)
