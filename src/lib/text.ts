@@ -20,3 +20,6 @@ export const toClause = (sentence: string): string => sentence.replace(/\.$/, ''
 
 /** Converts the first letter to upper case. */
 export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
+
+/** Escapes a name for a regular expression of the broker. */
+export const escapePattern = (name: string): string => name.replaceAll(/[^\w\x80-\u{10ffff}]/gu, '\\$&')

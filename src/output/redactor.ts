@@ -1,4 +1,5 @@
 import {type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
+import {escapePattern} from '../lib/text.js'
 
 /** Shorter strings occur inside many others, and are too weak to count as secrets. */
 export const minSecretLength = 4
@@ -92,8 +93,8 @@ export class Redactor {
 }
 
 /**
- * The secret unchanged, JSON-escaped, escaped twice (RabbitMQ 4.0 quotes an Erlang term again), URL-encoded and
- * shell-quoted.
+ * The secret unchanged, JSON-escaped, escaped twice (RabbitMQ 4.0 quotes an Erlang term again), URL-encoded, as in the
+ * name filter of a listing, and shell-quoted.
  */
 export const listEncodings = (text: string): Set<string> =>
   new Set([
@@ -101,8 +102,12 @@ export const listEncodings = (text: string): Set<string> =>
     escapeJson(text),
     escapeJson(escapeJson(text)),
     encodeURIComponent(Buffer.from(text).toString()),
+    encodeQueryValue(text),
+    encodeQueryValue(escapePattern(text)),
     text.replaceAll("'", `'\\''`),
   ])
+
+const encodeQueryValue = (text: string) => `${new URLSearchParams({'': text})}`.slice(1)
 
 const escapeJson = (text: string) => JSON.stringify(text).slice(1, -1)
 

@@ -2,6 +2,7 @@ import {groupValues} from '../../../lib/collections.js'
 import {InvalidName, ignoreError, ignoreStatus, NoResponse, TimedOut} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
+import {escapePattern} from '../../../lib/text.js'
 import {countsFromStatistics, type Queue} from '../../../model/queue.js'
 import {
   availabilityFields,
@@ -108,8 +109,6 @@ export const createRequest =
     // The broker's name filter is case-insensitive.
     return items.filter((queue) => (name === undefined ? queue.name.startsWith(prefix) : queue.name === name))
   }
-
-const escapePattern = (name: string) => name.replaceAll(/[^\w\x80-\u{10ffff}]/gu, '\\$&')
 
 const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 const policyFields = ['operator_policy', 'effective_policy_definition']
