@@ -24,7 +24,7 @@ it.each([
   ['list_connections user', /^tenant$/m],
   ['list_channels', /Listing channels/],
   ['list_queues name consumers', /^orders\t0$/m],
-  ['describe_queue orders', /messages +0/],
+  ['describe_queue orders', /messages +none/],
   ['doctor', /No problems found/],
   ['top', /orders/],
 ])('%s works with only the management tag', async (commandLine, output) => {
