@@ -20,7 +20,7 @@ import {
   formatFindingSentence,
   formatFindingsBySeverity,
 } from '../operations/diagnostics/text.js'
-import {findInterrupted, interruptionRules} from '../operations/recreate/interrupted.js'
+import {findInterrupted, interruptionRules, selectLeftoverMessages} from '../operations/recreate/interrupted.js'
 import {createLimitLoader} from '../operations/snapshot/limits.js'
 import {fetchLinks, withLinks} from '../operations/snapshot/links.js'
 import {hasInaccessibleVhosts, mapSnapshots, type Snapshot} from '../operations/snapshot/snapshot.js'
@@ -127,13 +127,15 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       })
       const note = parts[0]?.note
       if (note) this.io.warn(`Note: ${note}.`)
-      const rules = [...Object.values(interruptionRules), ...healthRules]
+      const leftovers = parts.flatMap((part) => part.leftovers)
+      const interrupted = await findInterrupted(client, leftovers, vhost)
       const findings = mergeFindings(
         parts.map((part) => part.findings),
-        rules,
+        [interruptionRules.temporaryPolicy, ...healthRules],
       )
       return {
-        findings: prependCommandFlags(findings, this.connectionArgs),
+        // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
+        findings: prependCommandFlags([...interrupted, ...findings], this.connectionArgs),
         hidden: [...new Set(parts.flatMap(({hidden}) => hidden))],
       }
     } catch (error) {
@@ -160,8 +162,8 @@ async function checkSnapshot(client: HttpClient, snapshot: Snapshot, vhost: stri
   )
   const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, snapshot))
   return {
-    // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
-    findings: [...(await findInterrupted(client, snapshot, vhost)), ...persistent],
+    findings: [...runRules([interruptionRules.temporaryPolicy], snapshot), ...persistent],
+    leftovers: selectLeftoverMessages(snapshot),
     hidden: [...snapshot.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
     note: cluster.unknownMaintenanceReason,
   }

@@ -2,6 +2,7 @@ import * as overview from '../../client/api/overview.js'
 import {hasAccess, listAccessibleVhosts} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
 import * as vhosts from '../../client/api/vhosts.js'
+import {isAddressable} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {ignoreError, isAccessDenied, ResponseOverdue, TooLarge, type ToolError} from '../../lib/errors.js'
 import {mapInOrder} from '../../lib/parallel.js'
@@ -51,7 +52,7 @@ export async function* listInAllVhosts<R extends object>(
   let hidden = names.filter((name) => !accessible.has(name))
   if (all) {
     // Whether a list needs permissions depends on the RabbitMQ version, so one virtual host stands for all.
-    const sample = hidden.find((name) => !['.', '..', ''].includes(name))
+    const sample = hidden.find(isAddressable)
     if (sample !== undefined) await listIfAccessible(sample)
     if (sample !== undefined && refusals.size === 0) hidden = []
     const omitted = new Set<unknown>(hidden)

@@ -45,8 +45,11 @@ export function path(strings: TemplateStringsArray, ...segments: string[]): stri
   return String.raw({raw: strings}, ...segments.map(encodeSegment))
 }
 
+/** Whether `path` accepts the name of an object on the broker. */
+export const isAddressable = (name: string): boolean => !/^\.{0,2}$/.test(name)
+
 function encodeSegment(segment: string): string {
-  if (/^\.{0,2}$/.test(segment)) throw new InvalidName(segment)
+  if (!isAddressable(segment)) throw new InvalidName(segment)
   try {
     return encodeURIComponent(segment)
   } catch {

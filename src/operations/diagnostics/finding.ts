@@ -101,9 +101,15 @@ export function mergeFindings(parts: readonly Finding[][], rules: readonly {name
   if (parts.length === 1) return parts.flat()
   const rank = ({rule}: Finding) => rules.findIndex(({name}) => name === rule)
   return groupValues(parts.flat(), ({rule, message, objects}) => JSON.stringify([rule, message, objects]))
-    .map((group) => ({...group[0], clients: group.flatMap(({clients}) => clients)}))
+    .map((group) => ({...group[0], clients: mergeApplications(group.flatMap(({clients}) => clients))}))
     .sort((a, b) => rank(a) - rank(b))
 }
+
+const mergeApplications = (applications: readonly ClientApplication[]): ClientApplication[] =>
+  groupValues(applications, ({connections: _, ...identity}) => JSON.stringify(identity)).map((group) => ({
+    ...group[0],
+    connections: group.flatMap(({connections}) => connections),
+  }))
 
 /** Whether a finding fails the command that reports it. */
 export const isError = ({severity}: Finding): boolean => severity === 'error'

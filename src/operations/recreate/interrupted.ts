@@ -22,7 +22,7 @@ interface LeftoverMessages {
   tempQueue: QueueSnapshot
 }
 
-/** The rules that `findInterrupted` runs. */
+/** `findInterrupted` runs these rules, except `temporaryPolicy`, which needs only a snapshot. */
 export const interruptionRules = {
   replacement: {
     name: 'interrupted-replacement',
@@ -82,11 +82,16 @@ export const interruptionRules = {
 
 /**
  * Returns `doctor` findings for interrupted replacements that no run is finishing, messages left in temporary queues,
- * interrupted exchange deletions, and temporary policies.
+ * and interrupted exchange deletions.
  *
+ * @param candidates the results of `selectLeftoverMessages` for all snapshots
  * @param vhost the virtual host to check; `undefined` for all
  */
-export async function findInterrupted(client: HttpClient, snapshot: Snapshot, vhost?: string): Promise<Finding[]> {
+export async function findInterrupted(
+  client: HttpClient,
+  candidates: readonly LeftoverMessages[],
+  vhost?: string,
+): Promise<Finding[]> {
   const abandonedJournals: Journal[] = []
   const runningJournals: Journal[] = []
   const {journals, unusable} = await readJournals(client)
@@ -103,25 +108,31 @@ export async function findInterrupted(client: HttpClient, snapshot: Snapshot, vh
       })
   }
   const journaledKeys = new Set([...abandonedJournals, ...runningJournals].flatMap(({items}) => items.map(keyOf)))
-  const leftovers = (await listLeftoverMessages(client, snapshot)).filter(({queue}) => !journaledKeys.has(keyOf(queue)))
+  const leftovers = (await confirmLeftovers(client, candidates)).filter(({queue}) => !journaledKeys.has(keyOf(queue)))
   return [
     ...runRules([interruptionRules.replacement], abandonedJournals),
     ...runRules([interruptionRules.unverifiedJournal], unusable),
     ...runRules([interruptionRules.leftoverMessages], leftovers),
     ...runRules([interruptionRules.deletion], await listStaleDeletionMarks(client, vhost)),
-    ...runRules([interruptionRules.temporaryPolicy], snapshot),
   ]
 }
 
-/** Only an administrator can be sure that no run is active. A run may also have ended since the snapshot was taken. */
-async function listLeftoverMessages(client: HttpClient, snapshot: Snapshot): Promise<LeftoverMessages[]> {
-  const leftovers: LeftoverMessages[] = []
-  for (const tempQueue of snapshot.queues.filter(({name, messages}) => messages && isTemporary(name))) {
+/** Selects the temporary queues of replacements that hold messages. */
+export function selectLeftoverMessages(snapshot: Snapshot): LeftoverMessages[] {
+  const tempQueues = snapshot.queues.filter(({name, messages}) => messages && isTemporary(name))
+  return tempQueues.flatMap((tempQueue) => {
     const queue = snapshot.queues.find(
       ({vhost, name}) => vhost === tempQueue.vhost && temporaryObjectName({kind: 'queue', name}) === tempQueue.name,
     )
-    if (queue && (await queues.exists(client, tempQueue.vhost, tempQueue.name))) leftovers.push({queue, tempQueue})
-  }
+    return queue ? {queue, tempQueue} : []
+  })
+}
+
+/** Only an administrator can be sure that no run is active. A run may also have ended since the snapshot was taken. */
+async function confirmLeftovers(client: HttpClient, candidates: readonly LeftoverMessages[]) {
+  const leftovers: LeftoverMessages[] = []
+  for (const each of candidates)
+    if (await queues.exists(client, each.tempQueue.vhost, each.tempQueue.name)) leftovers.push(each)
   return leftovers.length > 0 && session.isAdministrator(await session.whoami(client)) ? leftovers : []
 }
 

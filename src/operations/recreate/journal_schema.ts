@@ -1,3 +1,4 @@
+import {isAddressable} from '../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 import {isRmqctlObject} from '../temporary.js'
 import {temporaryObjectName} from './item.js'
@@ -52,7 +53,7 @@ function isDefinition(value: Value): boolean {
 
 /** Whether a value can be a segment of a request's path. */
 const isName = (value: Value): value is string =>
-  typeof value === 'string' && !['', '.', '..'].includes(value) && Buffer.byteLength(value) <= 1024
+  typeof value === 'string' && isAddressable(value) && Buffer.byteLength(value) <= 1024
 
 const isInteger = (value: Value) => typeof value === 'bigint' || Number.isInteger(value)
 

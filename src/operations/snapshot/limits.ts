@@ -1,4 +1,4 @@
-import {type Connection, listAllProtocols} from '../../client/api/connections/index.js'
+import {listAllProtocols} from '../../client/api/connections/index.js'
 import * as limits from '../../client/api/limits.js'
 import {findOrList} from '../../client/api/lookup.js'
 import type {HttpClient} from '../../client/http/client.js'
@@ -9,53 +9,57 @@ import {type LimitUsage, listIfVisible, type Snapshot} from './snapshot.js'
  * Returns a function that adds the limits of virtual hosts and users to the snapshots of one `mapSnapshots`:
  * `GET /api/vhost-limits[/{vhost}]` and `GET /api/user-limits[/{user}]`.
  *
- * With a `vhost`, only the users that are connected to it are included, but their connections to all virtual hosts
- * count: `GET /api/connections`.
+ * If only one virtual host is checked, only the users that are connected to it are included. Their connections to all
+ * virtual hosts count: `GET /api/connections`.
  *
  * @see https://www.rabbitmq.com/docs/vhosts#limits
  * @see https://www.rabbitmq.com/docs/user-limits
  */
 export function createLimitLoader(client: HttpClient) {
-  let allUserLimits: Promise<limits.UserLimits[]> | undefined
-  let allConnections: Promise<Connection[]> | undefined
-  const listAllUserLimits = () => (allUserLimits ??= limits.listForUsers(client))
-  const listAllConnections = () => (allConnections ??= listAllProtocols(client, ['name', 'user', 'channels']))
-  const findUserLimits = async (user: string) => ({user, limits: await limits.getForUser(client, user)})
-
-  async function listUserLimits({connections, isSplit}: Snapshot, vhost: string | undefined) {
-    if (vhost === undefined) return listAllUserLimits()
-    const users = new Set(connections.map(({user}) => user))
-    const listed = await (isSplit ? listAllUserLimits() : findOrList([...users], findUserLimits, listAllUserLimits))
-    return listed.filter((each) => users.has(each.user) && Object.keys(each.limits).length > 0)
-  }
-
+  let userUsages: Promise<LimitUsage[]> | undefined
   return async (snapshot: Snapshot, vhost: string | undefined): Promise<Snapshot> => {
     const hidden = [...snapshot.hidden]
-    const [ofVhosts, ofUsers] = await Promise.all([
-      listIfVisible(
-        'virtual host limits',
-        limits.listForVhosts(client, vhost === undefined ? undefined : [vhost]),
-        hidden,
-      ),
-      listIfVisible('user limits', listUserLimits(snapshot, vhost), hidden),
+    // They are the same for all snapshots.
+    userUsages ??= fetchUserUsages(client, snapshot, vhost)
+    const usages = await Promise.all([
+      listIfVisible('virtual host limits', fetchVhostUsages(client, snapshot, vhost), hidden),
+      listIfVisible('user limits', userUsages, hidden),
     ])
-    const connectionCounts = countBy(snapshot.connections, (each) => each.vhost)
-    const queueCounts = countBy(snapshot.queues, (each) => each.vhost)
-    const vhostUsages = ofVhosts.flatMap(({vhost: name, limits: values}) =>
-      toUsages({kind: 'vhost', name}, values, {
-        connection: connectionCounts.get(name) ?? 0,
-        queue: queueCounts.get(name) ?? 0,
-      }),
-    )
-    const connections = vhost !== undefined && ofUsers.length > 0 ? await listAllConnections() : snapshot.connections
-    const connectionsByUser = groupBy(connections, ({user}) => user)
-    const userUsages = ofUsers.flatMap(({user: name, limits: values}) => {
-      const own = connectionsByUser.get(name) ?? []
-      const knownChannelCount = own.flatMap(({channels}) => channels ?? []).reduce((sum, count) => sum + count, 0)
-      return toUsages({kind: 'user', name}, values, {connection: own.length, channel: knownChannelCount})
-    })
-    return {...snapshot, limits: [...vhostUsages, ...userUsages], hidden: hidden.sort()}
+    return {...snapshot, limits: usages.flat(), hidden: hidden.sort()}
   }
+}
+
+async function fetchVhostUsages(client: HttpClient, snapshot: Snapshot, vhost: string | undefined) {
+  const listed = await limits.listForVhosts(client, vhost === undefined ? undefined : [vhost])
+  const connectionCounts = countBy(snapshot.connections, (each) => each.vhost)
+  const queueCounts = countBy(snapshot.queues, (each) => each.vhost)
+  return listed.flatMap(({vhost: name, limits: values}) =>
+    toUsages({kind: 'vhost', name}, values, {
+      connection: connectionCounts.get(name) ?? 0,
+      queue: queueCounts.get(name) ?? 0,
+    }),
+  )
+}
+
+async function fetchUserUsages(client: HttpClient, snapshot: Snapshot, vhost: string | undefined) {
+  const isWholeCluster = vhost === undefined || snapshot.isSplit
+  const listed = await (isWholeCluster ? limits.listForUsers(client) : listLimitsOfConnectedUsers(client, snapshot))
+  if (listed.length === 0) return []
+  const connections =
+    vhost === undefined ? snapshot.connections : await listAllProtocols(client, ['name', 'user', 'channels'])
+  const connectionsByUser = groupBy(connections, ({user}) => user)
+  return listed.flatMap(({user: name, limits: values}) => {
+    const own = connectionsByUser.get(name) ?? []
+    const knownChannelCount = own.flatMap(({channels}) => channels ?? []).reduce((sum, count) => sum + count, 0)
+    return toUsages({kind: 'user', name}, values, {connection: own.length, channel: knownChannelCount})
+  })
+}
+
+async function listLimitsOfConnectedUsers(client: HttpClient, {connections}: Snapshot) {
+  const users = new Set(connections.map(({user}) => user))
+  const find = async (user: string) => ({user, limits: await limits.getForUser(client, user)})
+  const listed = await findOrList([...users], find, () => limits.listForUsers(client))
+  return listed.filter((each) => users.has(each.user) && Object.keys(each.limits).length > 0)
 }
 
 /** A negative value means unlimited. */

@@ -8,10 +8,11 @@ import {list as listNodes, type MonitoredNode} from '../../client/api/nodes/inde
 import * as overview from '../../client/api/overview.js'
 import {addBlockedCounts, listAtPath} from '../../client/api/queues/listing.js'
 import {listUnsynchronised} from '../../client/api/queues/mirrors.js'
+import {listVhostsIfAllReadable} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
 import type * as shovels from '../../client/api/shovels.js'
 import {hasRates, hasStatistics} from '../../client/api/statistics.js'
-import {listNames, listVisible, toListPath, type VhostResource} from '../../client/api/vhosts.js'
+import {listVisible, toListPath, type VhostResource, exists as vhostExists} from '../../client/api/vhosts.js'
 import {PluginDisabled} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
@@ -159,8 +160,8 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
  * `/api/nodes` and `/api/health/checks/alarms`, and the connections, channels, queues, consumers, exchanges, policies and
  * operator policies. See `listDeadLetterBindings` for the bindings.
  *
- * A large cluster would fit neither into those responses nor into memory. For an administrator, there is then one
- * snapshot for each virtual host, and all have the same nodes and alarms.
+ * A large cluster would fit neither into those responses nor into memory. If the user can read all its virtual hosts,
+ * there is then one snapshot for each, and all have the same nodes and alarms.
  *
  * @param vhost defaults to all virtual hosts visible to the user
  * @param convert gets the virtual host of the snapshot, if it has only one
@@ -174,11 +175,19 @@ export async function mapSnapshots<T>(
     takeNodeSnapshot(client),
     vhost === undefined && overview.isLarge(client, 'queues', 'exchanges', 'connections'),
   ])
-  const isSplit = isLarge && session.isAdministrator(await session.whoami(client))
-  return mapConcurrently(isSplit ? (await listNames(client)).sort(compareBytes) : [vhost], async (name) => {
-    const snapshot = await addObjects(client, {...nodeSnapshot, hidden: [...nodeSnapshot.hidden], isSplit}, name)
-    return convert(snapshot, name)
+  const names = isLarge ? await listVhostsIfAllReadable(client) : undefined
+  const convertVhost = async (name: string | undefined) => {
+    const base = {...nodeSnapshot, hidden: [...nodeSnapshot.hidden], isSplit: names !== undefined}
+    return convert(await addObjects(client, base, name), name)
+  }
+  if (!names) return [await convertVhost(vhost)]
+  const results = await mapConcurrently(names.sort(compareBytes), async (name) => {
+    const result = convertVhost(name)
+    await Promise.allSettled([result])
+    // A virtual host that is deleted meanwhile causes errors, or looks as if the user had no permissions in it.
+    return (await vhostExists(client, name)) ? [await result] : []
   })
+  return results.flat()
 }
 
 /** Takes a snapshot that has only what belongs to no virtual host. */

@@ -3,6 +3,7 @@ import {mapConcurrently} from '../../../lib/parallel.js'
 import {type HttpClient, path} from '../../http/client.js'
 import type {ResponseShape} from '../../http/validate.js'
 import * as overview from '../overview.js'
+import {listVhostsIfAllReadable} from '../session/access.js'
 import * as session from '../session/index.js'
 import {hasStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
@@ -37,13 +38,14 @@ export async function listFromStatistics<T extends {vhost: string}>(
     const items = await listInVhost(vhost)
       .catch(ignoreStatus(401, 403, 404, 500))
       .catch(ignoreError(InvalidName))
+    if (!items && session.canMonitor(await session.whoami(client)) && !(await vhosts.exists(client, vhost))) return []
     // Without statistics, only that list has the tracked connections.
     if (items && (items.length > 0 || (await hasStatistics(client)))) return items
     return (await list(`/${resource}`, [...fields, 'vhost'])).filter((item) => item.vhost === vhost)
   }
   const isLarge = !sampling && fields.length > maxNarrowColumns && (await overview.isLarge(client, 'connections'))
-  if (!isLarge || !session.isAdministrator(await session.whoami(client)) || !(await hasStatistics(client)))
-    return list(`/${resource}`, fields)
+  const names = isLarge && (await hasStatistics(client)) && (await listVhostsIfAllReadable(client))
+  if (!names) return list(`/${resource}`, fields)
   const listIfExists = async (name: string) => (await listInVhost(name).catch(ignoreStatus(404))) ?? []
-  return (await mapConcurrently(await vhosts.listNames(client), listIfExists)).flat()
+  return (await mapConcurrently(names, listIfExists)).flat()
 }

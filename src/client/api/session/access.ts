@@ -1,6 +1,7 @@
 import {ignoreStatus} from '../../../lib/errors.js'
-import {type HttpClient, path} from '../../http/client.js'
+import {type HttpClient, isAddressable, path} from '../../http/client.js'
 import {noStatistics} from '../statistics.js'
+import * as vhosts from '../vhosts.js'
 import * as session from './index.js'
 
 /**
@@ -31,4 +32,18 @@ export async function hasAccess(client: HttpClient, vhost: string | undefined): 
 export async function listAccessibleVhosts(client: HttpClient): Promise<Set<string>> {
   const exchanges = await client.list<{vhost: string}>('/exchanges', {columns: 'vhost', ...noStatistics})
   return new Set(exchanges.map(({vhost}) => vhost))
+}
+
+/**
+ * Lists all virtual hosts, if their lists together have all that the user sees in a cluster-wide list: `GET /api/vhosts`,
+ * and the request of `listAccessibleVhosts` for a monitoring user.
+ *
+ * @returns `undefined` if the user may lack permissions in one, or if a name is not a valid path segment
+ */
+export async function listVhostsIfAllReadable(client: HttpClient): Promise<string[] | undefined> {
+  const user = await session.whoami(client)
+  if (!session.canMonitor(user)) return undefined
+  const names = await vhosts.listNames(client)
+  const accessible = session.isAdministrator(user) ? new Set(names) : await listAccessibleVhosts(client)
+  return names.every((name) => accessible.has(name) && isAddressable(name)) ? names : undefined
 }

@@ -72,8 +72,9 @@ export async function checkPreUpgradeState(
       from,
       erlangVersion: runtime.erlang_version,
       featureFlags,
-      // They reveal uses that the user cannot see, but an administrator sees each in one of the parts.
-      usedDeprecatedFeatures: snapshot.isSplit ? undefined : deprecatedFeatures?.map(({name}) => name),
+      // They reveal uses that the user cannot see. One that is only in another part would look like those.
+      usedDeprecatedFeatures:
+        snapshot.isSplit && snapshot.hidden.length === 0 ? undefined : deprecatedFeatures?.map(({name}) => name),
       settings,
       permittedFeatures: settings && listPermittedFeatures(settings.environment),
       grants: grants && filterByVhost(grants, vhost),
