@@ -24,7 +24,7 @@ async function measureStep(...args: string[]) {
 
 /** Any listing that includes the tenants is larger. The configuration and the nodes are too, whatever else exists. */
 const maxBytes = 4000
-const constantRequests = /^GET \/api\/(config\/effective|nodes|deprecated-features)/
+const constantRequests = /^GET \/api\/(config\/effective|nodes|deprecated-features|feature-flags)/
 
 it('the steps of a migration of one virtual host do not read other tenants', {timeout: 240_000}, async () => {
   for (const close of await Promise.all([blue, green].map(addTenants))) onTestFinished(async () => void (await close()))
@@ -36,8 +36,7 @@ it('the steps of a migration of one virtual host do not read other tenants', {ti
   })
   // 3.10.8 cannot filter the names of users, among which rmqctl looks for those of its shovels.
   const isExpected = (line: string) => constantRequests.test(line) || line.startsWith('GET /api/users?columns=name')
-  // `migrate plan` adds the findings of check_upgrade, which reads the whole old cluster. Its plan is that of `start`.
-  for (const step of [['start'], ['status'], ['switch', '--all'], ['finish']]) {
+  for (const step of [['plan'], ['start'], ['status'], ['switch', '--all'], ['finish']]) {
     const large = (await measureStep(...step)).filter(({line, bytes}) => bytes > maxBytes && !isExpected(line))
     expect.soft([...new Set(large.map(({line}) => line))], step[0]).toEqual([])
   }

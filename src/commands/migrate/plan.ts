@@ -35,7 +35,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
       this.io.warn(`On ${this.old.name}, ${formatApplication(application)} ${use}.`)
     }
     const {rabbitmq_version: version} = await overview.get(this.client)
-    const findings = await findApplicationChanges(this.old.client, version)
+    const findings = await findApplicationChanges(this.old.client, version, this.explicitVhost)
     if (findings.length === 0) return
     this.io.warn(`On RabbitMQ ${version}:`)
     // A warning is escaped as one line, including its colours.

@@ -1,5 +1,6 @@
 import * as bindings from '../../../client/api/bindings/index.js'
 import {listDeprecated, listFlags} from '../../../client/api/features.js'
+import {listNamedVhosts} from '../../../client/api/lookup.js'
 import * as environment from '../../../client/api/nodes/environment.js'
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions/index.js'
@@ -28,15 +29,19 @@ export type PreUpgradeState = Omit<UpgradeContext, 'to' | 'path'>
  * see `mapSnapshots`. What the user is not allowed to see is reported in `skippedChecks`.
  *
  * @param to the target version
+ * @param onlyVhost defaults to all virtual hosts
  * @returns the findings of each part, for `mergeFindings`
  */
 export async function checkPreUpgradeState(
   client: HttpClient,
   to: string,
   check: (state: PreUpgradeState) => Finding[],
+  onlyVhost?: string,
 ): Promise<Finding[][]> {
   const hiddenSettings: string[] = []
   const [from = ''] = await versions.list(client)
+  const listGrants = () =>
+    onlyVhost === undefined ? permissions.list(client) : permissions.listInVhost(client, onlyVhost)
   const [{node}, runtime, featureFlags, deprecatedFeatures, environmentText, grants, allVhosts, currentUser] =
     await Promise.all([
       overview.get(client),
@@ -46,15 +51,17 @@ export async function checkPreUpgradeState(
         ? findIfVisible('deprecated features', listDeprecated(client, 'used'), hiddenSettings)
         : undefined,
       environment.findText(client),
-      findIfVisible('permissions', permissions.list(client), hiddenSettings),
-      vhosts.list(client, ['name', 'metadata']),
+      findIfVisible('permissions', listGrants(), hiddenSettings),
+      onlyVhost === undefined
+        ? vhosts.list(client, ['name', 'metadata'])
+        : listNamedVhosts(client, [onlyVhost], ['metadata']),
       session.whoami(client),
     ])
   const settings = environmentText === undefined ? undefined : {node, environment: parseTerm(environmentText)}
   if (!session.isAdministrator(currentUser)) hiddenSettings.unshift('virtual hosts that it has no access to')
   const checksKeys = gainsCapability({from, to}, 'topicWildcardLimit')
 
-  return mapSnapshots(client, undefined, async (snapshot, vhost) => {
+  return mapSnapshots(client, onlyVhost, async (snapshot, vhost) => {
     const wildcardBindings = checksKeys ? await listWildcardBindings(client, snapshot) : []
     const inaccessible = [...hiddenSettings, ...snapshot.hidden]
     const cluster = new ClusterView(snapshot)

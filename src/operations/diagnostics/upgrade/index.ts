@@ -104,14 +104,19 @@ const applicationRules: readonly UpgradeRule[] = [
  * Finds what breaks or changes for the applications of a cluster when they move to a cluster of another version.
  *
  * @param to the version of the new cluster, such as `4.2.5`
+ * @param onlyVhost defaults to all virtual hosts
  */
-export async function findApplicationChanges(oldClient: HttpClient, to: string): Promise<Finding[]> {
+export async function findApplicationChanges(
+  oldClient: HttpClient,
+  to: string,
+  onlyVhost?: string,
+): Promise<Finding[]> {
   const [from = ''] = await versions.list(oldClient)
   if (isAtLeast(from, to)) return []
   // What the old cluster permits says nothing about the new one.
   const check = (state: PreUpgradeState) =>
     runApplicable(applicationRules, {...state, permittedFeatures: undefined, to, path: [to]})
-  return mergeFindings(await checkPreUpgradeState(oldClient, to, check), upgradeRules)
+  return mergeFindings(await checkPreUpgradeState(oldClient, to, check, onlyVhost), upgradeRules)
 }
 
 /**
