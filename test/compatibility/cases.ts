@@ -502,7 +502,7 @@ const diagnostics: Record<string, Case | Case[]> = {
   'diagnostics:is_running': {shows: /fully booted and running/},
   'diagnostics:check_port_listener': {args: '{port}'},
   'diagnostics:check_protocol_listener': {args: 'amqp'},
-  'diagnostics:check_port_connectivity': {args: '--address 127.0.0.1', ...statistics},
+  'diagnostics:check_port_connectivity': {args: '--address 127.0.0.1'},
   'diagnostics:check_certificate_expiration': healthCheck,
   'diagnostics:check_if_node_is_mirror_sync_critical': healthCheck,
   'diagnostics:check_if_node_is_quorum_critical': {

@@ -71,7 +71,7 @@ export const exceptions: readonly Exception[] = [
     reason: 'it counts the connections of the node and the virtual hosts, and shows the listeners',
   },
   {
-    commands: ['cluster_status', 'diagnostics:listeners', 'diagnostics:check_port_connectivity'],
+    commands: ['cluster_status', 'diagnostics:listeners'],
     growth: 'cluster',
     reason: 'only the overview with statistics has the interface, port and protocol of each listener',
   },

@@ -49,10 +49,16 @@ export const formatRunningState = (node: string, isRunning: boolean) =>
 /**
  * rabbitmq-diagnostics prints this result even with `-s`.
  *
+ * @param listeners only for JSON and YAML
  * @param qualifier such as `TCP only`, appended in parentheses
  */
-export function createReachableResult(node: string, listeners: readonly Listener[], qualifier?: string): CheckResult {
-  const summary = `Successfully connected to ports ${formatPorts(listeners.map(({port}) => port))} on node ${node}`
+export function createReachableResult(
+  node: string,
+  ports: readonly number[],
+  listeners: readonly Listener[],
+  qualifier?: string,
+): CheckResult {
+  const summary = `Successfully connected to ports ${formatPorts(ports)} on node ${node}`
   const message = qualifier ? `${summary} (${qualifier})` : `${summary}.`
   return {
     status: 'OK',

@@ -5,7 +5,7 @@ import {createReachableResult, createUnreachableResult} from '../../cli/views/ch
 import {sortListeners} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {nodeSupports} from '../../client/api/versions.js'
-import {findUnreachableListeners} from '../../operations/diagnostics/connectivity/network.js'
+import {findUnreachablePorts} from '../../operations/diagnostics/connectivity/network.js'
 import type {CheckResult} from '../../output/check_result.js'
 import {machineReadableFormatters} from '../../output/formatters/index.js'
 
@@ -43,12 +43,20 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   protected override async probe(): Promise<CheckResult> {
     const {node = '', address, timeout = 30} = this.flags
     const host = address ?? node.slice(node.indexOf('@') + 1)
-    const listeners = sortListeners(await cluster.listListeners(this.client, node))
-    const failures = await findUnreachableListeners(host, listeners, timeout * 1000, (line) => this.#logAttempt(line))
-    const metrics = [{label: 'unreachable_listeners', value: failures.length}]
-    if (failures.length > 0) return {...createUnreachableResult(node, failures), metrics}
+    // No listener has the port 0, so the result has all ports.
+    const found = await cluster.findListener(this.client, node, 'port', 0)
+    const ports = found.listeners ? sortListeners(found.listeners).map(({port}) => port) : found.values
+    const closedPorts = await findUnreachablePorts(host, ports, timeout * 1000, (line) => this.#logAttempt(line))
+    const metrics = [{label: 'unreachable_listeners', value: closedPorts.length}]
+    // A large broker takes seconds for the details of its listeners.
+    const needsDetails = closedPorts.length > 0 || this.printer.isObjectFormat
+    const listeners = needsDetails
+      ? sortListeners(found.listeners ?? (await cluster.listListeners(this.client, node)))
+      : []
+    const failures = listeners.filter(({port}) => closedPorts.includes(port))
+    if (closedPorts.length > 0) return {...createUnreachableResult(node, failures), metrics}
     const method = address ? `using ${address} for target IP address` : 'using node hostname resolution'
-    return {...createReachableResult(node, listeners, this.#isTerse ? undefined : method), metrics}
+    return {...createReachableResult(node, ports, listeners, this.#isTerse ? undefined : method), metrics}
   }
 
   /**

@@ -11,7 +11,7 @@ const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
 const argv = ['diagnostics', 'check_port_connectivity']
 const node = 'rabbit@127.0.0.1'
 let brokerVersion = '4.3.6'
-let listeners: object[] = []
+let listeners: {node: string; port: number}[] = []
 let url = ''
 let open = 0
 let closedPort = 0
@@ -19,9 +19,12 @@ let closedPort = 0
 const servers = new Servers()
 
 beforeAll(async () => {
-  const port = await servers.http((_request, response) => {
+  const port = await servers.http((request, response) => {
     response.setHeader('content-type', 'application/json')
-    response.end(JSON.stringify({node, rabbitmq_version: brokerVersion, listeners}))
+    if (request.url === '/api/health/checks/port-listener/0') {
+      const ports = listeners.filter((listener) => listener.node === node).map(({port}) => port)
+      response.writeHead(503).end(JSON.stringify({status: 'failed', reason: 'No active listener', ports}))
+    } else response.end(JSON.stringify({node, rabbitmq_version: brokerVersion, listeners}))
   })
   url = `http://127.0.0.1:${port}`
   const other = new Servers()

@@ -69,26 +69,26 @@ export async function lookUpAddresses(hostname: string, family: 4 | 6): Promise<
 }
 
 /**
- * Connects to the port of each listener in turn.
+ * Connects to each port in turn.
  *
  * @param timeoutMs the total timeout for all ports
  * @param log receives a line for each attempt and each failure
- * @returns the listeners that cannot be reached
+ * @returns the ports that cannot be reached
  */
-export async function findUnreachableListeners<L extends {port: number}>(
+export async function findUnreachablePorts(
   host: string,
-  listeners: readonly L[],
+  ports: readonly number[],
   timeoutMs: number,
   log: (line: string) => void,
-): Promise<L[]> {
-  const failures: L[] = []
-  for (const listener of listeners) {
-    const address = `${host}:${listener.port}`
+): Promise<number[]> {
+  const failures: number[] = []
+  for (const port of ports) {
+    const address = `${host}:${port}`
     log(`Will connect to ${address}`)
-    const error = await probePort({host, port: listener.port}, timeoutMs / (listeners.length + 1))
+    const error = await probePort({host, port}, timeoutMs / (ports.length + 1))
     if (!error) continue
     log(`Error connecting to ${address}: ${toErlangReason(error)}`)
-    failures.push(listener)
+    failures.push(port)
   }
   return failures
 }
