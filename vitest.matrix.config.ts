@@ -37,6 +37,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/migrate': ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
   'safety/provisioning_guide': ['4.2.5'],
   'safety/provisioning_properties': ['4.2.5'],
+  'safety/rate_limits': ['3.13.7', '4.2.5'],
   'safety/removed_messages': ['4.2.5'],
   'safety/rolling_restart': ['4.2.5'],
   'safety/route_names': ['3.13.7', '4.3'],

@@ -3,6 +3,7 @@ import {RemovalCommand} from '../cli/base/removal.js'
 import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.js'
 import {bulkFlags, ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import * as policies from '../client/api/policies/index.js'
+import type {HttpClient} from '../client/http/client.js'
 
 export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, ListedPolicy> {
   static override summary = 'Delete a policy'
@@ -19,7 +20,7 @@ export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, List
 
   protected readonly targets = {
     list: async () => stringifyDefinitions(await policies.listInVhost(this.client, 'policies', this.flags.vhost)),
-    remove: ({name}: ListedPolicy) => policies.clear(this.client, 'policies', this.flags.vhost, name),
+    remove: ({name}: ListedPolicy, client: HttpClient) => policies.clear(client, 'policies', this.flags.vhost, name),
   }
 
   protected override banner() {

@@ -7,6 +7,7 @@ import {decodeConnectionName} from '../cli/views/connection_names.js'
 import {amqpConnectionColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections/index.js'
 import {ConnectionNotFound} from '../client/broker_errors.js'
+import type {HttpClient} from '../client/http/client.js'
 import {ToolError} from '../lib/errors.js'
 
 /**
@@ -59,10 +60,10 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
 
   protected readonly targets = {
     list: (fields: string[]) => connections.list(this.client, ['node', ...fields]),
-    remove: async ({name, isShared}: connections.Connection) => {
+    remove: async ({name, isShared}: connections.Connection, client: HttpClient) => {
       if (isShared) throw new ToolError('a connection to another node has the same name', 'dataError')
       this.#reason ??= prepareCloseReason(this.client, this.args.explanation)
-      await connections.close(this.client, name, await this.#reason)
+      await connections.close(client, name, await this.#reason)
     },
   }
 

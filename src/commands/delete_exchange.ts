@@ -5,6 +5,7 @@ import {bulkFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
 import * as exchanges from '../client/api/exchanges/index.js'
 import {ExchangeNotFound} from '../client/broker_errors.js'
+import type {HttpClient} from '../client/http/client.js'
 import {NoSuchObject} from '../lib/errors.js'
 import type {Exchange} from '../model/topology.js'
 
@@ -37,7 +38,7 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     const {client, flags} = this
     return {
       list: (fields: string[]) => exchanges.list(client, flags.vhost, fields),
-      remove: ({name}: Exchange) => exchanges.remove(client, flags.vhost, name, flags['if-unused']),
+      remove: ({name}: Exchange, client: HttpClient) => exchanges.remove(client, flags.vhost, name, flags['if-unused']),
     }
   }
 

@@ -10,6 +10,7 @@ import * as queues from '../client/api/queues/index.js'
 import * as session from '../client/api/session/index.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {DeleteConditionFailed, DeleteConditionIgnored, QueueNotFound} from '../client/broker_errors.js'
+import type {HttpClient} from '../client/http/client.js'
 import {HttpError, NoSuchObject, ToolError, UsageError} from '../lib/errors.js'
 import {QueueUnavailable} from '../model/queue_counts.js'
 
@@ -132,17 +133,17 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   protected get targets() {
     return {
       ...createQueueTargets(this.client, this.flags, this.selection),
-      remove: (queue: queues.Queue) => this.#removeSelected(queue),
+      remove: (queue: queues.Queue, client: HttpClient) => this.#removeSelected(queue, client),
     }
   }
 
   /** Deletes a queue that --match or --where has selected. The broker can recheck only a classic queue. */
-  async #removeSelected({name, type}: queues.Queue) {
+  async #removeSelected({name, type}: queues.Queue, client: HttpClient) {
     const conditions: queues.DeleteCondition[] = []
     if (this.#selectsZeroIn('messages', 'messages_ready')) conditions.push('if-empty')
     if (this.#selectsZeroIn('consumers')) conditions.push('if-unused')
     try {
-      await queues.remove(this.client, this.flags.vhost, name, type === 'classic' ? conditions : [])
+      await queues.remove(client, this.flags.vhost, name, type === 'classic' ? conditions : [])
     } catch (error) {
       // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
       if (error instanceof QueueNotFound) throw await queues.explainNotFound(this.client, this.flags.vhost, name)

@@ -7,6 +7,7 @@ import * as session from '../client/api/session/index.js'
 import * as users from '../client/api/users/index.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {UserNotFound} from '../client/broker_errors.js'
+import type {HttpClient} from '../client/http/client.js'
 
 export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.User> {
   static override summary = 'Delete a user'
@@ -31,7 +32,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
       return users.list(this.client, fields)
     },
     isProtected: ({name}: users.User) => name === this.#caller,
-    remove: ({name}: users.User) => users.remove(this.client, name),
+    remove: ({name}: users.User, client: HttpClient) => users.remove(client, name),
   }
 
   protected override banner() {

@@ -4,6 +4,7 @@ import {bulkFlags, ifExistsFlag} from '../cli/parser/flags.js'
 import {vhostColumns} from '../cli/views/vhosts.js'
 import * as queues from '../client/api/queues/index.js'
 import * as vhosts from '../client/api/vhosts.js'
+import type {HttpClient} from '../client/http/client.js'
 import {formatCount} from '../lib/numbers.js'
 import {countOf, sumOf} from '../model/queue_counts.js'
 
@@ -33,7 +34,7 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
       const messages = total === 'unknown' ? 'an unknown number of' : formatCount(total)
       return lost.length > 0 ? `Affected queues: ${formatCount(lost.length)}, with ${messages} messages.` : undefined
     },
-    remove: ({name}: vhosts.Vhost) => vhosts.remove(this.client, name),
+    remove: ({name}: vhosts.Vhost, client: HttpClient) => vhosts.remove(client, name),
   }
 
   protected override banner() {

@@ -5,6 +5,7 @@ import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/pa
 import {createQueueTargets} from '../cli/removal/queue_targets.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
+import type {HttpClient} from '../client/http/client.js'
 import {ToolError} from '../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../model/queue_counts.js'
 
@@ -37,10 +38,10 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   }
 
   protected get targets() {
-    const {client, flags, selection} = this
+    const {flags, selection} = this
     return {
-      ...createQueueTargets(client, flags, selection),
-      async remove(queue: queues.Queue) {
+      ...createQueueTargets(this.client, flags, selection),
+      async remove(queue: queues.Queue, client: HttpClient) {
         const {name, type} = queue
         // The broker would not respond until a killed node is back (4.0.5, 4.2.5).
         if (!isAvailable(queue)) throw new QueueUnavailable({...queue, vhost: flags.vhost})

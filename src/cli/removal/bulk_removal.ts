@@ -65,7 +65,7 @@ export class BulkRemoval<R> {
       return
     }
     client.changes.expectedCount = items.length
-    const outcomes = await removeWithRevalidation(snapshot, targets, () => this.#takeSnapshot([]))
+    const outcomes = await removeWithRevalidation(client, snapshot, targets, () => this.#takeSnapshot([]))
     await this.#printOutcomes(outcomes, snapshot.protectedCount)
     const failed = outcomes.filter(({error}) => error)
     if (failed.length > 0) throw createFailureError(failed, outcomes.length, wording)

@@ -1,4 +1,6 @@
 import {isNotFound} from '../../client/broker_errors.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {repeatAfterPause} from '../../client/revalidation.js'
 import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
@@ -8,8 +10,8 @@ import {toClause} from '../../lib/text.js'
 export interface RemovalTargets<R> {
   /** Lists all objects in their current state. @param fields the response fields that each item must have */
   list(fields: string[]): Promise<R[]>
-  /** @throws RemovalSkipped */
-  remove(item: R): Promise<unknown>
+  /** @param client checks the selection again if a rate limiter holds up the request @throws RemovalSkipped */
+  remove(item: R, client: HttpClient): Promise<unknown>
   /** Whether the object can be removed only by name. */
   isProtected?(item: R): boolean
   /** Describes what would be lost with these objects, as a sentence. */
@@ -37,7 +39,7 @@ export interface RemovalOutcome {
   error?: ToolError
 }
 
-/** Thrown by a removal that the broker declined because a condition no longer holds. */
+/** Thrown by a removal that is declined because a condition no longer holds. */
 export class RemovalSkipped extends Error {}
 
 /**
@@ -51,6 +53,7 @@ const maxSnapshotAgeMs = 500
  * skipped. One that no longer exists counts as removed.
  */
 export async function removeWithRevalidation<R>(
+  client: HttpClient,
   initial: SelectionSnapshot<R>,
   targets: RemovalTargets<R>,
   takeSnapshot: () => Promise<SelectionSnapshot<R>>,
@@ -59,10 +62,20 @@ export async function removeWithRevalidation<R>(
   const outcomes: RemovalOutcome[] = []
   let snapshot = initial
   let listDurationMs = 0
+  const refreshAfterPause = repeatAfterPause(client, async () => {
+    snapshot = await takeSnapshot()
+  })
+  const remove = async (name: string) => {
+    const guard = async () => {
+      await refreshAfterPause()
+      findSelected(name, snapshot, targets)
+    }
+    const item = findSelected(name, snapshot, targets)
+    if (item !== undefined) await targets.remove(item, client.withGuard(guard))
+  }
+  const processName = async (name: string) => outcomes.push({name, ...(await toOutcome(remove(name)))})
   while (pending.length > 0) {
     const expiresAt = clock.now() + Math.max(maxSnapshotAgeMs, listDurationMs)
-    const processName = async (name: string) =>
-      outcomes.push({name, ...(await removeIfSelected(name, snapshot, targets))})
     await consumeConcurrently(pending, processName, () => clock.now() < expiresAt)
     if (pending.length === 0) break
     const startedAt = clock.now()
@@ -76,17 +89,18 @@ export async function removeWithRevalidation<R>(
   return outcomes.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-async function removeIfSelected<R>(
-  name: string,
-  {names, selected}: SelectionSnapshot<R>,
-  targets: RemovalTargets<R>,
-): Promise<Omit<RemovalOutcome, 'name'>> {
+/** @returns `undefined` if the object no longer exists @throws RemovalSkipped if it must be kept */
+function findSelected<R>(name: string, {names, selected}: SelectionSnapshot<R>, targets: RemovalTargets<R>) {
+  if (!names.has(name)) return undefined
   const item = selected.get(name)
-  if (item === undefined)
-    return names.has(name) ? {result: 'skipped', reason: 'it no longer matches'} : {result: 'done'}
-  if (targets.findBlocker?.([item]) !== undefined) return {result: 'skipped', reason: 'it was redeclared'}
+  if (item === undefined) throw new RemovalSkipped('it no longer matches')
+  if (targets.findBlocker?.([item]) !== undefined) throw new RemovalSkipped('it was redeclared')
+  return item
+}
+
+async function toOutcome(removal: Promise<void>): Promise<Omit<RemovalOutcome, 'name'>> {
   try {
-    await targets.remove(item)
+    await removal
     return {result: 'done'}
   } catch (error) {
     if (error instanceof RemovalSkipped) return {result: 'skipped', reason: error.message}

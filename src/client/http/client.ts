@@ -152,6 +152,11 @@ export class HttpClient {
     return this.#failover.checkDeadline()
   }
 
+  /** When a rate limiter last held up a request for five seconds or more, by `clock.now`; -Infinity if none has. */
+  get lastPauseEnd(): number {
+    return this.#failover.lastPauseEnd
+  }
+
   /** The URL of the current endpoint, without userinfo, for messages. */
   get url(): string {
     return this.#failover.current.url
@@ -366,10 +371,11 @@ export class HttpClient {
 
   /**
    * Returns a client that calls `guard` before each attempt other than a GET, and does not send the request if `guard`
-   * throws. It shares this client's connections and deadline.
+   * throws. It shares this client's connections, deadline and guard.
    */
   withGuard(guard: () => Promise<void>): HttpClient {
-    return new HttpClient(this.#failover, {...this.#overrides, guard})
+    const guardAll = () => guard().then(this.#overrides.guard)
+    return new HttpClient(this.#failover, {...this.#overrides, guard: guardAll})
   }
 
   /**

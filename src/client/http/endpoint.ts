@@ -71,7 +71,7 @@ export class Endpoint {
   readonly #label: string
   /** The paths of the probes that reached the broker unaltered. */
   readonly #unalteredPaths = new Set<string>()
-  readonly #rateLimitQueue = new RateLimitQueue()
+  readonly rateLimitQueue = new RateLimitQueue()
   #dispatcher: Promise<Dispatcher> | undefined
   #passphrase: string | undefined
 
@@ -176,7 +176,7 @@ export class Endpoint {
       await request.guard?.()
       return this.#attempt(request, getBudget(), credentials)
     }
-    const send = () => this.#rateLimitQueue.send(attempt, limits)
+    const send = () => this.rateLimitQueue.send(attempt, limits)
     const description = `Waiting for ${this.#label} to respond to ${formatRequest(request)}`
     return this.#hooks.onRequest?.(description, send) ?? send()
   }

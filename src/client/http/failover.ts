@@ -122,6 +122,11 @@ export class Failover {
     return this.#cluster.allEndpoints.length
   }
 
+  /** See `HttpClient.lastPauseEnd`. */
+  get lastPauseEnd(): number {
+    return Math.max(...this.#cluster.allEndpoints.map(({rateLimitQueue}) => rateLimitQueue.lastPauseEnd))
+  }
+
   /** The endpoint that is tried first: the one that responded last, or the one after an endpoint that dropped a change. */
   get current(): Endpoint {
     return this.#cluster.current

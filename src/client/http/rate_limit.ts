@@ -7,6 +7,8 @@ const minWaitMs = 100
 const countedWaitMs = 1000
 /** A rate limiter rejects a request at once, so one that takes this long no longer delays the others. */
 const admissionMs = 1000
+/** Shorter waits are like a slow link: what was read before them is no older than the broker's statistics. */
+const minPauseMs = 5000
 
 interface RetryLimits {
   retries: number
@@ -21,6 +23,8 @@ const isRejected = ({response}: RequestAttempt) => response?.status === 429
  * While one is waiting, all requests are sent in turn: otherwise they would use up each other's retries.
  */
 export class RateLimitQueue {
+  /** When the last wait of five seconds or more ended, by `clock.now`. */
+  lastPauseEnd = Number.NEGATIVE_INFINITY
   /** The turn of the last request in the queue. It resolves to whether that request was still rejected in the end. */
   #lastTurn: Promise<boolean> | undefined
 
@@ -37,12 +41,16 @@ export class RateLimitQueue {
     }
     try {
       attempt ??= await sendInTurn()
+      let waitedMs = 0
       let retriesLeft = hasPreviousFailed ? 0 : retries
       for (let backoffMs = minWaitMs; isRejected(attempt) && retriesLeft > 0; backoffMs *= 2) {
         const waitMs = Math.max(readRetryAfterMs(attempt), backoffMs)
         if (waitMs >= maxWaitMs()) break
         if (waitMs >= countedWaitMs) retriesLeft--
-        await clock.sleep(Math.max(0, rejectedAt + waitMs - clock.now()))
+        const resumesAt = rejectedAt + waitMs
+        await clock.sleep(Math.max(0, resumesAt - clock.now()))
+        waitedMs += waitMs
+        if (waitedMs >= minPauseMs) this.lastPauseEnd = Math.max(this.lastPauseEnd, Math.min(resumesAt, clock.now()))
         attempt = await sendInTurn()
       }
       return attempt

@@ -19,7 +19,7 @@ import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/pla
 import {selectNewRoutes} from '../plan/risks.js'
 import {orderPolicyChanges} from './policy_order.js'
 import {applyReplacements} from './replacements.js'
-import {checkObjects, checkRisks, type Execution, revalidate} from './revalidate.js'
+import {checkObjects, checkRisks, type Execution, guardAgainstPauses, revalidate} from './revalidate.js'
 
 /**
  * The minimum number of objects in an import, since a large broker takes seconds even for one. The maximum is there because
@@ -163,13 +163,15 @@ async function applyStage(execution: Execution, changes: readonly Change[], chan
     importSize = Math.min(maxImportSize, Math.max(minImportSize, idealSize))
   }
   await applyReplacements(execution, listPending(isReplaced))
+  const remainingChanges = listPending((change) => !isReplaced(change))
+  const getClient = guardAgainstPauses(execution, remainingChanges)
   let isBrokerUnreachable = false
   const applyOne = async (change: Change) => {
     // The API has no conditional deletion for virtual hosts.
     if (change.kind === vhost) await revalidate(execution, [change], checkRisks)
-    if (outcomes.isPending(change) && !(await tryChange(execution, change))) isBrokerUnreachable = true
+    if (!outcomes.isPending(change)) return
+    if (!(await tryChange({...execution, client: getClient(change)}, change))) isBrokerUnreachable = true
   }
-  const remainingChanges = listPending((change) => !isReplaced(change))
   await consumeConcurrently(remainingChanges, applyOne, () => !isBrokerUnreachable && !signal.aborted)
 }
 

@@ -1,6 +1,8 @@
 import type {HttpClient} from '../../../client/http/client.js'
+import {repeatAfterPause} from '../../../client/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {groupBy} from '../../../lib/collections.js'
+import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {type Risk, type RiskObject, toRiskKey} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -108,6 +110,27 @@ export const checkRisks: Check = async (execution, changes) => {
       }
     }
   }
+}
+
+/**
+ * Returns a function that provides the client for one of these changes. If a rate limiter holds up its request, that
+ * client runs `checkRisks` again before it sends it.
+ */
+export function guardAgainstPauses(execution: Execution, changes: readonly Change[]): (change: Change) => HttpClient {
+  const {client, outcomes} = execution
+  const clients = new Map<Change, HttpClient>()
+  for (const group of groupBy(changes.filter(needsState), vhostNameOf).values()) {
+    const checkAgain = repeatAfterPause(client, () => revalidate(execution, group, checkRisks))
+    for (const change of group) {
+      const guard = async () => {
+        await checkAgain()
+        const {error} = outcomes.get(change)
+        if (error !== undefined) throw new ToolError(error, 'differs')
+      }
+      clients.set(change, client.withGuard(guard))
+    }
+  }
+  return (change) => clients.get(change) ?? client
 }
 
 /**

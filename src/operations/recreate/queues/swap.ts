@@ -1,5 +1,6 @@
 import * as queues from '../../../client/api/queues/index.js'
 import {AmqpError, ignoreNotFound} from '../../../client/broker_errors.js'
+import {repeatAfterPause} from '../../../client/revalidation.js'
 import {ToolError} from '../../../lib/errors.js'
 import {fetchNodeChooser} from '../../placement.js'
 import {isTemporary} from '../../temporary.js'
@@ -47,24 +48,29 @@ const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
   queue: item.name,
 })
 
-/**
- * Reads the definition, bindings and counts of the old queue again, and deletes it if nothing would be lost.
- *
- * @returns whether it is deleted
- */
-async function deleteIfUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
+class QueueInUse extends Error {}
+
+/** Reads the definition, bindings and counts of the old queue again. @throws QueueInUse if its deletion would lose something */
+async function assertUnused(group: QueueGroup, member: QueueReplacement): Promise<void> {
   const {client, vhost} = group
   const {item, queue} = member
   await assertAsPlanned(client, item, await queues.get(client, vhost, item.name, definitionFields))
   const risk = queue?.type === 'quorum' && (await findStaleReplicaRisk(client, item, await listDownNodes(client)))
   if (risk) throw new ToolError(`${risk}.`, 'unavailable')
-  if ((await listBindingCopies(client, item, item.name)).length > 0) return false
-  if (!(await isEmptyAndUnused(group, member))) return false
+  const isBound = (await listBindingCopies(client, item, item.name)).length > 0
+  if (isBound || !(await isEmptyAndUnused(group, member))) throw new QueueInUse()
+}
+
+/** Deletes the old queue if nothing would be lost. @returns whether it is deleted */
+async function deleteIfUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
+  const {item, queue} = member
+  const client = group.client.withGuard(repeatAfterPause(group.client, () => assertUnused(group, member)))
   try {
+    await assertUnused(group, member)
     const conditions: queues.DeleteCondition[] = queue?.type === 'classic' ? ['if-empty', 'if-unused'] : []
-    await ignoreNotFound(queues.remove(client, vhost, item.name, conditions))
+    await ignoreNotFound(queues.remove(client, group.vhost, item.name, conditions))
   } catch (error) {
-    if (error instanceof AmqpError) return false
+    if (error instanceof QueueInUse || error instanceof AmqpError) return false
     throw error
   }
   member.wasDeleted = true

@@ -1,0 +1,81 @@
+import {describe, expect} from 'vitest'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {InterceptingProxy, passThrough, respondWith} from '../helpers/intercepting_proxy.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {broker} from '../helpers/live/shared_broker.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {it} from './isolated_vhost.js'
+
+const ids = Array.from({length: 10}, (_, id) => `${id}`)
+
+/** Runs a command through a rate limiter that holds up one write, during which the queue `orders` gets messages. */
+async function runWithPause(vhost: string, args: string[], write: RegExp, messageCount: number) {
+  let hasPaused = false
+  const proxy = new InterceptingProxy(broker.url)
+  const url = await proxy.http(async (request, response) => {
+    if (hasPaused || !write.test(`${request.method} ${request.url}`)) return passThrough(request, response, proxy)
+    hasPaused = true
+    await fillQueue(broker, vhost, 'orders', messageCount)
+    return respondWith(429, {'retry-after': '5'})(request, response, proxy)
+  })
+  const outcome = await runRmqctl({...broker, url}, ['-p', vhost, ...args], asRmqctl).finally(proxy.close)
+  expect(hasPaused, outcome.stdout + outcome.stderr).toBe(true)
+  return outcome
+}
+
+const apply = (definitions: object) => ['apply', writeDefinitionsFile(JSON.stringify(definitions))]
+
+const cases = [
+  {
+    title: 'a policy with a length limit',
+    toArgs: () => apply({policies: [{name: 'short', pattern: 'orders', definition: {'max-length': 2}}]}),
+    write: /^PUT \/api\/policies/,
+    refusal: /would now lose messages/,
+  },
+  {
+    title: 'the purge of a selection',
+    toArgs: () => ['purge_queue', '--where', 'messages<5', '--yes'],
+    write: /^DELETE /,
+    refusal: /it no longer matches/,
+  },
+  {
+    title: 'the deletion of a selection',
+    toArgs: () => ['delete_queue', '--where', 'messages<5', '--yes'],
+    write: /^DELETE /,
+    refusal: /it no longer matches/,
+  },
+]
+
+describe('after a rate limiter has held it up,', () => {
+  for (const {title, toArgs, write, refusal} of cases) {
+    it(`${title} is refused if it would now lose messages`, async ({isolatedVhost: {vhost, declare}}) => {
+      await declare('orders')
+      const {stdout, stderr} = await runWithPause(vhost, toArgs(), write, ids.length)
+      expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+      expect(stdout + stderr).toMatch(refusal)
+    })
+
+    it(`${title} succeeds if nothing has changed`, async ({isolatedVhost: {vhost, declare}}) => {
+      await declare('orders')
+      const {exitCode, stdout, stderr} = await runWithPause(vhost, toArgs(), write, 0)
+      expect(exitCode, stderr).toBe(0)
+      expect(stdout + stderr).not.toMatch(refusal)
+    })
+  }
+
+  it('the deletion of a virtual host is refused if it now has messages', async ({isolatedVhost: {vhost, declare}}) => {
+    await declare('orders')
+    const args = apply({rmqctl: {absent: {vhosts: [{name: vhost}]}}})
+    const {exitCode} = await runWithPause(vhost, args, /^DELETE \/api\/vhosts/, ids.length)
+    expect(exitCode).not.toBe(0)
+    expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+  })
+
+  it('the replacement of a quorum queue keeps the new messages', async ({isolatedVhost: {vhost, declare}}) => {
+    await declare('orders', '--type', 'quorum')
+    const args = [...apply({queues: [{name: 'orders', type: 'classic'}]}), '--replace']
+    const {exitCode, stderr} = await runWithPause(vhost, args, /^DELETE \/api\/queues\/[^/]+\/orders$/, ids.length)
+    expect(exitCode, stderr).toBe(0)
+    expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+  })
+})
