@@ -1,5 +1,6 @@
 import type {Readable} from 'node:stream'
 
+import {clock} from '../lib/clock.js'
 import {toClause} from '../lib/text.js'
 import {type Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
@@ -109,6 +110,17 @@ export class Io {
   printRedacted(text: string): void {
     this.flushDeferredLine()
     this.#write(this.stdout, this.stdout.isTTY ? escapeStyledForTerminal(text) : text)
+  }
+
+  /** Waits until the reader of stdout has taken the output so far, which is held in memory until then. */
+  async drain(timeoutMs: number): Promise<void> {
+    if (this.stdout.isBuffered) return
+    let cancelTimer = () => {}
+    await new Promise<void>((resolve) => {
+      cancelTimer = clock.setTimer(resolve, timeoutMs)
+      this.stdout.write('', () => resolve())
+    })
+    cancelTimer()
   }
 
   /** Writes bytes to stdout unchanged, or escaped on a terminal. */

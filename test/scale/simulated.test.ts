@@ -21,6 +21,8 @@ async function run(commandLine: string) {
   return {stdout, megabytes: Number(stderr.trim().split('\n').at(-1)) / 1024}
 }
 
+const bindingCount = hugeSize.queues * (hugeSize.bindingsPerQueue + 1) + 300
+
 const wideColumns =
   'name user vhost peer_host peer_port host port state channels protocol client_properties recv_oct send_oct'
 
@@ -36,7 +38,8 @@ describe('with 100,000 queues and connections and 1,000,000 bindings, a command 
 
   it.each([
     ['list_queues --all-vhosts', hugeSize.queues],
-    ['list_bindings --all-vhosts', hugeSize.queues * (hugeSize.bindingsPerQueue + 1) + 300],
+    ['list_bindings --all-vhosts', bindingCount],
+    ['list_bindings --all-vhosts --formatter json_stream', bindingCount],
     ['list_channels', hugeSize.connections * hugeSize.channelsPerConnection],
     [`list_connections ${wideColumns}`, hugeSize.connections],
   ])('%s', async (commandLine, rowCount) => {

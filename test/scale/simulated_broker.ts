@@ -132,7 +132,7 @@ const describeSingletons = ({queues, connections}: Size): Record<string, unknown
   },
   whoami: {name: 'guest', tags: ['administrator']},
   vhosts: vhostNames.map((name) => ({name})),
-  'vhosts/%2F': {name: '/'},
+  ...Object.fromEntries(['/', ...vhostNames].map((name) => [`vhosts/${encodeURIComponent(name)}`, {name}])),
   nodes: [{name: node, type: 'disc', running: true, applications: [{name: 'rabbit', version}]}],
   'health/checks/alarms': {status: 'ok'},
   'permissions/%2F/guest': {vhost: '/', user: 'guest', configure: '.*', write: '.*', read: '.*'},

@@ -46,6 +46,9 @@ interface Listing {
 /** Beyond this number, items are printed while others are still being read, if the order and the format allow it. */
 const maxHeldItems = 10_000
 
+/** With a timeout, how long the reader of a pipe may delay the next part of a list. */
+const maxDrainMs = 200
+
 /** A command that prints a table. Its class names the columns and fetches the items. */
 export abstract class ListCommand<T extends typeof Command, R extends object> extends ApiCommand<T> {
   static override effect: Effect = 'read'
@@ -158,6 +161,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
         if (canPrintEarly && all.length === maxHeldItems) {
           await this.#printItems(names, all.splice(0), {isContinued, isUnfinished: true})
           isContinued = true
+          // A pager must not use up the time for the remaining requests.
+          await this.io.drain(this.flags.timeout === undefined ? Number.POSITIVE_INFINITY : maxDrainMs)
         }
         all.push(item)
       }

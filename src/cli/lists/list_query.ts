@@ -94,14 +94,16 @@ export class ListQuery {
   /** Sorts items in the natural order of the list. */
   sortByKey<R>(items: readonly R[]): R[] {
     const {key, toSortKey} = this.#definition
-    const keyFields = [key].flat()
-    const keys = items.map((item) => {
-      const sortKey = toSortKey(keyFields.map((path) => getNestedField(path, item)).join('\0'))
-      return this.isAllVhosts ? `${getNestedField('vhost', item)}\0${sortKey}` : sortKey
-    })
-    const compareKeys = selectByteComparator(keys)
+    // Joined keys would take half as much memory again as the items.
+    const toComparator = (path: string, convert = toSortKey) => {
+      const keys = items.map((item) => convert(String(getNestedField(path, item) ?? '')))
+      const compareKeys = selectByteComparator(keys)
+      return (one: number, other: number) => compareKeys(keys[one] as string, keys[other] as string)
+    }
+    const comparators = [key].flat().map((path) => toComparator(path))
+    if (this.isAllVhosts) comparators.unshift(toComparator('vhost', String))
     const order = items.map((_, index) => index)
-    order.sort((one, other) => compareKeys(keys[one] as string, keys[other] as string))
+    order.sort((one, other) => comparators.reduce((result, compare) => result || compare(one, other), 0))
     return order.map((index) => items[index] as R)
   }
 

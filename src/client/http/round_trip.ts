@@ -49,7 +49,8 @@ export async function roundTrip(
         onHeaders()
       },
       onResponseData: (_, chunk) => void chunks.push(chunk),
-      onResponseEnd: () => resolve({...head, bytes: Buffer.concat(chunks)}),
+      // The handler may outlive the request, so it must not keep the chunks.
+      onResponseEnd: () => resolve({...head, bytes: Buffer.concat(chunks.splice(0))}),
       onResponseError: (_, error) => reject(error),
     })
   })
