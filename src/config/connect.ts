@@ -20,7 +20,7 @@ const preventLockout: ChangeCheck = async (client, request) =>
 
 /** Creates the hooks that print a client's progress, HTTP traces and warnings. */
 export const createHooks = (io: Io, {traceHttp}: Settings): ClientHooks => ({
-  onRequest: (description, send) => io.withProgress({kind: 'response', describe: () => description}, send),
+  onRequest: (describe, send) => io.withProgress({kind: 'response', describe}, send),
   onWait: (describe, wait) => io.withProgress({kind: 'wait', describe}, wait),
   onWarning: (warning) => io.warn(`Warning: ${warning}`),
   ...(traceHttp && {onResponse: (trace) => io.notify(`${trace}\n`)}),

@@ -1,5 +1,5 @@
 import nock from 'nock'
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {availabilityFields} from '../../src/model/queue_counts.js'
 import {testList} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
@@ -440,3 +440,17 @@ const overviewOfTwo = () =>
     .get('/api/overview')
     .query({columns: 'node,rabbitmq_version', disable_stats: 'true'})
     .reply(200, {node: 'rabbit@two', rabbitmq_version: '4.3.6'})
+
+it('names the request and the limit of the broker if the default timeout expires first', async () => {
+  useFakeClock()
+  management()
+    .get('/api/queues/orders')
+    .query(true)
+    .reply(() => {
+      vi.advanceTimersByTime(60_000)
+      return [200, []]
+    })
+  const {exitCode, stderr} = await run('list_queues', '-p', 'orders', 'name')
+  expect(exitCode).toBe(75)
+  expect(stderr).toMatch(/Timeout value used: 60\. .* GET \/api\/queues\/orders within 60 seconds: RabbitMQ/)
+})

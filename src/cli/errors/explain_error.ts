@@ -5,6 +5,7 @@ import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
 import {
   BrokerError,
   NothingChanged,
+  ResponseOverdue,
   TimedOut,
   TooLarge,
   ToolError,
@@ -31,6 +32,9 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   const nodeSource = connection.settings.node?.source ?? '--node'
   const unknownOutcome = UnknownOutcome.findInCauses(error)
   if (unknownOutcome) return withRetryAdvice(error as ToolError, unknownOutcome, context)
+  // The default timeout of list_queues equals the limit of the broker, so raising it would not help.
+  if (isTimeout(error) && error.cause instanceof ResponseOverdue)
+    return new ToolError(`${context.timeoutError().message}. ${error.cause.message}`, 'temporary')
   if (isTimeout(error)) return context.timeoutError()
   if (error instanceof TooLarge && error.detail === undefined && context.sizeAdvice.length > 0)
     return new TooLarge({summary: error.summary, detail: `${context.sizeAdvice.join(', or ')}.`}, {cause: error})

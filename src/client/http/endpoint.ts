@@ -177,8 +177,11 @@ export class Endpoint {
       return this.#attempt(request, getBudget(), credentials)
     }
     const send = () => this.rateLimitQueue.send(attempt, limits)
-    const description = `Waiting for ${this.#label} to respond to ${formatRequest(request)}`
-    return this.#hooks.onRequest?.(description, send) ?? send()
+    const describe = () =>
+      this.rateLimitQueue.isWaiting
+        ? `Rate limited (429) by ${this.#label}, waiting to retry`
+        : `Waiting for ${this.#label} to respond to ${formatRequest(request)}`
+    return this.#hooks.onRequest?.(describe, send) ?? send()
   }
 
   async #attempt(
@@ -218,7 +221,6 @@ export class Endpoint {
       const isTimedOut = deadline.isExpired
       outcome = isTimedOut ? 'timeout' : (findErrorCode(thrown) ?? outcome)
       if (deadline.isResponseOverdue) throw new NoResponse(`${this.#label} did not respond to GET ${request.path}.`)
-      if (!isTimedOut && !progress.hasHeaders && isOverdue()) return this.#toOverdueAttempt(request, sentAtMs)
       const context = {
         ...this.target,
         label: this.#label,
@@ -227,8 +229,14 @@ export class Endpoint {
         hasRespondedBefore,
         ...progress,
       }
+      const overdue = !progress.hasHeaders && isOverdue() ? this.#toOverdueAttempt(request, sentAtMs) : undefined
+      if (overdue && !isTimedOut) return overdue
       const error = isTimedOut
-        ? new TimedOut('deadline', `${this.#label} did not respond within ${formatSeconds(deadline.limitMs)}.`)
+        ? new TimedOut(
+            'deadline',
+            describeTimeout(this.#label, deadline.limitMs, hasRespondedBefore),
+            overdue && {cause: overdue.error},
+          )
         : translateConnectionError(thrown, context)
       return {error, wasSent: progress.wasSent}
     } finally {
@@ -312,4 +320,10 @@ export class Endpoint {
 
 const formatRequest = ({method, path}: HttpRequest) => `${method} ${path.replace(/\?.*/, '')}`
 
-const formatSeconds = (ms: number) => pluralize(Math.round(ms / 100) / 10, 'second')
+/** --timeout covers all requests together, so an endpoint that has responded to earlier ones may not be slow at all. */
+export function describeTimeout(label: string, limitMs: number, hasResponded: boolean): string {
+  const limit = pluralize(Math.round(limitMs / 100) / 10, 'second')
+  return hasResponded
+    ? `the timeout of ${limit} expired while waiting for ${label}.`
+    : `${label} did not respond within ${limit}.`
+}

@@ -3,7 +3,7 @@ import {ConfigError, isTimeoutOrRateLimit, ResponseOverdue, TimedOut, TooLarge, 
 import type {Credentials} from './auth.js'
 import {ChangeTracker} from './changes.js'
 import type {TimeBudget} from './deadline.js'
-import {defaultLimits, Endpoint, type HttpRequest} from './endpoint.js'
+import {defaultLimits, describeTimeout, Endpoint, type HttpRequest} from './endpoint.js'
 import type {Send} from './login.js'
 import type {ClientHooks, ConnectionLimits, Target} from './options.js'
 import {
@@ -244,7 +244,8 @@ export class Failover {
   checkDeadline(): number {
     const remainingMs = this.#deadlineMs === undefined ? Number.POSITIVE_INFINITY : this.#deadlineMs - clock.now()
     if (remainingMs > 0) return remainingMs
-    throw new TimedOut('deadline', `${this.current.url} did not respond within ${this.#timeout} seconds.`)
+    const {url, hasResponded} = this.current
+    throw new TimedOut('deadline', describeTimeout(url, Number(this.#timeout) * 1000, hasResponded))
   }
 }
 

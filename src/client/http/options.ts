@@ -84,9 +84,9 @@ export interface ClientHooks {
   /**
    * Wraps each attempt to send a request.
    *
-   * @param description for example `Waiting for URL to respond to GET /api/vhosts`
+   * @param describe returns a sentence such as `Waiting for URL to respond to GET /api/vhosts`
    */
-  onRequest?<T>(description: string, send: () => Promise<T>): Promise<T>
+  onRequest?<T>(describe: () => string, send: () => Promise<T>): Promise<T>
   /**
    * Called after each attempt, whether it succeeded or failed.
    *

@@ -27,6 +27,12 @@ export class RateLimitQueue {
   lastPauseEnd = Number.NEGATIVE_INFINITY
   /** The turn of the last request in the queue. It resolves to whether that request was still rejected in the end. */
   #lastTurn: Promise<boolean> | undefined
+  #resumesAt = Number.NEGATIVE_INFINITY
+
+  /** Whether a rejected request is waiting for its retry, and so holds up the others. */
+  get isWaiting(): boolean {
+    return clock.now() < this.#resumesAt
+  }
 
   /** @returns the first attempt that was not rejected, or the last one */
   async send(send: () => Promise<RequestAttempt>, {retries, maxWaitMs}: RetryLimits): Promise<RequestAttempt> {
@@ -48,6 +54,7 @@ export class RateLimitQueue {
         if (waitMs >= maxWaitMs()) break
         if (waitMs >= countedWaitMs) retriesLeft--
         const resumesAt = rejectedAt + waitMs
+        this.#resumesAt = resumesAt
         await clock.sleep(Math.max(0, resumesAt - clock.now()))
         waitedMs += waitMs
         if (waitedMs >= minPauseMs) this.lastPauseEnd = Math.max(this.lastPauseEnd, Math.min(resumesAt, clock.now()))

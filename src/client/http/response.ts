@@ -189,6 +189,7 @@ function describeError(
 /** Returns a hint for a response that has no reason. */
 function suggestCause(status: number): string | undefined {
   if (status === 405) return 'this RabbitMQ version may not support it.'
+  if (status === 429) return 'the rate limit is exceeded. To wait longer, raise --retries or --timeout.'
   return status >= 500 ? 'see its log.' : undefined
 }
 

@@ -2,6 +2,7 @@ import type {RequestListener} from 'node:http'
 
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {repeatAfterPause} from '../../../../src/client/revalidation.js'
+import {clock} from '../../../../src/lib/clock.js'
 import {mapConcurrently} from '../../../../src/lib/parallel.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
@@ -215,8 +216,22 @@ describe('a rate limiter', () => {
     expect(sleeps).toEqual([100, 200, 400, 800, 1600, 3200])
   })
 
+  it('is named as the cause of the wait', async () => {
+    let describeRequest = () => ''
+    const onRequest = <T>(describeWait: () => string, send: () => Promise<T>) => {
+      describeRequest = describeWait
+      return send()
+    }
+    const descriptions: string[] = []
+    vi.spyOn(clock, 'sleep').mockImplementationOnce(async () => void descriptions.push(describeRequest()))
+    const url = await flaky(1, replies(429, {'retry-after': '30'}))
+    await open(url, {retries: 1, hooks: {onRequest}}).put('/x', {})
+    expect(descriptions).toEqual([`Rate limited (429) by ${url}, waiting to retry`])
+  })
+
   it('is not waited for without retries', async () => {
-    await expectToolError(open(await flaky(1, replies(429)), {retries: 0}).put('/x', {}))
+    const error = await expectToolError(open(await flaky(1, replies(429)), {retries: 0}).put('/x', {}))
+    expect(error.message).toContain('the rate limit is exceeded')
     expect(times).toHaveLength(1)
   })
 })
