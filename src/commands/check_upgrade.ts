@@ -101,6 +101,10 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     if (blockerCount > 0) throw ToolError.bare(`${subject} must be fixed before the upgrade.`, 'unavailable')
   }
 
+  protected override get sizeAdvice() {
+    return ['run rabbitmqctl export_definitions on a node, and check its output with --file']
+  }
+
   #toUpgrade(from: string): Upgrade {
     const to = this.args.version ?? findNextVersion(from) ?? from
     return {from, to, path: findUpgradePath(from, to)}
