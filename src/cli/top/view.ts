@@ -103,7 +103,10 @@ function drawFilter(queueCount: number, {vhost, filter, isEditingFilter}: TopVie
   const vhostText = vhost === undefined ? '' : ` in ${vhost}`
   const filterText = filter || isEditingFilter ? ` filter: ${filter}${isEditingFilter ? '_' : ''}` : ''
   if (vhostText === '' && filterText === '') return []
-  return [{text: ` ${formatQuantity(queueCount, 'queue')}${vhostText}${filterText}`, style: 'yellow'}]
+  return [
+    {text: ` ${formatQuantity(queueCount, 'queue')}${vhostText}${filterText}`, style: 'yellow'},
+    ...(vhost === undefined ? [] : ['  (the totals above include other vhosts)']),
+  ]
 }
 
 /** Formats labelled numbers, aligned in columns if the screen is wide enough. */
