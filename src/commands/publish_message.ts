@@ -9,7 +9,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   static override isExtension = true
   static override summary = 'Publish a message'
   static override description =
-    'Publish a message and wait for the publisher confirm. A publish is never retried. With --from, restore messages saved by get_messages: each goes only to its original queue, unless --exchange or --routing-key is set'
+    'Publish a message and wait for the publisher confirm. A publish that may have reached the broker is never retried. With --from, restore messages saved by get_messages: each goes only to its original queue, unless --exchange or --routing-key is set'
   static override usage = 'publish_message [<payload>] [--exchange <exchange>] [--routing-key <key>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --exchange events --routing-key invoice.created \'{"id": 7}\'',

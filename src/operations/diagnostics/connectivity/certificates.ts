@@ -119,7 +119,9 @@ function checkExpiry(leaf: DetailedPeerCertificate): CheckResult {
     return failedResult('expiry', `not valid before ${formatDate(notBefore)}`, 'check the clock of this machine')
   const daysLeft = Math.floor((notAfter - now) / dayMs)
   const detail = `valid until ${formatDate(notAfter)}, for ${pluralize(daysLeft, 'day')}`
-  return daysLeft < expiryWarningDays ? warningResult('expiry', detail, 'renew it soon') : okResult('expiry', detail)
+  return daysLeft < expiryWarningDays
+    ? warningResult('expiry', detail, 'renew the TLS certificate soon')
+    : okResult('expiry', detail)
 }
 
 /** Lists the chain from the leaf upward. A root certificate is its own issuer. */
