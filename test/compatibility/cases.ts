@@ -597,7 +597,12 @@ const definitions: Record<string, Case | Case[]> = {
   ],
   convert_queues: [
     {args: 'source', ...replacement, leaves: ['/queues/{vhost}/source', {type: 'quorum'}]},
-    {isGlobal: true, args: '-p shop stranded --dry-run', when: hasDownNode, shows: /if you can, start the node first/},
+    {
+      isGlobal: true,
+      args: '-p shop stranded --dry-run',
+      when: hasDownNode,
+      shows: /if you can, start or restart the node first/,
+    },
   ],
 }
 

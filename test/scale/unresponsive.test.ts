@@ -1,6 +1,7 @@
 import {beforeAll, describe, expect, inject, it, vi} from 'vitest'
 import {type Broker, startCluster} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
 import {fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, evalErlang, runRmqctl} from '../helpers/live/tools.js'
@@ -67,6 +68,18 @@ describe.concurrent('while one queue is unresponsive', () => {
     const {exitCode, stdout, stderr} = await run('list_queues', '--all-vhosts', '--timeout', '24')
     expect(exitCode, stderr).toBe(0)
     expect(stdout).toMatch(/^shop\torders\t3$/m)
+  })
+
+  it.runIf(canQueryOneQueue)('the counts of the others are from after the wait for it', async () => {
+    await sendRequest(broker, 'PUT', '/queues/shop/arrivals', {durable: true})
+    const proxy = new InterceptingProxy(broker.url)
+    const url = await proxy.http(async (request, response) => {
+      // This request follows the one that has timed out.
+      if (/\/stuck\?(?!.*enable_queue_totals)/.test(`${request.url}`)) await fillQueue(broker, 'shop', 'arrivals', 5)
+      await passThrough(request, response, proxy)
+    })
+    const {stdout} = await runRmqctl({...broker, url}, ['list_queues', '-p', 'shop'], asRmqctl).finally(proxy.close)
+    expect(stdout).toMatch(/^arrivals\t5$/m)
   })
 
   it('doctor reports it, and checks the others', async () => {

@@ -71,7 +71,7 @@ interface PlanSteps {
 
 function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | undefined {
   const outage = [...changes.map(({effects}) => effects), ...risks].find((each) => each.outage)?.outage
-  return outage && `${outage}, so its message count is unknown: if you can, start the node first.`
+  return outage && `${outage}, so its message count is unknown: if you can, start or restart the node first.`
 }
 
 /**

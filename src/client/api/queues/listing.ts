@@ -276,11 +276,14 @@ export async function listWithAndWithoutTotals(
 /** Each takes a connection for 15 seconds. A frozen node would make it all of its queues. */
 const maxUnresponsiveQueues = 16
 
-/** Queries queues one by one, in place of a listing. Those whose counts only a listing has are marked. */
+/** Querying more queues would take so long that the first counts are old again. */
+const maxRequeriedQueues = 200
+
+/** Queries queues one by one, in place of a listing. Those without current counts are marked. */
 async function queryEach(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<Queue[]> {
   let unresponsiveCount = 0
   const timeoutMs = Math.min(queueTimeoutMs, client.remainingMs / 2)
-  const reports = await mapConcurrently(queues, async ({vhost, name, type}): Promise<Queue> => {
+  const query = async ({vhost, name, type}: Queue): Promise<Queue> => {
     const identity = {name, ...(fields.includes('vhost') && {vhost})} as Queue
     const isQueried = type !== 'stream' && unresponsiveCount < maxUnresponsiveQueues
     const report =
@@ -289,9 +292,18 @@ async function queryEach(client: HttpClient, queues: readonly Queue[], fields: r
     if (report && report.state === 'unresponsive') unresponsiveCount++
     if (report && !isAvailable(report)) return {...identity, state: report.state}
     return report && (await hasOwnCounts(client, report)) ? report : {...identity, [countsFromStatistics]: 'blocked'}
-  })
+  }
+  const reports = await mapConcurrently(queues, query)
+  if (unresponsiveCount > 0) {
+    // The others have responded before the wait for the unresponsive queue.
+    const isRequeried = queues.length <= maxRequeriedQueues && unresponsiveCount < maxUnresponsiveQueues
+    return mapConcurrently(reports.entries(), async ([index, report]): Promise<Queue> => {
+      if (!isAvailable(report) || report[countsFromStatistics]) return report
+      return isRequeried ? query(queues[index] as Queue) : {...report, [countsFromStatistics]: 'blocked'}
+    })
+  }
   // Before 3.13.1 no request reaches a single queue.
-  if (unresponsiveCount === 0 && reports.some((queue) => queue[countsFromStatistics]))
+  if (reports.some((queue) => queue[countsFromStatistics]))
     client.warn(`a queue in vhost '${queues[0]?.vhost}' is unresponsive, so counts may be outdated: run doctor.`)
   return reports
 }
