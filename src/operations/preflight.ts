@@ -47,6 +47,8 @@ export interface Requirements {
   publishes?: boolean
   /** How many queues it adds at most, by virtual host. */
   additionalQueues?: ReadonlyMap<string, number>
+  /** The limits that it raises before it adds them, by virtual host. They replace the current ones. */
+  raisedLimits?: ReadonlyMap<string, limits.Limits>
   /** The users whose connections it closes and blocks. */
   blockedUsers?: readonly string[]
 }
@@ -188,10 +190,11 @@ const checkAlarms: Check = async (client, {purpose, publishes}) => {
 }
 
 /** @see https://www.rabbitmq.com/docs/vhosts#limits */
-const checkQueueLimits: Check = async (client, {purpose, additionalQueues}) => {
+const checkQueueLimits: Check = async (client, {purpose, additionalQueues, raisedLimits}) => {
   const vhosts = [...(additionalQueues?.keys() ?? [])]
   const vhostLimits = await limits.listForVhosts(client, vhosts).catch(ignoreStatus(401, 403))
-  for (const {vhost, limits: values} of vhostLimits ?? []) {
+  for (const {vhost, limits: current} of vhostLimits ?? []) {
+    const values = raisedLimits?.get(vhost) ?? current
     const [limit, additionalCount] = [Number(values['max-queues'] ?? -1), additionalQueues?.get(vhost)]
     if (limit < 0 || additionalCount === undefined) continue
     const neededCount = (await queues.list(client, vhost, ['name'])).length + additionalCount

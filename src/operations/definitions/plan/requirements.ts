@@ -1,3 +1,4 @@
+import type {Limits} from '../../../client/api/limits.js'
 import type {Grant} from '../../../client/api/permissions/index.js'
 import * as session from '../../../client/api/session/index.js'
 import {checkLockout} from '../../../client/api/users/lockout.js'
@@ -10,6 +11,7 @@ import {preflight, type Requirements, type ResourceAccess} from '../../preflight
 import {temporaryObjectName} from '../../recreate/item.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../recreate/requirements.js'
 import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind, vhostLimits} from '../kinds/index.js'
+import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
 import {type Change, movesMessages, type Plan, type Recovery} from './plan.js'
 
 /**
@@ -87,10 +89,9 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
     ]),
   )
   // Concurrent declarations can get past the broker's own check.
-  const hasNewLimits = (vhost: string) => changes.some(({kind, item}) => kind === vhostLimits && item.vhost === vhost)
   const creations = changes.filter(({kind, action}) => kind === queue && action === 'create')
   const createdCounts = [...countBy(creations, ({item}) => String(item.vhost))]
-  const newQueues = new Map(createdCounts.filter(([vhost]) => !hasNewLimits(vhost) && !newVhosts.includes(vhost)))
+  const newQueues = new Map(createdCounts.filter(([vhost]) => !newVhosts.includes(vhost)))
   const blockedUsers = [...new Set(replacements.flatMap((change) => change.effects.blockedUsers ?? []))]
   const hasShovel = changes.some(
     ({kind, action, item}) => kind === parameter && action !== 'delete' && item.component === 'shovel',
@@ -116,7 +117,13 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
       purpose: 'restart the shovels of a replaced queue',
       tag: 'administrator',
     },
-    {purpose: 'create objects', newVhosts, plannedGrants, additionalQueues: newQueues},
+    {
+      purpose: 'create objects',
+      newVhosts,
+      plannedGrants,
+      additionalQueues: newQueues,
+      raisedLimits: collectRaisedLimits(changes),
+    },
     hasShovel && {purpose: 'create shovels', plugins: ['rabbitmq_shovel']},
     {
       purpose: 'delete queues, exchanges and bindings',
@@ -150,3 +157,13 @@ const listBindingAccess = (vhost: string, {source, destination}: JsonObject): Re
   {vhost, access: 'write', name: String(destination)},
   {vhost, access: 'read', name: String(source)},
 ]
+
+/** A plan raises and removes the limits of a virtual host before it creates queues, and lowers them afterwards. */
+function collectRaisedLimits(changes: Plan['changes']): Map<string, Limits> {
+  const limitsByVhost = new Map<string, Limits>()
+  for (const {action, item, live} of changes.filter(({kind}) => kind === vhostLimits)) {
+    const raised = live && mergeRaisedLimits(action === 'delete' ? {} : item, live)
+    if (raised) limitsByVhost.set(String(item.vhost), raised.limits as Limits)
+  }
+  return limitsByVhost
+}
