@@ -52,6 +52,7 @@ describe('delete_queue', () => {
   it('names the missing permission if only the deletion is refused', async () => {
     mockQueue()
     remove().reply(401, {error: 'not_authorised', reason: 'Access refused.'})
+    management().get('/api/permissions/orders/guest').reply(404, {error: 'Object Not Found'})
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(77)

@@ -16,6 +16,7 @@ describe('publish_message', () => {
 
   it('reports which permissions an administrator lacks', async () => {
     management().post('/api/exchanges/orders/amq.default/publish').reply(401, {reason: 'Access refused.'})
+    management().get('/api/permissions/orders/guest').reply(404, {error: 'Object Not Found'})
     management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run('publish_message', '-p', 'orders', '--routing-key', 'invoices', 'hello')

@@ -20,6 +20,7 @@ describe('purge_queue', () => {
 
   it('quotes names for the shell in its advice', async () => {
     purge("it's%20%24").reply(401, {error: 'not_authorised', reason: 'Access refused.'})
+    management().get("/api/permissions/it's%20%24/guest").reply(404, {error: 'Object Not Found'})
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run('purge_queue', '-p', "it's $", 'q')
     expect(exitCode).toBe(77)

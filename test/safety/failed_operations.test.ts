@@ -50,6 +50,13 @@ async function expectRefusal(args: string[], reason: string | RegExp, expectedCo
   expect(await exportDefinitions()).toEqual(before)
 }
 
+it('a connection limit is not reported as missing permissions', async () => {
+  await createOrders('closed')
+  await sendRequest(broker, 'PUT', '/vhost-limits/closed/max-connections', {value: 0})
+  const {stderr} = await rmqctl('publish_message', '-p', 'closed', '--routing-key', 'orders', 'hello')
+  expect(stderr).toContain('check max-connections')
+})
+
 describe('the preflight check', () => {
   it('refuses to disconnect a consumer that logs in by OAuth 2', async () => {
     await createOrders('oauth')
@@ -82,6 +89,12 @@ describe('the preflight check', () => {
     await sendRequest(broker, 'PUT', '/vhost-limits/full/max-queues', {value: 3})
     const queues = ['a', 'b', 'c', 'd'].map((name) => ({name}))
     await expectRefusal(['apply', '-p', 'full', file({queues})], "vhost 'full' is limited to 3 queues")
+    const applyWithLimit = (limit: number) => {
+      const parameters = [{component: 'vhost-limits', name: 'limits', value: {'max-queues': limit}}]
+      return ['apply', '-p', 'full', file({queues, parameters})]
+    }
+    await expectRefusal(applyWithLimit(4), "vhost 'full' is limited to 4 queues")
+    expect(await rmqctl(...applyWithLimit(5))).toMatchObject({exitCode: 0})
   })
 
   it('needs the permission to restore the bindings', async () => {

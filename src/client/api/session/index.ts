@@ -1,6 +1,6 @@
-import {HttpError, InvalidName, ToolError} from '../../../lib/errors.js'
+import {HttpError, InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
-import type {HttpClient} from '../../http/client.js'
+import {type HttpClient, path} from '../../http/client.js'
 
 export interface CurrentUser {
   name: string
@@ -63,11 +63,24 @@ export function parseTags(tags: string[] | string): string[] {
 export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
   if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
   const {name} = await whoami(client)
+  // The reason is the same for every refusal of the connection, as opposed to that of a resource.
+  if (error.reason === 'Access refused.' && (await hasGrant(client, vhost, name)))
+    return new ToolError(
+      `${error.message} The user has permissions, but each such request opens a connection: check max-connections with list_vhost_limits and list_user_limits, or send fewer at once.`,
+      'noPermission',
+      {cause: error},
+    )
   return new ToolError(
     `${error.message} Even an administrator needs permissions in the virtual host for this: ${formatPermissionAdvice(vhost, name)}`,
     'noPermission',
     {cause: error},
   )
+}
+
+/** Whether a user is known to have permissions: `GET /api/permissions/{vhost}/{user}` (administrators only). */
+async function hasGrant(client: HttpClient, vhost: string, username: string): Promise<boolean> {
+  const fetchGrant = async () => client.get(path`/permissions/${vhost}/${username}`)
+  return (await fetchGrant().catch(ignoreError(ToolError))) !== undefined
 }
 
 /** Tells a user how to get permissions in a virtual host, as a clause. */
