@@ -1,9 +1,10 @@
+import {once} from 'node:events'
 import {describe, expect} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {InterceptingProxy, passThrough, respondWith} from '../helpers/intercepting_proxy.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 import {it} from './isolated_vhost.js'
 
 const ids = Array.from({length: 10}, (_, id) => `${id}`)
@@ -78,4 +79,20 @@ describe('after a rate limiter has held it up,', () => {
     expect(exitCode, stderr).toBe(0)
     expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
   })
+})
+
+it('apply does not send a rejected deletion again after Ctrl-C', async ({isolatedVhost: {vhost, declare}}) => {
+  await declare('orders')
+  await fillQueue(broker, vhost, 'orders', ids.length)
+  const proxy = new InterceptingProxy(broker.url)
+  const url = await proxy.http((request, response) => {
+    if (request.method !== 'DELETE' || child.killed) return passThrough(request, response, proxy)
+    child.kill('SIGINT')
+    return respondWith(429, {'retry-after': '1'})(request, response, proxy)
+  })
+  const args = [...apply({queues: []}), '-p', vhost, '--prune', '--allow-data-loss']
+  const child = spawnRmqctl({...broker, url}, args, asRmqctl)
+  await once(child, 'exit').finally(proxy.close)
+  expect(child.killed).toBe(true)
+  expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
 })

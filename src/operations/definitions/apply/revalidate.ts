@@ -114,16 +114,17 @@ export const checkRisks: Check = async (execution, changes) => {
 
 /**
  * Returns a function that provides the client for one of these changes. If a rate limiter holds up its request, that
- * client runs `checkRisks` again before it sends it.
+ * client runs `checkRisks` again before it sends it, and does not send it after an interruption.
  */
 export function guardAgainstPauses(execution: Execution, changes: readonly Change[]): (change: Change) => HttpClient {
-  const {client, outcomes} = execution
+  const {client, outcomes, signal} = execution
   const clients = new Map<Change, HttpClient>()
   for (const group of groupBy(changes.filter(needsState), vhostNameOf).values()) {
     const checkAgain = repeatAfterPause(client, () => revalidate(execution, group, checkRisks))
     for (const change of group) {
       const guard = async () => {
         await checkAgain()
+        if (signal.aborted) throw new ToolError('the command was interrupted.', 'temporary')
         const {error} = outcomes.get(change)
         if (error !== undefined) throw new ToolError(error, 'differs')
       }
