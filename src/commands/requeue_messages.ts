@@ -53,14 +53,15 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     await finishEarlierMoves(this.client, source, source.vhost)
     const total = await fetchMovableCount(this.client, source, this.flags.count)
     await withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
-      const {result, given} = await requeueDeadLetters(client, this.context, source, {
+      const {result, given, hasPeeked} = await requeueDeadLetters(client, this.context, source, {
         total,
         signal: cancellation.signal,
         isLossAllowed,
       })
       if (given) await this.printer.printResult(formatRequeueResult(source, given, total, !!this.flags.count))
+      const otherCause = hasPeeked ? ', or were not among the first when the command started' : ''
       if (given?.get(source.name))
-        this.io.warn('The remaining messages did not come from a queue that dead-letters to this one.')
+        this.io.warn(`The remaining messages did not come from a queue that dead-letters to this one${otherCause}.`)
       if (!given && !result.wasDisrupted)
         this.io.warn('The broker does not report counts per destination: check with list_queues.')
       await summarizeMove(client, {result, source, total, cancellation})

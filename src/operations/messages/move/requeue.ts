@@ -31,6 +31,8 @@ interface RequeueResult {
    * it.
    */
   given?: Map<string, number> | undefined
+  /** Whether there were routes only to the origins that the messages at the head of the source had named. */
+  hasPeeked?: boolean
 }
 
 /**
@@ -72,7 +74,7 @@ export async function requeueDeadLetters(
   }
   const initialDepths = {source: await fetchDepth(client, source)}
   const topology = await RequeueTopology.open(client, source, origins)
-  return withRouteCleanup(topology, async () => {
+  const outcome = await withRouteCleanup(topology, async () => {
     const fetchCapacity = () => fetchMinCapacity(client, state, receivers, lossyQueues)
     const {route} = topology
     const beforeChunk = (size: number) => topology.reserveCapacity(size)
@@ -92,6 +94,7 @@ export async function requeueDeadLetters(
       given: countsByQueue,
     }
   })
+  return {...outcome, hasPeeked: unnamed.length > 0}
 }
 
 /**
