@@ -237,12 +237,13 @@ export class Failover {
   }
 
   /**
-   * Returns the milliseconds until the deadline, or Infinity if none is running.
+   * Returns the milliseconds until the deadline, or Infinity without a timeout.
    *
    * @throws TimedOut (75) if the deadline has passed
    */
   checkDeadline(): number {
-    const remainingMs = this.#deadlineMs === undefined ? Number.POSITIVE_INFINITY : this.#deadlineMs - clock.now()
+    if (this.#deadlineMs === undefined) return (this.#timeout ?? Number.POSITIVE_INFINITY) * 1000
+    const remainingMs = this.#deadlineMs - clock.now()
     if (remainingMs > 0) return remainingMs
     const {url, hasResponded} = this.current
     throw new TimedOut('deadline', describeTimeout(url, Number(this.#timeout) * 1000, hasResponded))

@@ -4,6 +4,7 @@ import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {repeatAfterPause} from '../../../../src/client/revalidation.js'
 import {clock} from '../../../../src/lib/clock.js'
 import {mapConcurrently} from '../../../../src/lib/parallel.js'
+import {Io} from '../../../../src/output/io.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 import {findUnusedPort} from '../../../helpers/servers.js'
@@ -145,6 +146,10 @@ describe('Retry-After', () => {
   })
 })
 
+it('has the whole timeout left before the first request', () => {
+  expect(open('http://127.0.0.1:1', {timeout: 10}).remainingMs).toBe(10_000)
+})
+
 describe('a rate limiter', () => {
   /** Starts a server that accepts one request in each interval. */
   async function limited(intervalMs: number, headers: Record<string, string> = {}) {
@@ -217,15 +222,13 @@ describe('a rate limiter', () => {
   })
 
   it('is named as the cause of the wait', async () => {
-    let describeRequest = () => ''
-    const onRequest = <T>(describeWait: () => string, send: () => Promise<T>) => {
-      describeRequest = describeWait
-      return send()
-    }
+    const withProgress = vi.spyOn(Io.prototype, 'withProgress')
+    onTestFinished(() => withProgress.mockRestore())
+    const describeRequest = () => String(withProgress.mock.lastCall?.[0].describe())
     const descriptions: string[] = []
     vi.spyOn(clock, 'sleep').mockImplementationOnce(async () => void descriptions.push(describeRequest()))
     const url = await flaky(1, replies(429, {'retry-after': '30'}))
-    await open(url, {retries: 1, hooks: {onRequest}}).put('/x', {})
+    await open(url, {retries: 1}).put('/x', {})
     expect(descriptions).toEqual([`Rate limited (429) by ${url}, waiting to retry`])
   })
 

@@ -147,7 +147,7 @@ describe('the time limit', () => {
     const error = await expectToolError(client.withCredentials({username: 'a', password: 'b'}).get('/overview'))
     expect(error).toBeInstanceOf(TimedOut)
     expect(error).toMatchObject({exit: 'temporary', limit: 'deadline'})
-    expect(error.message).toMatch(/did not respond within 1 seconds?\.$/)
+    expect(error.message).toMatch(/^the timeout of 1 second expired while waiting for /)
     expect(await expectToolError(client.get('/overview'))).toBeInstanceOf(TimedOut)
   })
 
