@@ -26,12 +26,13 @@ const roundGapMs = 300
 export async function measureCost<T>(
   brokerUrl: string,
   run: (url: string) => Promise<T>,
-  beforeResponse = async () => {},
+  beforeResponse = async (_forwarded: Promise<unknown>) => {},
 ): Promise<Cost & {result: T}> {
   const requests: CountedRequest[] = []
   const proxy = new InterceptingProxy(brokerUrl)
   const url = await proxy.http(async (request, response) => {
-    const [{status, headers, body}] = await Promise.all([proxy.forward(request), beforeResponse()])
+    const forwarded = proxy.forward(request)
+    const [{status, headers, body}] = await Promise.all([forwarded, beforeResponse(forwarded)])
     requests.push({line: `${request.method} ${decodeURIComponent(request.url ?? '')}`, bytes: body.length})
     response.writeHead(status, headers).end(body)
   })
@@ -40,20 +41,23 @@ export async function measureCost<T>(
 }
 
 /**
- * Like `measureCost`, and counts the sequential round trips. The proxy holds all responses until no more requests
- * arrive, so the count does not depend on how fast the broker is.
+ * Like `measureCost`, and counts the sequential round trips. The proxy holds all responses until the broker has sent
+ * them and no more requests arrive, so the count does not depend on how fast the broker is.
  */
 export async function measureRoundTrips<T>(brokerUrl: string, run: (url: string) => Promise<T>) {
   let roundTrips = 0
+  let unansweredCount = 0
   let timer: NodeJS.Timeout | undefined
   const held: (() => void)[] = []
   const endRound = () => {
     roundTrips++
     for (const release of held.splice(0)) release()
   }
-  const hold = () => {
+  const hold = async (forwarded: Promise<unknown>) => {
     clearTimeout(timer)
-    timer = setTimeout(endRound, roundGapMs)
+    unansweredCount++
+    await Promise.allSettled([forwarded])
+    if (--unansweredCount === 0) timer = setTimeout(endRound, roundGapMs)
     return new Promise<void>((resolve) => held.push(resolve))
   }
   const cost = await measureCost(brokerUrl, run, hold)

@@ -80,7 +80,6 @@ const healthyBroker: [path: string | RegExp, query: Record<string, string>, body
   ['/nodes', {columns: 'running,applications.name,applications.version'}, []],
   ['/nodes', {columns: 'name,running,being_drained', disable_stats: 'true'}, []],
   [/\/exchanges\/[^/]+\/amq\.default$/, {disable_stats: 'true', columns: 'name'}, {name: ''}],
-  ['/overview', {columns: 'object_totals', disable_stats: 'true'}, {object_totals: {}}],
   [/\/vhost-limits(\/[^/]+)?$/, {}, []],
   ['/extensions', {}, [{javascript: 'shovel.js'}]],
   ['/health/checks/alarms', {}, {status: 'ok'}],

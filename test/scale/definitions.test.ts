@@ -61,6 +61,6 @@ it('diff of a small file takes few round trips', async () => {
   const file = writeDefinitionsFile(
     '{exchanges: [{name: e}], queues: [{name: q}], bindings: [{source: e, destination: q}]}',
   )
-  const {roundTrips} = await measureRoundTrips(broker.url, runThrough('diff', '-p', 'small', file))
-  expect(roundTrips).toBeLessThanOrEqual(7)
+  const {roundTrips, requests} = await measureRoundTrips(broker.url, runThrough('diff', '-p', 'small', file))
+  expect(roundTrips, requests.map(({line}) => line.slice(0, 100)).join('\n')).toBeLessThanOrEqual(7)
 })
