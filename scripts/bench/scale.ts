@@ -24,6 +24,7 @@ interface Job {
   floor?: number
   /** The request that precedes each run. */
   reset?: [method: string, path: string, body?: object]
+  timeoutSeconds?: number
 }
 
 const totals = 'columns=vhost,name,messages&disable_stats=true&enable_queue_totals=true'
@@ -161,7 +162,11 @@ class Meter {
     const [file = '', ...args] = toArgv(ports)
     const env = buildEnv(`http://127.0.0.1:${ports.management}`, broker.directory)
     const [start, cpuBefore] = [performance.now(), this.#readCpuSeconds()]
-    const child = spawn(file, args, {env, stdio: ['ignore', 'ignore', 'pipe'], timeout: timeoutSeconds * 1000})
+    const child = spawn(file, args, {
+      env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+      timeout: (job.timeoutSeconds ?? timeoutSeconds) * 1000,
+    })
     const [stderr, [exitCode]] = await Promise.all([child.stderr.toArray(), once(child, 'close')])
     const seconds = (performance.now() - start) / 1000
     await link.close()
@@ -249,11 +254,35 @@ const toFormatters = (usages: readonly (Usage | undefined)[]) => ({
 
 const formatKilobytes = (bytes: number) => `${Math.ceil(bytes / 1000).toLocaleString('en')} kB`
 
+/** Restores a backup at a round-trip time of 50 ms, in order and concurrently. */
+async function measureRestore(meter: Meter, nodeFile: string): Promise<string> {
+  const {broker} = meter
+  const file = join(broker.directory, 'backup.jsonl')
+  const toLine = (id: number) =>
+    `${JSON.stringify({queue: 'restored', exchange: '', routing_key: 'restored', payload: `${id}`, payload_encoding: 'string', properties: {delivery_mode: 2}})}\n`
+  writeFileSync(file, Array.from({length: 1000}, (_, id) => toLine(id)).join(''))
+  const job: Job = {
+    rmqctl: 'publish_message',
+    reset: ['PUT', '/queues/%2F/restored', {durable: true}],
+    timeoutSeconds: 180,
+  }
+  const rows: string[][] = []
+  for (const concurrency of ['1', '32']) {
+    const argv = [nodeFile, String(builds.at(-1)), job.rmqctl, '--from', file, '--concurrency', concurrency]
+    const {seconds} = await meter.run(job, 50, () => argv, true)
+    rows.push([concurrency, formatSeconds(seconds)])
+  }
+  await callApi(broker, 'DELETE', '/queues/%2F/restored')
+  console.error(rows.join(' | '))
+  return formatTable(['`--concurrency`', 'Time'], rows)
+}
+
 /** Measures commands on a large broker, at round-trip times of 0 and 100 ms. Needs Linux, for the CPU time of the broker. */
 export async function measureScale(broker: Broker, nodeFile: string): Promise<string> {
-  const closeConnections = await populateLargeBroker(broker)
   writeFileSync(join(broker.directory, 'definitions.yaml'), definitions)
   const meter = new Meter(broker, Number((await broker.rabbitmqctl('eval', 'list_to_integer(os:getpid()).')).stdout))
+  const restores = await measureRestore(meter, nodeFile)
+  const closeConnections = await populateLargeBroker(broker)
   await sleep(2 * statisticsDelayMs)
   await meter.calibrate()
   const rows: Record<'near' | 'far', string[][]> = {near: [], far: []}
@@ -292,5 +321,7 @@ export async function measureScale(broker: Broker, nodeFile: string): Promise<st
     formatTable(['Command', 'Time', 'Broker CPU', 'Responses', 'Peak memory', ...tools], rows.near),
     'With a round-trip time of 100 ms:',
     formatTable(['Command', 'Time', 'Round trips', 'Shortest safe sequence', ...tools], rows.far),
+    'Restoring 1,000 messages to an otherwise empty broker, with a round-trip time of 50 ms:',
+    restores,
   ].join('\n\n')
 }
