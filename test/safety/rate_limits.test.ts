@@ -64,6 +64,20 @@ describe('after a rate limiter has held it up,', () => {
     })
   }
 
+  for (const messageCount of [0, ids.length])
+    it(`the temporary copy of a policy is deleted only if its queue would keep ${messageCount} new messages`, async ({
+      isolatedVhost: {vhost, declare, rmqctl},
+    }) => {
+      await declare('orders')
+      const long = {name: 'long', pattern: 'orders', priority: 5, definition: {'max-length': 100}}
+      await rmqctl(...apply({policies: [long]}))
+      const short = {name: 'short', pattern: 'orders', definition: {'max-length': 2}}
+      const args = apply({policies: [{...long, pattern: 'invoices'}, short]})
+      const {exitCode} = await runWithPause(vhost, args, /^DELETE \/api\/policies/, messageCount)
+      expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids.slice(0, messageCount))
+      expect(exitCode).toBe(messageCount === 0 ? 0 : 3)
+    })
+
   it('the deletion of a virtual host is refused if it now has messages', async ({isolatedVhost: {vhost, declare}}) => {
     await declare('orders')
     const args = apply({rmqctl: {absent: {vhosts: [{name: vhost}]}}})

@@ -118,9 +118,11 @@ export const checkRisks: Check = async (execution, changes) => {
  */
 export function guardAgainstPauses(execution: Execution, changes: readonly Change[]): (change: Change) => HttpClient {
   const {client, outcomes, signal} = execution
+  // The plan lacks the temporary copies of policies.
+  const withSteps = {...execution, changes: [...new Set([...execution.changes, ...changes])]}
   const clients = new Map<Change, HttpClient>()
   for (const group of groupBy(changes.filter(needsState), vhostNameOf).values()) {
-    const checkAgain = repeatAfterPause(client, () => revalidate(execution, group, checkRisks))
+    const checkAgain = repeatAfterPause(client, () => revalidate(withSteps, group, checkRisks))
     for (const change of group) {
       const guard = async () => {
         await checkAgain()
