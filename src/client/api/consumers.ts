@@ -69,10 +69,10 @@ export async function listOfQueue(
   return queue.consumer_details
 }
 
-/** Lists the queue and connection name of each consumer in all virtual hosts: `GET /api/consumers`. */
-export const listAll = (client: HttpClient) =>
+/** Lists the queue and connection name of each consumer, also of streams: `GET /api/consumers[/{vhost}]`. */
+export const listAll = (client: HttpClient, vhost?: string) =>
   client.list<Pick<Consumer, 'channel_details'> & {queue: {name: string; vhost: string}}>(
-    '/consumers',
+    vhosts.toListPath('consumers', vhost),
     {columns: 'queue.vhost,queue.name,channel_details.connection_name'},
     consumerShape,
   )

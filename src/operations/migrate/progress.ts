@@ -60,10 +60,8 @@ export async function listQueueUsage(
   client: HttpClient,
   vhost?: string,
 ): Promise<{application: ClientApplication; queues: ResourceRef[]}[]> {
-  const [applications, allConsumers] = await Promise.all([
-    listConnectedApplications(client, vhost),
-    consumers.listAll(client),
-  ])
+  const applications = await listConnectedApplications(client, vhost)
+  const allConsumers = applications.length > 0 ? await consumers.listAll(client, vhost) : []
   return applications.map((application) => {
     const applicationConsumers = allConsumers.filter(({channel_details: {connection_name: name = ''}}) =>
       application.connections.includes(name),
