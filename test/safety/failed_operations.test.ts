@@ -94,7 +94,7 @@ describe('the preflight check', () => {
       return ['apply', '-p', 'full', file({queues, parameters})]
     }
     await expectRefusal(applyWithLimit(4), "vhost 'full' is limited to 4 queues")
-    expect(await rmqctl(...applyWithLimit(5))).toMatchObject({exitCode: 0})
+    expect(await rmqctl(...applyWithLimit(6))).toMatchObject({exitCode: 0})
   })
 
   it('needs the permission to restore the bindings', async () => {

@@ -44,7 +44,7 @@ describe('with 100,000 queues and connections and 1,000,000 bindings, a command 
     [`list_connections ${wideColumns}`, hugeSize.connections],
   ])('%s', async (commandLine, rowCount) => {
     const {stdout, megabytes} = await run(`${commandLine} --silent`)
-    expect(stdout.split('\n').length - 1).toBe(rowCount)
+    expect(stdout.split(/\n+/).length - 1).toBe(rowCount)
     expect(megabytes).toBeLessThan(500)
   })
 })

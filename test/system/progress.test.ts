@@ -69,7 +69,9 @@ describe('the progress line on a terminal', {timeout: 60_000}, () => {
 
   it('stays empty with --quiet, in compatibility mode, and if stderr is not a terminal', async () => {
     const port = await servers.tcp(() => {})
-    const lines = ['rmqctl list_users -q', 'rabbitmqctl list_users -q', 'rmqctl list_users 2>&1 >/dev/null | cat']
+    // A pipe gets a plain line after five seconds, which is filtered out.
+    const piped = "rmqctl list_users 2>&1 >/dev/null | stdbuf -o0 tr -cd '\\r' | cat -v"
+    const lines = ['rmqctl list_users -q', 'rabbitmqctl list_users -q', piped]
     const all = await Promise.all(lines.map((line) => type(line, port)))
     const other = await type('rmqctl list_users', port)
     await other.waitFor(/Waiting/)
