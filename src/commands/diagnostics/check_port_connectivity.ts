@@ -15,7 +15,8 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   static override guides = ['networking', 'monitoring']
   static override limitation =
     "connects from this machine to the host in the node's name, like rabbitmq-diagnostics; if this machine cannot reach that host, use --address"
-  static override access = 'the monitoring tag'
+  static override access =
+    'the management tag; the monitoring tag for another node, JSON, YAML or the details of a failure'
   static override flags = {
     address: Flags.string({
       char: 'a',

@@ -9,7 +9,7 @@ export default class CheckPortListener extends CheckCommand<typeof CheckPortList
   static override summary = 'Fail if the node does not listen on a port'
   static override examples = ['<%= config.bin %> <%= command.id %> 5672']
   static override guides = ['monitoring', 'networking']
-  static override access = 'the monitoring tag'
+  static override access = 'the management tag; the monitoring tag for another node or the details of a failure'
   static override args = {port: Args.string({required: true, description: 'Port to check'})}
 
   /** rabbitmqctl accepts a number with any text after it, and then searches for the whole argument. */

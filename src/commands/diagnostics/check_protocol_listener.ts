@@ -10,7 +10,7 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
   static override summary = 'Fail if the node has no listener for a protocol'
   static override examples = ['<%= config.bin %> <%= command.id %> amqps']
   static override guides = ['monitoring', 'networking']
-  static override access = 'the monitoring tag'
+  static override access = 'the management tag; the monitoring tag for another node or the details of a failure'
   static override args = {
     protocol: Args.string({required: true, description: 'Protocol to check, such as amqp, amqps, mqtt or http'}),
   }
