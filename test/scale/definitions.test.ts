@@ -1,6 +1,5 @@
 import {beforeAll, expect, it} from 'vitest'
 import type {Broker} from '../helpers/broker/index.js'
-import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {measureCost, measureRoundTrips} from '../helpers/counting_proxy.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {startNodes} from '../helpers/live/dedicated_brokers.js'
@@ -62,8 +61,6 @@ it('diff of a small file takes few round trips', async () => {
   const file = writeDefinitionsFile(
     '{exchanges: [{name: e}], queues: [{name: q}], bindings: [{source: e, destination: q}]}',
   )
-  // Before 3.13, only listings tell a missing queue from one that is down.
-  const maxRoundTrips = meetsMinVersion('3.13', broker.version) ? 7 : 8
   const {roundTrips, requests} = await measureRoundTrips(broker.url, runThrough('diff', '-p', 'small', file))
-  expect(roundTrips, requests.map(({line}) => line.slice(0, 100)).join('\n')).toBeLessThanOrEqual(maxRoundTrips)
+  expect(roundTrips, requests.map(({line}) => line.slice(0, 100)).join('\n')).toBeLessThanOrEqual(7)
 })
