@@ -69,14 +69,15 @@ describe('the progress line on a terminal', {timeout: 60_000}, () => {
 
   it('stays empty with --quiet, in compatibility mode, and if stderr is not a terminal', async () => {
     const port = await servers.tcp(() => {})
-    // A pipe gets a plain line after five seconds, which is filtered out.
-    const piped = "rmqctl list_users 2>&1 >/dev/null | stdbuf -o0 tr -cd '\\r' | cat -v"
-    const lines = ['rmqctl list_users -q', 'rabbitmqctl list_users -q', piped]
+    const lines = ['rmqctl list_users -q', 'rabbitmqctl list_users -q', 'rmqctl list_users 2>&1 >/dev/null | cat -v']
     const all = await Promise.all(lines.map((line) => type(line, port)))
     const other = await type('rmqctl list_users', port)
     await other.waitFor(/Waiting/)
     await setTimeout(1000)
-    for (const terminal of all) expect(await terminal.screen()).toBe('')
+    const [quiet, compatible, piped] = await Promise.all(all.map((terminal) => terminal.screen()))
+    expect([quiet, compatible]).toEqual(['', ''])
+    // After five seconds, a pipe gets the wait as one plain line.
+    expect(piped).toMatch(/^(Waiting for \S+ to respond to GET \/api\/users \(([5-9]|\d\d) s\))?$/)
   })
 
   it('counts the commands of a batch below their output', async () => {
