@@ -39,12 +39,13 @@ describe('with 100,000 queues and connections and 1,000,000 bindings, a command 
   it.each([
     ['list_queues --all-vhosts', hugeSize.queues],
     ['list_bindings --all-vhosts', bindingCount],
-    ['list_bindings --all-vhosts --formatter json_stream', bindingCount],
+    // An empty line follows each object.
+    ['list_bindings --all-vhosts --formatter json_stream', 2 * bindingCount],
     ['list_channels', hugeSize.connections * hugeSize.channelsPerConnection],
     [`list_connections ${wideColumns}`, hugeSize.connections],
   ])('%s', async (commandLine, rowCount) => {
     const {stdout, megabytes} = await run(`${commandLine} --silent`)
-    expect(stdout.split(/\n+/).length - 1).toBe(rowCount)
+    expect(stdout.split('\n').length - 1).toBe(rowCount)
     expect(megabytes).toBeLessThan(500)
   })
 })
