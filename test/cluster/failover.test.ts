@@ -6,7 +6,8 @@ import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vite
 
 import * as users from '../../src/client/api/users/index.js'
 import * as vhosts from '../../src/client/api/vhosts.js'
-import {HttpClient, path} from '../../src/client/http/client.js'
+import {HttpClient} from '../../src/client/http/client.js'
+import {path} from '../../src/client/http/path.js'
 import {ToolError} from '../../src/lib/errors.js'
 import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, type CommandOutcome, startCluster} from '../helpers/broker/index.js'

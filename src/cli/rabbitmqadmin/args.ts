@@ -1,5 +1,5 @@
 import {assertNoNewline} from '../../client/api/session/index.js'
-import {path} from '../../client/http/client.js'
+import {path} from '../../client/http/path.js'
 import {isObject, type Json, parseUserJson} from '../../lib/json.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {AdminUsageError} from './errors.js'

@@ -1,6 +1,6 @@
 import {assertImportable, getItems, serializeExport} from '../../client/api/definitions/index.js'
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
-import {path} from '../../client/http/client.js'
+import {path} from '../../client/http/path.js'
 import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {withoutUndefinedDefaultType} from '../../model/undefined_queue_type.js'
 import {replaceFile} from '../../output/files.js'

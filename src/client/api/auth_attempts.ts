@@ -1,4 +1,5 @@
-import {type HttpClient, path} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
+import {path} from '../http/path.js'
 
 /** Authentication attempt counters by protocol and, if the node tracks sources, by client address and user. */
 export interface AuthAttemptCounts {

@@ -1,5 +1,6 @@
 import type {PollCounters} from '../../model/polling.js'
-import {type HttpClient, path} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
+import {path} from '../http/path.js'
 import {listFromStatistics} from './connections/statistics.js'
 
 export interface Channel {

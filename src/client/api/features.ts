@@ -1,6 +1,7 @@
 import {type HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import {emptyIfUnsupported, FeatureFlagUnsupported, rejectionError} from '../broker_errors.js'
-import {type HttpClient, path} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
+import {path} from '../http/path.js'
 import * as nodeVersions from './nodes/versions.js'
 import {assertSupported, nodeSupports} from './versions.js'
 

@@ -1,7 +1,8 @@
 import pRetry from 'p-retry'
 import {HttpError, translateStatus} from '../../lib/errors.js'
 import {LinkNotFound, PluginDisabled} from '../broker_errors.js'
-import {type HttpClient, path} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
+import {path} from '../http/path.js'
 import {toListPath} from './vhosts.js'
 
 /** A link from a federated exchange or queue to its upstream. */

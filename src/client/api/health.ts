@@ -1,5 +1,6 @@
 import {HttpError, ignoreError, UnsupportedFeature} from '../../lib/errors.js'
-import {type HttpClient, path} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
+import {path} from '../http/path.js'
 import * as nodes from './nodes/index.js'
 import * as vhosts from './vhosts.js'
 

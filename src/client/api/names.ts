@@ -1,5 +1,6 @@
 import {toPrefixPattern} from '../../model/byte_pattern.js'
-import {type HttpClient, path} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
+import {path} from '../http/path.js'
 import {noStatistics} from './statistics.js'
 
 /** Resource types, named as in the API. */

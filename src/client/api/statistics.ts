@@ -1,5 +1,6 @@
 import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
-import {type HttpClient, path} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
+import {path} from '../http/path.js'
 import * as session from './session/index.js'
 
 /** Resets the management statistics database of a node: `DELETE /api/reset/{node}`. */

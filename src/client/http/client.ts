@@ -1,7 +1,6 @@
 import {getOrCompute} from '../../lib/collections.js'
 import {
   HttpError,
-  InvalidName,
   ignoreStatus,
   isTransient,
   TooLarge,
@@ -33,30 +32,6 @@ import {isTooExpensiveToParse, limitHeapGrowth} from './response_size.js'
 import {StatisticsWait} from './statistics_wait.js'
 import {type ChangeOutcome, recoverChange, toUnknownOutcome} from './unknown_outcomes.js'
 import {type ResponseShape, validateList, validateObject} from './validate.js'
-
-/**
- * Template tag that builds a path relative to `/api` and percent-encodes each interpolated segment:
- * path`/queues/${vhost}` is `/queues/orders%2Feu`.
- *
- * @throws InvalidName (65) if a segment is '', '.' or '..', which the server would resolve to a different path, or is
- *   not well-formed Unicode
- */
-export function path(strings: TemplateStringsArray, ...segments: string[]): string {
-  return String.raw({raw: strings}, ...segments.map(encodeSegment))
-}
-
-/** Whether `path` accepts the name of an object on the broker. */
-export const isAddressable = (name: string): boolean => !/^\.{0,2}$/.test(name)
-
-function encodeSegment(segment: string): string {
-  if (!isAddressable(segment)) throw new InvalidName(segment)
-  try {
-    return encodeURIComponent(segment)
-  } catch {
-    // The name contains a lone surrogate.
-    throw new InvalidName(segment)
-  }
-}
 
 /** A path that every management user may read. */
 const overviewPath = '/api/overview?columns=node&disable_stats=true'

@@ -1,4 +1,4 @@
-import {isAddressable} from '../../client/http/client.js'
+import {isAddressable} from '../../client/http/path.js'
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 import {isRmqctlObject} from '../temporary.js'
 import {temporaryObjectName} from './item.js'

@@ -1,6 +1,7 @@
 import {InvalidName, ignoreError, ignoreStatus} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
-import {type HttpClient, path} from '../../http/client.js'
+import type {HttpClient} from '../../http/client.js'
+import {path} from '../../http/path.js'
 import type {ResponseShape} from '../../http/validate.js'
 import * as overview from '../overview.js'
 import {listVhostsIfAllReadable} from '../session/access.js'

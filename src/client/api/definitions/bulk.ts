@@ -1,6 +1,7 @@
 import {HttpError, InvalidName, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type HttpClient, path} from '../../http/client.js'
+import type {HttpClient} from '../../http/client.js'
+import {path} from '../../http/path.js'
 import * as bindings from '../bindings/index.js'
 import * as deletionMarks from '../exchanges/deletion_marks.js'
 import {noStatistics} from '../statistics.js'

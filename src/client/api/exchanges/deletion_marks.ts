@@ -1,7 +1,8 @@
 import {ignoreStatus} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {ignoreNotFound} from '../../broker_errors.js'
-import {type HttpClient, path} from '../../http/client.js'
+import type {HttpClient} from '../../http/client.js'
+import {path} from '../../http/path.js'
 import * as parameters from '../parameters.js'
 
 /**

@@ -19,7 +19,8 @@ import {
   rejectionError,
 } from '../../broker_errors.js'
 import {selectFields} from '../../data_sources.js'
-import {type HttpClient, path} from '../../http/client.js'
+import type {HttpClient} from '../../http/client.js'
+import {path} from '../../http/path.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import {assertWritable} from '../../table_values.js'
 import * as nodes from '../nodes/index.js'

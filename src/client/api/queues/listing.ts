@@ -12,7 +12,8 @@ import {
   withOutageState,
 } from '../../../model/queue_counts.js'
 import {selectFields, statisticsDelayMs} from '../../data_sources.js'
-import {type HttpClient, path} from '../../http/client.js'
+import type {HttpClient} from '../../http/client.js'
+import {path} from '../../http/path.js'
 import {assertStatistics, hasStatistics, noStatistics, queueTotalsOnly} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
 import {hasOwnCounts, isNotFoundConclusive, queryQueue, queueTimeoutMs} from './single.js'

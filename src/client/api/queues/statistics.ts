@@ -3,7 +3,8 @@ import {toPrefixPattern} from '../../../model/byte_pattern.js'
 import type {Queue} from '../../../model/queue.js'
 import {availabilityFields, isAvailable, totalFields} from '../../../model/queue_counts.js'
 import {ignoreNotFound} from '../../broker_errors.js'
-import {type HttpClient, path} from '../../http/client.js'
+import type {HttpClient} from '../../http/client.js'
+import {path} from '../../http/path.js'
 import {
   type MessageStats,
   type MetricDetails,

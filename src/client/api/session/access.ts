@@ -1,5 +1,6 @@
 import {ignoreStatus} from '../../../lib/errors.js'
-import {type HttpClient, isAddressable, path} from '../../http/client.js'
+import type {HttpClient} from '../../http/client.js'
+import {isAddressable, path} from '../../http/path.js'
 import {noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
 import * as session from './index.js'

@@ -1,6 +1,7 @@
 import {HttpError, InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
-import {type HttpClient, path} from '../../http/client.js'
+import type {HttpClient} from '../../http/client.js'
+import {path} from '../../http/path.js'
 
 export interface CurrentUser {
   name: string

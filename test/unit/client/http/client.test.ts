@@ -2,7 +2,7 @@ import {connect} from 'node:net'
 import {inspect} from 'node:util'
 
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {path} from '../../../../src/client/http/client.js'
+import {path} from '../../../../src/client/http/path.js'
 import {InvalidName} from '../../../../src/lib/errors.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 

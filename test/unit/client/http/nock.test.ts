@@ -1,7 +1,8 @@
 import nock from 'nock'
 import {expect, it} from 'vitest'
 
-import {HttpClient, path} from '../../../../src/client/http/client.js'
+import {HttpClient} from '../../../../src/client/http/client.js'
+import {path} from '../../../../src/client/http/path.js'
 import {brokerHeaders} from '../../../helpers/connections.js'
 import {blockNetwork} from '../../../helpers/network.js'
 import {createSettings} from '../../../helpers/settings.js'
