@@ -68,15 +68,26 @@ export function createReachableResult(
   }
 }
 
-export function createUnreachableResult(node: string, failures: readonly Listener[]): CheckResult {
+/** @param listeners empty if the API hides them, so that only the ports are known */
+export function createUnreachableResult(
+  node: string,
+  closedPorts: readonly number[],
+  listeners: readonly Listener[],
+): CheckResult {
+  const failures = listeners.filter(({port}) => closedPorts.includes(port))
+  const barePorts = closedPorts.filter((port) => !failures.some((listener) => listener.port === port))
   const heading = `Connection to ports of the following listeners on node ${node} failed: `
-  const message = [heading, ...failures.map(formatListenerLine)].join('\n')
+  const message = [heading, ...failures.map(formatListenerLine), ...barePorts.map((port) => `Port: ${port}`)].join('\n')
   return {
     status: 'CRITICAL',
     summary: message,
     layout: 'block',
     ignoresSilent: true,
-    object: {result: 'error', node, failures: failures.map(toListenerMap)},
+    object: {
+      result: 'error',
+      node,
+      failures: [...failures.map(toListenerMap), ...barePorts.map((port) => fromJson({port}))],
+    },
   }
 }
 

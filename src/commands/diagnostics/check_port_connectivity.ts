@@ -16,7 +16,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   static override limitation =
     "connects from this machine to the host in the node's name, like rabbitmq-diagnostics; if this machine cannot reach that host, use --address"
   static override access =
-    'the management tag; the monitoring tag for another node, JSON, YAML or the details of a failure'
+    'the management tag; the monitoring tag for another node, JSON, YAML or the protocols of closed ports'
   static override flags = {
     address: Flags.string({
       char: 'a',
@@ -49,13 +49,21 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
     const ports = found.listeners ? sortListeners(found.listeners).map(({port}) => port) : found.values
     const closedPorts = await findUnreachablePorts(host, ports, timeout * 1000, (line) => this.#logAttempt(line))
     const metrics = [{label: 'unreachable_listeners', value: closedPorts.length}]
+    if (closedPorts.length > 0) {
+      const listeners = sortListeners(found.listeners ?? (await cluster.findListeners(this.client)) ?? [])
+      return {
+        ...createUnreachableResult(
+          node,
+          closedPorts,
+          listeners.filter((each) => each.node === node),
+        ),
+        metrics,
+      }
+    }
     // A large broker takes seconds for the details of its listeners.
-    const needsDetails = closedPorts.length > 0 || this.printer.isObjectFormat
-    const listeners = needsDetails
+    const listeners = this.printer.isObjectFormat
       ? sortListeners(found.listeners ?? (await cluster.listListeners(this.client, node)))
       : []
-    const failures = listeners.filter(({port}) => closedPorts.includes(port))
-    if (closedPorts.length > 0) return {...createUnreachableResult(node, failures), metrics}
     const method = address ? `using ${address} for target IP address` : 'using node hostname resolution'
     return {...createReachableResult(node, ports, listeners, this.#isTerse ? undefined : method), metrics}
   }

@@ -12,6 +12,7 @@ const argv = ['diagnostics', 'check_port_connectivity']
 const node = 'rabbit@127.0.0.1'
 let brokerVersion = '4.3.6'
 let listeners: {node: string; port: number}[] = []
+let hidesListeners = false
 let url = ''
 let open = 0
 let closedPort = 0
@@ -24,7 +25,7 @@ beforeAll(async () => {
     if (request.url === '/api/health/checks/port-listener/0') {
       const ports = listeners.filter((listener) => listener.node === node).map(({port}) => port)
       response.writeHead(503).end(JSON.stringify({status: 'failed', reason: 'No active listener', ports}))
-    } else response.end(JSON.stringify({node, rabbitmq_version: brokerVersion, listeners}))
+    } else response.end(JSON.stringify({node, rabbitmq_version: brokerVersion, ...(!hidesListeners && {listeners})}))
   })
   url = `http://127.0.0.1:${port}`
   const other = new Servers()
@@ -75,6 +76,18 @@ describe('check_port_connectivity', () => {
       exitCode: 69,
       stdout: `Will connect to 127.0.0.1:${open}\nWill connect to 127.0.0.1:${closedPort}\nError connecting to 127.0.0.1:${closedPort}: econnrefused\n`,
       stderr: `Error:\nConnection to ports of the following listeners on node ${node} failed: \nInterface: [::], port: ${closedPort}, protocol: amqp, purpose: AMQP 0-9-1 and AMQP 1.0\n`,
+    })
+  })
+
+  it('names the closed port for a user who may not see the listeners', async ({onTestFinished}) => {
+    listeners = [createListener(open), createListener(closedPort)]
+    hidesListeners = true
+    onTestFinished(() => {
+      hidesListeners = false
+    })
+    expect(await check('-s', ...address)).toMatchObject({
+      exitCode: 69,
+      stderr: `Error:\nConnection to ports of the following listeners on node ${node} failed: \nPort: ${closedPort}\n`,
     })
   })
 
