@@ -60,8 +60,9 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     this.#publications = publications
     const {errors} = publications
     const removeHook = this.context.shutdown.addHook(async () => {
-      await publications.interrupt()
-      const next = this.client.changes.inFlight.size > 0 ? ' The next one may have been published too.' : ''
+      const isSending = () => this.client.changes.inFlight.size > 0
+      await publications.interrupt(isSending)
+      const next = isSending() ? ' The next one may have been published too.' : ''
       this.io.error(`Interrupted: ${publications.summary}.${concurrency > 1 ? publications.caveat : next}`)
       await restorer.close()
     })

@@ -2,27 +2,33 @@ import {once} from 'node:events'
 import {describe, expect} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {InterceptingProxy, passThrough, respondWith} from '../helpers/intercepting_proxy.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {collectOutcome} from './fault_proxy.js'
 import {it} from './isolated_vhost.js'
 
 const ids = Array.from({length: 10}, (_, id) => `${id}`)
 
-/** Runs a command through a rate limiter that holds up one write, during which the queue `orders` gets messages. */
-async function runWithPause(vhost: string, args: string[], write: RegExp, messageCount: number) {
-  let hasPaused = false
+/** Runs a command through a rate limiter that rejects one write, during which another client acts. */
+async function runWithWait(args: string[], write: RegExp, act: () => Promise<unknown>, retryAfter = '1', stdin = '') {
+  let hasRejected = false
   const proxy = new InterceptingProxy(broker.url)
   const url = await proxy.http(async (request, response) => {
-    if (hasPaused || !write.test(`${request.method} ${request.url}`)) return passThrough(request, response, proxy)
-    hasPaused = true
-    await fillQueue(broker, vhost, 'orders', messageCount)
-    return respondWith(429, {'retry-after': '5'})(request, response, proxy)
+    if (hasRejected || !write.test(`${request.method} ${request.url}`)) return passThrough(request, response, proxy)
+    hasRejected = true
+    await act()
+    return respondWith(429, {'retry-after': retryAfter})(request, response, proxy)
   })
-  const outcome = await runRmqctl({...broker, url}, ['-p', vhost, ...args], asRmqctl).finally(proxy.close)
-  expect(hasPaused, outcome.stdout + outcome.stderr).toBe(true)
+  const outcome = await runRmqctl({...broker, url}, args, {...asRmqctl, stdin}).finally(proxy.close)
+  expect(hasRejected, outcome.stdout + outcome.stderr).toBe(true)
   return outcome
 }
+
+/** Like `runWithWait`. The other client publishes to the queue `orders`. */
+const runWithPause = (vhost: string, args: string[], write: RegExp, messageCount: number, retryAfter?: string) =>
+  runWithWait(['-p', vhost, ...args], write, () => fillQueue(broker, vhost, 'orders', messageCount), retryAfter)
 
 const apply = (definitions: object) => ['apply', writeDefinitionsFile(JSON.stringify(definitions))]
 
@@ -47,14 +53,17 @@ const cases = [
   },
 ]
 
-describe('after a rate limiter has held it up,', () => {
+describe.concurrent('after a rate limiter has held it up,', () => {
   for (const {title, toArgs, write, refusal} of cases) {
-    it(`${title} is refused if it would now lose messages`, async ({isolatedVhost: {vhost, declare}}) => {
-      await declare('orders')
-      const {stdout, stderr} = await runWithPause(vhost, toArgs(), write, ids.length)
-      expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
-      expect(stdout + stderr).toMatch(refusal)
-    })
+    for (const retryAfter of ['0', '4'])
+      it(`${title} is refused if it would now lose messages, with Retry-After: ${retryAfter}`, async ({
+        isolatedVhost: {vhost, declare},
+      }) => {
+        await declare('orders')
+        const {stdout, stderr} = await runWithPause(vhost, toArgs(), write, ids.length, retryAfter)
+        expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+        expect(stdout + stderr).toMatch(refusal)
+      })
 
     it(`${title} succeeds if nothing has changed`, async ({isolatedVhost: {vhost, declare}}) => {
       await declare('orders')
@@ -86,6 +95,157 @@ describe('after a rate limiter has held it up,', () => {
     expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
   })
 
+  it('the deletion of a virtual host is refused if it has gained a queue', async ({
+    isolatedVhost: {vhost, declare, namesOf},
+  }) => {
+    const args = apply({rmqctl: {absent: {vhosts: [{name: vhost}]}}})
+    const {exitCode, stdout} = await runWithWait(args, /^DELETE \/api\/vhosts/, () => declare('orders'))
+    expect(await namesOf('queues')).toEqual(['orders'])
+    expect([exitCode, stdout]).toEqual([2, expect.stringContaining('it has gained the queue')])
+  })
+
+  it('the deletion of a selected queue is not sent if the queue is gone', async ({
+    isolatedVhost: {vhost, declare, rmqctl},
+  }) => {
+    await declare('orders')
+    const args = ['-p', vhost, 'delete_queue', '--match', 'orders', '--yes', '--trace-http']
+    const {exitCode, stderr} = await runWithWait(args, /^DELETE /, () => rmqctl('delete_queue', 'orders'))
+    expect([exitCode, stderr.match(/DELETE \S+ \d+/g)]).toEqual([0, [expect.stringMatching(/ 429$/)]])
+  })
+
+  it('apply does not overwrite the policy of another client', async ({isolatedVhost: {vhost, segment, rmqctl}}) => {
+    const args = ['-p', vhost, ...apply({policies: [{name: 'p', pattern: 'a', definition: {expires: 9}}]})]
+    const {exitCode} = await runWithWait(args, /^PUT /, () => rmqctl('set_policy', 'p', 'b', '{"expires": 9}'))
+    expect(await sendRequest(broker, 'GET', `/policies/${segment}/p`)).toMatchObject({pattern: 'b'})
+    expect(exitCode).toBe(2)
+  })
+
+  it('an import skips the parameter of another client, and sets the others', async ({
+    isolatedVhost: {vhost, segment, rmqctl},
+  }) => {
+    const component = 'federation-upstream'
+    const parameters = Array.from({length: 25}, (_, index) => ({
+      component,
+      name: `u${index}`,
+      value: {uri: 'amqp://a'},
+    }))
+    const act = () => rmqctl('set_parameter', component, 'u3', '{"uri": "amqp://b"}')
+    const {exitCode} = await runWithWait(['-p', vhost, ...apply({parameters})], /^POST \/api\/definitions/, act)
+    const stored: {name: string; value: {uri: string}}[] = await sendRequest(
+      broker,
+      'GET',
+      `/parameters/${component}/${segment}`,
+    )
+    expect(stored).toHaveLength(25)
+    expect(stored.filter(({value}) => value.uri === 'amqp://b')).toMatchObject([{name: 'u3'}])
+    expect(exitCode).toBe(3)
+  })
+
+  it('declare_shovel does not overwrite the shovel of another client', async ({
+    isolatedVhost: {vhost, declare, rmqctl, shovels},
+  }) => {
+    for (const name of ['a', 'b', 'c']) await declare(name)
+    const toArgs = (to: string) => ['declare_shovel', 's', '--src-queue', 'a', '--dest-queue', to]
+    const {exitCode} = await runWithWait(['-p', vhost, ...toArgs('b')], /^PUT /, () => rmqctl(...toArgs('c')))
+    expect(await shovels()).toMatchObject([{value: {'dest-queue': 'c'}}])
+    expect(exitCode).toBe(65)
+  })
+
+  it('add_user and set_user_tags keep the password that another client has set', async ({task, onTestFinished}) => {
+    const userPath = `/users/${task.id}`
+    onTestFinished(() => sendRequest(broker, 'DELETE', userPath))
+    const setPassword = (password: string) => () => sendRequest(broker, 'PUT', userPath, {password, tags: ''})
+    const logIn = async (password: string) =>
+      (await runRmqctl(broker, ['authenticate_user', '--', task.id, password], asRmqctl)).exitCode
+    const added = await runWithWait(['add_user', '--', task.id, 'hunter2'], /^PUT /, setPassword('s3cret-1'))
+    expect([added.stderr, await logIn('s3cret-1')]).toEqual([expect.stringContaining('already exists'), 0])
+    const tagged = await runWithWait(['set_user_tags', '--', task.id, 'monitoring'], /^PUT /, setPassword('s3cret-2'))
+    expect([tagged.exitCode, await logIn('s3cret-2')]).toEqual([0, 0])
+    expect(await sendRequest(broker, 'GET', userPath)).toMatchObject({tags: ['monitoring']})
+  })
+
+  it('add_vhost keeps the description that another client has set', async ({task, onTestFinished}) => {
+    const vhostPath = `/vhosts/new${task.id}`
+    onTestFinished(() => sendRequest(broker, 'DELETE', vhostPath))
+    const act = () => sendRequest(broker, 'PUT', vhostPath, {description: 'first'})
+    const {exitCode} = await runWithWait(['add_vhost', `new${task.id}`, '--description', 'second'], /^POST /, act)
+    expect([exitCode, await sendRequest(broker, 'GET', vhostPath)]).toMatchObject([0, {description: 'first'}])
+  })
+
+  for (const messageCount of [0, ids.length]) {
+    const fits = messageCount === 0
+    it(`a move into a limited queue that gets ${messageCount} messages loses none`, async ({
+      isolatedVhost: {vhost, declare},
+    }) => {
+      await declare('backlog')
+      await declare('orders', '--argument', 'x-max-length=12')
+      await fillQueue(broker, vhost, 'backlog', 5)
+      const args = ['move_messages', 'backlog', 'orders']
+      const {exitCode, stderr} = await runWithPause(vhost, args, /^PUT \/api\/parameters\/shovel/, messageCount)
+      expect(await drainQueue(broker, vhost, 'orders')).toEqual(fits ? ids.slice(0, 5) : ids)
+      expect(await drainQueue(broker, vhost, 'backlog')).toEqual(fits ? [] : ids.slice(0, 5))
+      expect(exitCode, stderr).toBe(fits ? 0 : 2)
+    })
+
+    it(`a restore into a limited queue that gets ${messageCount} messages loses none`, async ({
+      isolatedVhost: {vhost, declare, rmqctl},
+    }) => {
+      await declare('orders', '--argument', 'x-max-length=10')
+      await fillQueue(broker, vhost, 'orders', 5)
+      const backup = await rmqctl('get_messages', 'orders', '--count', '5', '--formatter', 'json_stream')
+      await drainQueue(broker, vhost, 'orders')
+      const act = () => fillQueue(broker, vhost, 'orders', messageCount)
+      const args = ['-p', vhost, 'publish_message', '--from', '-']
+      const {exitCode, stderr} = await runWithWait(args, /^POST .*publish$/, act, '1', backup.stdout)
+      expect(await drainQueue(broker, vhost, 'orders')).toEqual(fits ? ids.slice(0, 5) : ids)
+      expect(exitCode, stderr).toBe(fits ? 0 : 2)
+    })
+  }
+
+  it('a requeue moves only the messages that still fit', async ({isolatedVhost: {vhost, declare}}) => {
+    await declare('dead')
+    await declare(
+      'orders',
+      ...[
+        'x-max-length=12',
+        'x-overflow=reject-publish',
+        'x-dead-letter-exchange=',
+        'x-dead-letter-routing-key=dead',
+      ].flatMap((each) => ['--argument', each]),
+    )
+    await fillQueue(broker, vhost, 'orders', 5)
+    await rejectAll(broker, vhost, 'orders', 5)
+    await runWithPause(vhost, ['requeue_messages', 'dead'], /^PUT \/api\/parameters\/shovel/, ids.length)
+    expect(await drainQueue(broker, vhost, 'orders')).toEqual([...ids, '0', '1'])
+    expect(await drainQueue(broker, vhost, 'dead')).toEqual(['2', '3', '4'])
+  })
+
+  it('the replacement of an exchange keeps a new binding', async ({
+    isolatedVhost: {vhost, segment, declare, rmqctl},
+  }) => {
+    await declare('orders')
+    await rmqctl('declare_exchange', 'events', '--type', 'direct')
+    const args = ['-p', vhost, ...apply({exchanges: [{name: 'events', type: 'topic'}]}), '--replace']
+    const bindingsPath = `/bindings/${segment}/e/events/q/orders`
+    const bind = () => sendRequest(broker, 'POST', bindingsPath, {routing_key: 'new'})
+    const {exitCode, stderr} = await runWithWait(args, /^DELETE .*\/events$/, bind)
+    expect(exitCode, stderr).toBe(0)
+    expect(await sendRequest(broker, 'GET', bindingsPath)).toMatchObject([{routing_key: 'new'}])
+  })
+
+  it('a temporary queue is not deleted with a new message', async ({isolatedVhost: {vhost, declare, namesOf}}) => {
+    await declare('orders')
+    await fillQueue(broker, vhost, 'orders', 3)
+    const args = ['-p', vhost, ...apply({queues: [{name: 'orders', type: 'quorum'}]}), '--replace']
+    const listTemporary = async () => (await namesOf('queues')).filter((name) => name.startsWith('rmqctl-queue-'))
+    const act = async () => fillQueue(broker, vhost, String((await listTemporary())[0]), 1)
+    await runWithWait(args, /^DELETE \/api\/queues\/[^/]+\/rmqctl-queue-\w+$/, act)
+    const left = await Promise.all(
+      ['orders', ...(await listTemporary())].map((name) => drainQueue(broker, vhost, name)),
+    )
+    expect(left.flat().sort()).toEqual(['0', '0', '1', '2'])
+  })
+
   it('the replacement of a quorum queue keeps the new messages', async ({isolatedVhost: {vhost, declare}}) => {
     await declare('orders', '--type', 'quorum')
     const args = [...apply({queues: [{name: 'orders', type: 'classic'}]}), '--replace']
@@ -110,3 +270,33 @@ it('apply does not send a rejected deletion again after Ctrl-C', async ({isolate
   expect(child.killed).toBe(true)
   expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
 })
+
+it.for([
+  [['purge_queue', 'orders'], 'Interrupted: 0 changes are done.\n'],
+  [['publish_message', '--routing-key', 'orders', 'new'], 'Interrupted: 0 messages were published.\n'],
+  [['publish_message', '--from', '-', '--concurrency', '2'], 'Interrupted: 0 messages were published.\n'],
+] as const)(
+  'Ctrl-C after a 429 reports that %j had no effect',
+  async ([args, report], {isolatedVhost: {vhost, declare}}) => {
+    await declare('orders')
+    await fillQueue(broker, vhost, 'orders', ids.length)
+    const proxy = new InterceptingProxy(broker.url)
+    const url = await proxy.http((request, response) =>
+      (request.method === 'GET' ? passThrough : respondWith(429, {'retry-after': '30'}))(request, response, proxy),
+    )
+    const child = spawnRmqctl({...broker, url}, ['-p', vhost, ...args], asRmqctl)
+    const message = {
+      queue: 'orders',
+      exchange: '',
+      routing_key: 'orders',
+      properties: {},
+      payload: 'new',
+      payload_encoding: 'string',
+    }
+    child.stdin.end(`${JSON.stringify(message)}\n`)
+    child.stderr.on('data', (text) => /Rate limited/.test(text) && !child.killed && child.kill('SIGINT'))
+    const {stderr} = await collectOutcome(child).finally(proxy.close)
+    expect(stderr).toContain(report)
+    expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+  },
+)

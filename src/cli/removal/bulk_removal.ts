@@ -1,5 +1,6 @@
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
 import {type Row, TermMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {formatCount} from '../../lib/numbers.js'
@@ -88,6 +89,7 @@ export class BulkRemoval<R> {
   async #takeSnapshot(columnNames: readonly string[]): Promise<SelectionSnapshot<R>> {
     const {client, columns, selection, targets, vhost} = this.#options
     const fields = [this.#nameColumn, ...columnNames].flatMap((name) => columns[name]?.requiredFields ?? [])
+    const takenAt = clock.now()
     const all = await targets.list([...new Set([...fields, ...selection.requiredFields])])
     // An unknown virtual host has no objects, which would look like success.
     if (all.length === 0 && vhost !== undefined && !(await vhosts.exists(client, vhost)))
@@ -96,6 +98,7 @@ export class BulkRemoval<R> {
     const isProtected = (item: R) => isReserved(this.#nameOf(item)) || targets.isProtected?.(item) === true
     const selected = matching.filter((item) => !isProtected(item))
     return {
+      takenAt,
       names: new Set(all.map((item) => this.#nameOf(item))),
       selected: new Map(selected.map((item) => [this.#nameOf(item), item])),
       protectedCount: matching.length - selected.length,

@@ -1,6 +1,7 @@
 import {isNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {repeatAfterPause} from '../../client/revalidation.js'
+import {AlreadyApplied} from '../../client/http/guards.js'
+import {repeatAfterDelay} from '../../client/http/revalidation.js'
 import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
@@ -10,7 +11,7 @@ import {toClause} from '../../lib/text.js'
 export interface RemovalTargets<R> {
   /** Lists all objects in their current state. @param fields the response fields that each item must have */
   list(fields: string[]): Promise<R[]>
-  /** @param client checks the selection again if a rate limiter holds up the request @throws RemovalSkipped */
+  /** @param client checks the selection again if the request is delayed @throws RemovalSkipped */
   remove(item: R, client: HttpClient): Promise<unknown>
   /** Whether the object can be removed only by name. */
   isProtected?(item: R): boolean
@@ -22,6 +23,8 @@ export interface RemovalTargets<R> {
 
 /** The objects at one point in time. */
 export interface SelectionSnapshot<R> {
+  /** When the listing began, by `clock.now`. */
+  takenAt: number
   /** The names of all objects. */
   names: ReadonlySet<string>
   /** The objects to remove, by name. */
@@ -62,16 +65,13 @@ export async function removeWithRevalidation<R>(
   const outcomes: RemovalOutcome[] = []
   let snapshot = initial
   let listDurationMs = 0
-  const refreshAfterPause = repeatAfterPause(client, async () => {
+  const refresh = async () => {
     snapshot = await takeSnapshot()
-  })
+  }
+  const refreshingClient = client.withGuard(repeatAfterDelay(client, refresh, initial.takenAt))
   const remove = async (name: string) => {
-    const guard = async () => {
-      await refreshAfterPause()
-      findSelected(name, snapshot, targets)
-    }
-    const item = findSelected(name, snapshot, targets)
-    if (item !== undefined) await targets.remove(item, client.withGuard(guard))
+    const guard = () => void getSelected(name, snapshot, targets)
+    await targets.remove(getSelected(name, snapshot, targets), refreshingClient.withGuard(guard))
   }
   const processName = async (name: string) => outcomes.push({name, ...(await toOutcome(remove(name)))})
   while (pending.length > 0) {
@@ -80,7 +80,7 @@ export async function removeWithRevalidation<R>(
     if (pending.length === 0) break
     const startedAt = clock.now()
     try {
-      snapshot = await takeSnapshot()
+      await refresh()
     } catch (error) {
       for (const name of pending.splice(0)) outcomes.push({name, ...toFailure(error)})
     }
@@ -89,9 +89,9 @@ export async function removeWithRevalidation<R>(
   return outcomes.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-/** @returns `undefined` if the object no longer exists @throws RemovalSkipped if it must be kept */
-function findSelected<R>(name: string, {names, selected}: SelectionSnapshot<R>, targets: RemovalTargets<R>) {
-  if (!names.has(name)) return undefined
+/** @throws AlreadyApplied if the object no longer exists, RemovalSkipped if it must be kept */
+function getSelected<R>(name: string, {names, selected}: SelectionSnapshot<R>, targets: RemovalTargets<R>) {
+  if (!names.has(name)) throw new AlreadyApplied()
   const item = selected.get(name)
   if (item === undefined) throw new RemovalSkipped('it no longer matches')
   if (targets.findBlocker?.([item]) !== undefined) throw new RemovalSkipped('it was redeclared')
@@ -104,7 +104,7 @@ async function toOutcome(removal: Promise<void>): Promise<Omit<RemovalOutcome, '
     return {result: 'done'}
   } catch (error) {
     if (error instanceof RemovalSkipped) return {result: 'skipped', reason: error.message}
-    return isNotFound(error) ? {result: 'done'} : toFailure(error)
+    return error instanceof AlreadyApplied || isNotFound(error) ? {result: 'done'} : toFailure(error)
   }
 }
 

@@ -1,10 +1,16 @@
+import {clock} from '../../lib/clock.js'
+import {ignoreError} from '../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
+import {repeatAfterDelay, untilWritten} from '../http/revalidation.js'
+
+class OutdatedBody extends Error {}
 
 /**
  * Updates part of an object that the API can only replace as a whole: `PUT /api/…`. The API has no conditional
  * requests, so a concurrent change between the read and the PUT is lost. The PUT therefore follows the read
- * immediately. If its response is lost, it is retried only if a new read yields the same body.
+ * immediately, and gets a new body if it is delayed. If its response is lost, it is retried only if a new read yields the
+ * same body.
  *
  * @param buildBody reads the object and returns the body of the PUT, or `undefined` if none is needed; the read must
  *   be its last request
@@ -16,9 +22,15 @@ export async function readModifyWrite(
   path: string,
   buildBody: () => Promise<JsonObject | undefined>,
 ): Promise<number> {
+  const checkedAt = clock.now()
   const body = await buildBody()
   if (!body) return 204
-  const outcomeIfLost = async () =>
-    toCanonicalJson((await buildBody()) ?? body) === toCanonicalJson(body) ? 'undone' : 'unknown'
-  return client.put(path, body, {outcomeIfLost})
+  const isUnchanged = async () => toCanonicalJson((await buildBody()) ?? body) === toCanonicalJson(body)
+  const assertUnchanged = async () => {
+    if (!(await isUnchanged())) throw new OutdatedBody()
+  }
+  const outcomeIfLost = async () => ((await isUnchanged()) ? 'undone' : 'unknown')
+  const guarded = client.withGuard(untilWritten(repeatAfterDelay(client, assertUnchanged, checkedAt)))
+  const status = await guarded.put(path, body, {outcomeIfLost}).catch(ignoreError(OutdatedBody))
+  return status ?? readModifyWrite(client, path, buildBody)
 }

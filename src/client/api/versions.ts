@@ -33,9 +33,9 @@ export const countNodes = async (client: HttpClient): Promise<number | undefined
   (await getClusterInfo(client)).nodeCount || undefined
 
 function getClusterInfo(client: HttpClient): Promise<ClusterInfo> {
-  const info = cache.get(client) ?? fetchClusterInfo(client)
-  cache.set(client, info)
-  info.catch(() => cache.delete(client))
+  const info = cache.get(client.unguarded) ?? fetchClusterInfo(client)
+  cache.set(client.unguarded, info)
+  info.catch(() => cache.delete(client.unguarded))
   return info
 }
 

@@ -1,4 +1,5 @@
 import {isDeepStrictEqual} from 'node:util'
+import {clock} from '../../lib/clock.js'
 import {
   HttpError,
   InvalidName,
@@ -12,7 +13,9 @@ import {
 import {listVhostFeatures} from '../../model/required_features.js'
 import {emptyIfUnsupported, VhostNotFound} from '../broker_errors.js'
 import type {HttpClient} from '../http/client.js'
+import {AlreadyApplied} from '../http/guards.js'
 import {path} from '../http/path.js'
+import {repeatAfterDelay, untilWritten} from '../http/revalidation.js'
 import {readModifyWrite} from './read_modify_write.js'
 import * as session from './session/index.js'
 import {noStatistics} from './statistics.js'
@@ -114,6 +117,7 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
   const vhostPath = path`/vhosts/${name}`
   // The later steps find these responses in the cache, or repeat a request that has failed.
   const prefetched = Promise.allSettled([session.whoami(client), client.getServingNode()])
+  const checkedAt = clock.now()
   if (await exists(client, name).finally(() => prefetched)) return
   const {description = '', tags = [], default_queue_type: type} = metadata
   await assertStorableTags(client, 'vhost', tags)
@@ -125,9 +129,14 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
   const body = {description, tags, default_queue_type: type, defaultqueuetype: type}
   // An import into 3.8.19 would set the description to `undefined`.
   const isImportable = await nodeSupports(client, 'vhostMetadataUpdate')
+  // Both requests would overwrite the metadata of a virtual host that another client has created.
+  const assertAbsent = async () => {
+    if (await exists(client, name)) throw new AlreadyApplied()
+  }
+  const guarded = client.withGuard(untilWritten(repeatAfterDelay(client, assertAbsent, checkedAt)))
   await withoutCreatorPermissions(client, [name], async (outcomeIfLost) => {
-    if (!isImportable) return client.put(vhostPath, body, {outcomeIfLost})
-    const importError = await client.post('/definitions', {vhosts: [definition]}, {outcomeIfLost}).then(
+    if (!isImportable) return guarded.put(vhostPath, body, {outcomeIfLost})
+    const importError = await guarded.post('/definitions', {vhosts: [definition]}, {outcomeIfLost}).then(
       () => undefined,
       (error: unknown) => {
         if (error instanceof HttpError) return error
@@ -139,7 +148,7 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
     if (isCreated && importError) throw importError
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
     return isCreated || client.put(vhostPath, body, {outcomeIfLost}).catch(explainVhostLimit)
-  })
+  }).catch(ignoreError(AlreadyApplied))
 }
 
 function explainVhostLimit(error: unknown): never {

@@ -8,6 +8,7 @@ export class ChangeTracker {
   expectedCount: number | undefined
   /** The writes that have succeeded or whose outcome is unknown, less those that an operation has rolled back. */
   effectiveCount = 0
+  /** The writes that may be taking effect. One that waits for its turn or after a 429 is not among them. */
   readonly inFlight = new Set<HttpRequest>()
   /** Called once, before the first change is sent. */
   beforeFirstChange = () => {}
@@ -25,14 +26,13 @@ export class ChangeTracker {
   }
 
   /**
-   * Calls `send` and returns its result. Any request other than GET is tracked while in flight and counted if it
-   * succeeds.
+   * Calls `send` and returns its result. The write is counted if it succeeds.
+   *
+   * @param send adds the request to `inFlight` once the broker may have it
    */
   async track<T>(request: HttpRequest, send: () => Promise<T>): Promise<T> {
-    if (request.method === 'GET') return send()
     if (this.#isFirstChange) this.beforeFirstChange()
     this.#isFirstChange = false
-    this.inFlight.add(request)
     try {
       const result = await send()
       this.completedCount++

@@ -13,11 +13,14 @@ import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/ca
 import {readsStatistics} from '../data_sources.js'
 import {normalizeResponse} from '../old_responses.js'
 import {hasAmbiguousTable} from '../table_values.js'
+import {type GuardState, observeAttempts} from './attempts.js'
 import type {Credentials} from './auth.js'
 import type {ChangeTracker} from './changes.js'
+import type {RetryDelays} from './delays.js'
 import type {HttpRequest} from './endpoint.js'
 import {type ClientOptions, Failover, type SharedClientOptions} from './failover.js'
 import {avoidFixedRoutes} from './fixed_routes.js'
+import {type Guard, sendWithCurrentChecks} from './guards.js'
 import type {Login} from './login.js'
 import type {AccountSettings, ChangeRequest, ConnectionLimits} from './options.js'
 import {
@@ -29,6 +32,7 @@ import {
   toResponseError,
 } from './response.js'
 import {isTooExpensiveToParse, limitHeapGrowth} from './response_size.js'
+import {runCheck, untilWritten} from './revalidation.js'
 import {StatisticsWait} from './statistics_wait.js'
 import {type ChangeOutcome, recoverChange, toUnknownOutcome} from './unknown_outcomes.js'
 import {type ResponseShape, validateList, validateObject} from './validate.js'
@@ -74,8 +78,8 @@ export type ChangeCheck = (client: HttpClient, request: ChangeRequest) => Promis
 interface ClientOverrides {
   /** Overrides the credentials of all endpoints. */
   credentials?: Credentials
-  /** Called immediately before each request other than GET. If it throws, the request is not sent. */
-  guard?: () => Promise<void>
+  /** See `withGuard`. */
+  guards?: readonly GuardState[]
   checkChange?: ChangeCheck | undefined
   /** Set with `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
   statisticsWait?: StatisticsWait | undefined
@@ -95,11 +99,14 @@ const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
  * UnknownOutcome if the response is lost and the change may have taken effect.
  */
 export class HttpClient {
+  /** The client from which `withGuard` has derived this one, or else itself. Caches use it as their key. */
+  readonly unguarded: HttpClient
   readonly #failover: Failover
   readonly #overrides: ClientOverrides
   #servingNode: Promise<ServingNode> | undefined
 
-  constructor(failover: Failover, overrides: ClientOverrides = {}) {
+  constructor(failover: Failover, overrides: ClientOverrides = {}, unguarded?: HttpClient) {
+    this.unguarded = unguarded ?? this
     this.#failover = failover
     this.#overrides = overrides
   }
@@ -127,9 +134,9 @@ export class HttpClient {
     return this.#failover.checkDeadline()
   }
 
-  /** When a rate limiter last held up a request for five seconds or more, by `clock.now`; -Infinity if none has. */
-  get lastPauseEnd(): number {
-    return this.#failover.lastPauseEnd
+  /** The waits for retries, of all clients that share the connections. */
+  get delays(): RetryDelays {
+    return this.#failover.delays
   }
 
   /** The URL of the current endpoint, without userinfo, for messages. */
@@ -153,6 +160,7 @@ export class HttpClient {
 
   /** Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached, unless the request fails. */
   getServingNode(): Promise<ServingNode> {
+    if (this.unguarded !== this) return this.unguarded.getServingNode()
     const query = {columns: 'node,rabbitmq_version', disable_stats: 'true'}
     this.#servingNode ??= this.get<ServingNode>('/overview', query, {rabbitmq_version: 'string'}).catch((error) => {
       this.#servingNode = undefined
@@ -316,7 +324,7 @@ export class HttpClient {
    *   error messages
    */
   async postAndRead(path: string, body: unknown): Promise<{value: unknown; source: string}> {
-    const request = {method: 'POST', path: `/api${path}`, body: await stringify(body)} as const
+    const request = this.#toChange({method: 'POST', path: `/api${path}`, body: await stringify(body)})
     return this.changes.track(request, () => this.#sendAndParse(request))
   }
 
@@ -327,7 +335,7 @@ export class HttpClient {
   async postReadOnly(path: string, body: unknown): Promise<{value: unknown; source: string}> {
     const request = {method: 'POST', path: `/api${path}`, body: await stringify(body)} as const
     try {
-      return await this.#sendAndParse(request)
+      return await this.#sendAndParse(observeAttempts(request, {delays: this.delays, guards: this.#overrides.guards}))
     } catch (error) {
       throw error instanceof UnknownOutcome ? error.cause : error
     }
@@ -345,12 +353,12 @@ export class HttpClient {
   }
 
   /**
-   * Returns a client that calls `guard` before each attempt other than a GET, and does not send the request if `guard`
-   * throws. It shares this client's connections, deadline and guard.
+   * Returns a client that calls `guard` before each attempt other than a GET, after the guards of this client. It shares
+   * this client's connections and deadline.
    */
-  withGuard(guard: () => Promise<void>): HttpClient {
-    const guardAll = () => guard().then(this.#overrides.guard)
-    return new HttpClient(this.#failover, {...this.#overrides, guard: guardAll})
+  withGuard(guard: Guard): HttpClient {
+    const guards = [...(this.#overrides.guards ?? []), {guard, hasWritten: false}]
+    return new HttpClient(this.#failover, {...this.#overrides, guards}, this.unguarded)
   }
 
   /**
@@ -427,9 +435,14 @@ export class HttpClient {
     {headers, outcomeIfLost}: ChangeOptions = {},
   ): Promise<number> {
     const json = body === undefined ? undefined : await stringify(body)
-    const request = {method, path: `/api${path}`, ...(headers && {headers}), body: json}
+    let warning: string | undefined
+    const guard = await runCheck(this, async () => {
+      warning = await this.#overrides.checkChange?.(this, {method, path, body})
+    })
+    // A change without a warning is harmless whatever other clients do.
+    const sender = warning ? this.withGuard(untilWritten(guard)) : this
+    const request = sender.#toChange({method, path: `/api${path}`, ...(headers && {headers}), body: json})
     const send = async () => (await this.#send(request)).status
-    const warning = await this.#overrides.checkChange?.(this, {method, path, body})
     const status = await this.changes.track(request, async () => {
       try {
         return await send()
@@ -443,6 +456,9 @@ export class HttpClient {
     return status
   }
 
+  #toChange = (request: HttpRequest): HttpRequest =>
+    observeAttempts(request, {delays: this.delays, guards: this.#overrides.guards, inFlight: this.changes.inFlight})
+
   #send(request: HttpRequest): Promise<HttpResponse> {
     const {cache} = this.#overrides
     if (request.method !== 'GET' || !cache?.paths.test(request.path)) return this.#sendUncached(request)
@@ -452,9 +468,10 @@ export class HttpClient {
   }
 
   async #sendUncached(request: HttpRequest): Promise<HttpResponse> {
-    const {credentials, guard} = this.#overrides
-    const guarded = request.method === 'GET' ? request : {...request, guard}
-    const response = await this.#failover.send(avoidFixedRoutes(guarded), credentials)
+    const {delays, url} = this
+    const observed = avoidFixedRoutes(request.intercept ? request : observeAttempts(request, {delays}))
+    const send = () => this.#failover.send(observed, this.#overrides.credentials)
+    const response = await sendWithCurrentChecks(delays, url, send)
     // 3.6 labels an empty response as HTML.
     if (response.status < 300 && (!isHtml(response) || (response.status === 204 && hasBrokerHeaders(response)))) {
       this.#failover.recordSuccess(request)

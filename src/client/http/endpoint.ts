@@ -1,6 +1,5 @@
 import {hostname} from 'node:os'
 import {promisify} from 'node:util'
-
 import type {Dispatcher} from 'undici'
 import {clock} from '../../lib/clock.js'
 import {NoResponse, ResponseOverdue, TimedOut} from '../../lib/errors.js'
@@ -8,6 +7,7 @@ import {pluralize} from '../../lib/text.js'
 import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
 import {findErrorCode, proxyAuthError, translateConnectionError} from './connection_errors.js'
 import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
+import type {RetryDelays} from './delays.js'
 import {
   alteredPathError,
   blockedPathError,
@@ -54,8 +54,8 @@ export interface HttpRequest {
   responseTimeoutMs?: number | Promise<number> | undefined
   /** The number of retries after a 429. By default there are none. */
   retries?: number | undefined
-  /** See `HttpClient.withGuard`. */
-  guard?: (() => Promise<void>) | undefined
+  /** Called in place of each attempt, after any wait for a rate limiter. */
+  intercept?: (attempt: () => Promise<RequestAttempt>) => Promise<RequestAttempt>
 }
 
 /** One management API URL and its connection pool. */
@@ -71,15 +71,16 @@ export class Endpoint {
   readonly #label: string
   /** The paths of the probes that reached the broker unaltered. */
   readonly #unalteredPaths = new Set<string>()
-  readonly rateLimitQueue = new RateLimitQueue()
+  readonly #rateLimitQueue: RateLimitQueue
   #dispatcher: Promise<Dispatcher> | undefined
   #passphrase: string | undefined
 
-  constructor(target: Target, limits: ConnectionLimits, hooks: ClientHooks) {
+  constructor(target: Target, limits: ConnectionLimits, hooks: ClientHooks, delays: RetryDelays) {
     const {url, proxy} = target
     this.target = target
     this.#limits = limits
     this.#hooks = hooks
+    this.#rateLimitQueue = new RateLimitQueue(delays)
     this.#prefix = url.pathname === '/' ? '' : url.pathname
     this.url = `${url.origin}${this.#prefix}`
     this.#label = proxy ? `${this.url} (through the proxy ${proxy.url.origin})` : this.url
@@ -172,13 +173,10 @@ export class Endpoint {
       return rest && this.hasResponded ? {...rest, endpointMs: rest.remainingMs} : rest
     }
     const limits = {retries: request.retries ?? 0, maxWaitMs: () => getBudget()?.remainingMs ?? defaultLimits.idleMs}
-    const attempt = async () => {
-      await request.guard?.()
-      return this.#attempt(request, getBudget(), credentials)
-    }
-    const send = () => this.rateLimitQueue.send(attempt, limits)
+    const attempt = () => this.#attempt(request, getBudget(), credentials)
+    const send = () => this.#rateLimitQueue.send(() => request.intercept?.(attempt) ?? attempt(), limits)
     const describe = () =>
-      this.rateLimitQueue.isWaiting
+      this.#rateLimitQueue.isWaiting
         ? `Rate limited (429) by ${this.#label}, waiting to retry`
         : `Waiting for ${this.#label} to respond to ${formatRequest(request)}`
     return this.#hooks.onRequest?.(describe, send) ?? send()

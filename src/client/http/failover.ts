@@ -3,6 +3,7 @@ import {ConfigError, isTimeoutOrRateLimit, ResponseOverdue, TimedOut, TooLarge, 
 import type {Credentials} from './auth.js'
 import {ChangeTracker} from './changes.js'
 import type {TimeBudget} from './deadline.js'
+import {RetryDelays} from './delays.js'
 import {defaultLimits, describeTimeout, Endpoint, type HttpRequest} from './endpoint.js'
 import type {Send} from './login.js'
 import type {ClientHooks, ConnectionLimits, Target} from './options.js'
@@ -36,6 +37,7 @@ interface ClusterState {
   readonly allEndpoints: readonly Endpoint[]
   /** Those of `allEndpoints` that requests are sent to. */
   readonly endpoints: readonly Endpoint[]
+  readonly delays: RetryDelays
   current: Endpoint
   hasWarned: boolean
 }
@@ -80,10 +82,11 @@ export class Failover {
   static connect(options: ClientOptions, limits: Partial<ConnectionLimits> = {}): Failover {
     const {targets, hooks = {}} = options
     const effectiveLimits = {...defaultLimits, ...limits}
-    const endpoints = targets.map((target) => new Endpoint(target, effectiveLimits, hooks))
+    const delays = new RetryDelays()
+    const endpoints = targets.map((target) => new Endpoint(target, effectiveLimits, hooks, delays))
     const [current] = endpoints
     if (!current) throw new TypeError('Settings name at least one target.')
-    const cluster = {allEndpoints: endpoints, endpoints, current, hasWarned: false}
+    const cluster = {allEndpoints: endpoints, endpoints, delays, current, hasWarned: false}
     return new Failover(cluster, options, effectiveLimits.idleMs, true)
   }
 
@@ -122,9 +125,8 @@ export class Failover {
     return this.#cluster.allEndpoints.length
   }
 
-  /** See `HttpClient.lastPauseEnd`. */
-  get lastPauseEnd(): number {
-    return Math.max(...this.#cluster.allEndpoints.map(({rateLimitQueue}) => rateLimitQueue.lastPauseEnd))
+  get delays(): RetryDelays {
+    return this.#cluster.delays
   }
 
   /** The endpoint that is tried first: the one that responded last, or the one after an endpoint that dropped a change. */

@@ -1,4 +1,5 @@
 import {clock} from '../../lib/clock.js'
+import type {RetryDelays} from './delays.js'
 import {type RequestAttempt, readRetryAfterMs} from './response.js'
 
 /** The first wait after a 429. It doubles with each further one. */
@@ -7,8 +8,6 @@ const minWaitMs = 100
 const countedWaitMs = 1000
 /** A rate limiter rejects a request at once, so one that takes this long no longer delays the others. */
 const admissionMs = 1000
-/** Shorter waits are like a slow link: what was read before them is no older than the broker's statistics. */
-const minPauseMs = 5000
 
 interface RetryLimits {
   retries: number
@@ -23,11 +22,14 @@ const isRejected = ({response}: RequestAttempt) => response?.status === 429
  * While one is waiting, all requests are sent in turn: otherwise they would use up each other's retries.
  */
 export class RateLimitQueue {
-  /** When the last wait of five seconds or more ended, by `clock.now`. */
-  lastPauseEnd = Number.NEGATIVE_INFINITY
+  readonly #delays: RetryDelays
   /** The turn of the last request in the queue. It resolves to whether that request was still rejected in the end. */
   #lastTurn: Promise<boolean> | undefined
   #resumesAt = Number.NEGATIVE_INFINITY
+
+  constructor(delays: RetryDelays) {
+    this.#delays = delays
+  }
 
   /** Whether a rejected request is waiting for its retry, and so holds up the others. */
   get isWaiting(): boolean {
@@ -47,7 +49,6 @@ export class RateLimitQueue {
     }
     try {
       attempt ??= await sendInTurn()
-      let waitedMs = 0
       let retriesLeft = hasPreviousFailed ? 0 : retries
       for (let backoffMs = minWaitMs; isRejected(attempt) && retriesLeft > 0; backoffMs *= 2) {
         const waitMs = Math.max(readRetryAfterMs(attempt), backoffMs)
@@ -56,13 +57,14 @@ export class RateLimitQueue {
         const resumesAt = rejectedAt + waitMs
         this.#resumesAt = resumesAt
         await clock.sleep(Math.max(0, resumesAt - clock.now()))
-        waitedMs += waitMs
-        if (waitedMs >= minPauseMs) this.lastPauseEnd = Math.max(this.lastPauseEnd, Math.min(resumesAt, clock.now()))
+        this.#delays.add(rejectedAt)
         attempt = await sendInTurn()
       }
+      endTurn(isRejected(attempt))
       return attempt
     } finally {
-      endTurn(attempt !== undefined && isRejected(attempt))
+      // A guard may have thrown, which says nothing about the rate limiter.
+      endTurn(false)
     }
   }
 

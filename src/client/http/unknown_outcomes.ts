@@ -8,6 +8,7 @@ import {
   UnknownOutcome,
 } from '../../lib/errors.js'
 import type {ChangeTracker} from './changes.js'
+import {AlreadyApplied} from './guards.js'
 import type {RequestLine} from './response.js'
 
 /**
@@ -65,6 +66,7 @@ export async function recoverChange(
       if (outcome === 'unknown') break
       return await resend()
     } catch (retryError) {
+      if (retryError instanceof AlreadyApplied) return 204
       if (isTemporary(retryError)) continue
       // A 401 may mean that the first request changed or deleted the current user.
       if (!(retryError instanceof HttpError) || retryError.status === 401) break

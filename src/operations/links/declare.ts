@@ -3,6 +3,7 @@ import type {RequiredPlugin} from '../../client/api/nodes/plugins.js'
 import * as parameters from '../../client/api/parameters.js'
 import {UnknownComponent} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {writeIf} from '../../client/http/revalidation.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {redactSecrets} from '../../lib/redact.js'
@@ -61,11 +62,32 @@ export async function declareLink(
   const {noun, component, plugin} = kind
   const features = listItemFeatures('parameters', {component, value: link.value})
   await preflight(client, {purpose: `declare this ${noun}`, features, tag: 'policymaker', plugins: [plugin]})
-  const live = await parameters.find(client, {...link, component})
-  const liveValue = live && toMap(live.value)
+  let outcome = 'created'
+  const isNeeded = async () => {
+    const live = await parameters.find(client, {...link, component})
+    outcome = live ? 'replaced' : 'created'
+    return checkDeclaration(client, kind, link, live && toMap(live.value), options)
+  }
+  const write = (guarded: HttpClient) =>
+    parameters.set(guarded, {...link, component}).catch((error) => {
+      throw error instanceof ToolError ? explainRejection(kind, link, error) : error
+    })
+  if (!(await (options['dry-run'] ? isNeeded() : writeIf(client, isNeeded, write)))) return `The ${noun} already exists`
+  return `The ${noun} ${options['dry-run'] ? 'would be' : 'was'} ${outcome}`
+}
+
+/** @returns false if an equivalent link exists @throws ToolError if the options do not allow the declaration */
+async function checkDeclaration(
+  client: HttpClient,
+  kind: LinkKind,
+  link: Link,
+  liveValue: JsonObject | undefined,
+  options: DeclareOptions,
+): Promise<boolean> {
+  const {noun} = kind
   if (liveValue) {
     const differences = compare({value: normalize(kind, link.value)}, {value: normalize(kind, liveValue)})
-    if (differences.length === 0) return `The ${noun} already exists`
+    if (differences.length === 0) return false
     if (!options.replace)
       throw new ToolError(
         `${noun} '${link.name}' already exists with different settings: ${differences.map(describeDifference).join(', ')}. To overwrite it, add --replace.`,
@@ -75,12 +97,7 @@ export async function declareLink(
   const risk = await kind.check(client, link, liveValue)
   if (risk && !options['allow-data-loss'])
     throw new NothingChanged(`${risk}. To declare the ${noun} anyway, add --allow-data-loss.`)
-  const outcome = live ? 'replaced' : 'created'
-  if (options['dry-run']) return `The ${noun} would be ${outcome}`
-  await parameters.set(client, {...link, component}).catch((error) => {
-    throw error instanceof ToolError ? explainRejection(kind, link, error) : error
-  })
-  return `The ${noun} was ${outcome}`
+  return true
 }
 
 function normalize({defaults, renamedKeys = {}}: LinkKind, value: JsonObject): JsonObject {

@@ -1,5 +1,7 @@
 import * as bindings from '../../client/api/bindings/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {toCanonicalJson} from '../../lib/json.js'
+import type {Binding} from '../../model/topology.js'
 import {isTemporary} from '../temporary.js'
 import type {ItemRef} from './item.js'
 
@@ -21,6 +23,15 @@ export async function listBindingCopies(client: HttpClient, from: ItemRef, to: s
 /** Copies the bindings of `from` to `to`. For an exchange, that includes the bindings of which it is the source. */
 export async function copyBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
   for (const {new: copy} of await listBindingCopies(client, from, to)) await bindings.create(client, copy)
+}
+
+/** Like `copyBindings`, but sends no request for a binding that `to` already has. */
+export async function copyMissingBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
+  const toKey = ({source, destination, destination_type: type, routing_key: key, arguments: args}: Binding) =>
+    toCanonicalJson([source, destination, type, key, args])
+  const existing = new Set((await bindings.listAttached(client, {...from, name: to})).map(toKey))
+  for (const {new: copy} of await listBindingCopies(client, from, to))
+    if (!existing.has(toKey(copy))) await bindings.create(client, copy)
 }
 
 /**

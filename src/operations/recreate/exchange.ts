@@ -4,11 +4,12 @@ import * as permissions from '../../client/api/permissions/index.js'
 import {listWithUnknownBindings} from '../../client/api/queues/unavailable.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {runCheck} from '../../client/http/revalidation.js'
 import {ToolError} from '../../lib/errors.js'
 import {toCanonicalJson} from '../../lib/json.js'
 import {QueueUnavailable} from '../../model/queue_counts.js'
 import type {Exchange} from '../../model/topology.js'
-import {copyBindings, listBindingCopies} from './bindings.js'
+import {copyBindings, copyMissingBindings, listBindingCopies} from './bindings.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
 import {createIncompleteError, createRedeclaredError, LeaseLostError} from './rollback.js'
 
@@ -63,12 +64,14 @@ async function saveAndDelete(client: HttpClient, item: ReplacementItem): Promise
   const declaration = {...(item.to as exchanges.ExchangeDeclaration), auto_delete: false}
   await exchanges.declare(client, item.vhost, tempExchange.name, declaration)
   await copyBindings(client, item, tempExchange.name)
-  for (const {user, write, read} of await listTopicGrants(client, item))
-    await permissions.setTopic(client, item.vhost, user, {exchange: tempExchange.name, write, read})
-  // Bindings may have been added in the meantime.
-  await copyBindings(client, item, tempExchange.name)
-  await assertBindingsVisible(client, item.vhost)
-  await ignoreNotFound(exchanges.remove(client, item.vhost, item.name))
+  const guard = await runCheck(client, async () => {
+    for (const {user, write, read} of await listTopicGrants(client, item))
+      await permissions.setTopic(client, item.vhost, user, {exchange: tempExchange.name, write, read})
+    // Bindings may have been added in the meantime.
+    await copyMissingBindings(client, item, tempExchange.name)
+    await assertBindingsVisible(client, item.vhost)
+  })
+  await ignoreNotFound(exchanges.remove(client.withGuard(guard), item.vhost, item.name))
 }
 
 /**

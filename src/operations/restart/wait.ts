@@ -1,4 +1,6 @@
 import type {HttpClient} from '../../client/http/client.js'
+import {sendWithCurrentChecks} from '../../client/http/guards.js'
+import {runCheck} from '../../client/http/revalidation.js'
 import {clock} from '../../lib/clock.js'
 import {InvalidName, isAccessDenied, LoginRefused, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
@@ -63,7 +65,7 @@ export class Waiter {
       const client = this.#client.withTimeout(Math.ceil(Math.max(remainingMs(), minCheckTimeoutMs) / 1000))
       const previouslyDeniedAt = deniedAt
       deniedAt = undefined
-      blockers = await check(client).catch((error) => {
+      blockers = await observe(client, check).catch((error) => {
         if (isAccessDenied(error)) deniedAt = previouslyDeniedAt ?? clock.now()
         if (deniedAt !== undefined && clock.now() - deniedAt > maxDeniedMs) throw error
         return toBlocker(error)
@@ -105,6 +107,14 @@ export class Waiter {
   assertNotInterrupted(): void {
     if (this.#signal.aborted) throw new StepFailed(`it was interrupted by ${this.#signal.reason}`)
   }
+}
+
+/** Runs a check, and again if it has passed but waited for a retry: the next step may stop a node. */
+async function observe(client: HttpClient, check: Check): Promise<string[]> {
+  let blockers: string[] = []
+  const guard = await runCheck(client, async () => (blockers = await check(client)))
+  await sendWithCurrentChecks(client.delays, client.url, async () => blockers.length > 0 || guard(false))
+  return blockers
 }
 
 /** A node that starts or stops also responds with 401, 404 and 500, so every error of a request may pass. */

@@ -40,9 +40,9 @@ describe('a start of list_queues', () => {
     rmSync(directory, {recursive: true})
   })
 
-  it('reads at most 60 files with 940 KB', () => {
+  it('reads at most 60 files with 950 KB', () => {
     expect(loaded.sizes.length).toBeLessThanOrEqual(60)
-    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(940_000)
+    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(950_000)
   })
 
   it('loads none of the large modules of Node.js that it does not need', () => {

@@ -1,3 +1,4 @@
+import {isDeepStrictEqual} from 'node:util'
 import {HttpError, ignoreError, ToolError} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {type NamedPolicy, type Policy, withoutMirroring} from '../../../model/policy.js'
@@ -5,6 +6,7 @@ import {listPolicyFeatures} from '../../../model/required_features.js'
 import {emptyIfUnsupported, ParameterNotFound, rejectionError, VhostNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
+import {runCheck, untilWritten} from '../../http/revalidation.js'
 import * as session from '../session/index.js'
 import {assertSupported} from '../versions.js'
 import * as vhosts from '../vhosts.js'
@@ -36,10 +38,20 @@ export async function listMirroring(client: HttpClient, kind: PolicyKind): Promi
  * @throws ToolError (77) unless the user is an administrator
  */
 export async function removeMirroring(client: HttpClient, kind: PolicyKind): Promise<void> {
-  await consumeConcurrently(await listMirroring(client, kind), async ({vhost, name, definition, ...policy}) => {
+  let current: NamedPolicy[] = []
+  const guard = await runCheck(client, async () => (current = await listMirroring(client, kind)))
+  await consumeConcurrently([...current], async (listed) => {
+    const {vhost, name, definition, ...policy} = listed
+    const guarded = client.withGuard(untilWritten(guard)).withGuard(() => {
+      if (!current.some((each) => isDeepStrictEqual(each, listed)))
+        throw new ToolError(
+          `another client has changed policy '${name}' in vhost '${vhost}': run the command again.`,
+          'temporary',
+        )
+    })
     const newDefinition = withoutMirroring(definition)
-    if (newDefinition === undefined) await clear(client, kind, vhost, name)
-    else await set(client, kind, vhost, name, {...policy, definition: newDefinition})
+    if (newDefinition === undefined) await clear(guarded, kind, vhost, name)
+    else await set(guarded, kind, vhost, name, {...policy, definition: newDefinition})
   })
 }
 

@@ -21,6 +21,7 @@ import {
 import {selectFields} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
+import {runCheck, untilWritten} from '../../http/revalidation.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import {assertWritable} from '../../table_values.js'
 import * as nodes from '../nodes/index.js'
@@ -241,12 +242,13 @@ export async function remove(
   const queuePath = path`/queues/${vhost}/${name}`
   const query = conditions.map((condition) => `${condition}=true`).join('&')
   const outcomeIfLost = async () => {
-    await assertConditions(client, vhost, name, conditions)
+    if (conditions.length > 0 && !(await assertConditions(client, vhost, name, conditions))) return 'done'
     return conditions.includes('if-empty') ? 'undone' : checkDeletionOutcome(client, vhost, name)
   }
   try {
-    await assertConditions(client, vhost, name, conditions)
-    await client.delete(query ? `${queuePath}?${query}` : queuePath, {outcomeIfLost})
+    const guard = query && (await runCheck(client, () => assertConditions(client, vhost, name, conditions)))
+    if (guard) await client.withGuard(untilWritten(guard)).delete(`${queuePath}?${query}`, {outcomeIfLost})
+    else await client.delete(queuePath, {outcomeIfLost})
   } catch (error) {
     if (HttpError.is(error, 404)) throw new QueueNotFound(name)
     // After `shutdown`, 4.2.5 responds with an Erlang stack trace. rabbitmqctl fails with 69 too.
@@ -262,21 +264,24 @@ export async function remove(
 /**
  * The broker's check is not enough. It ignores the conditions for a stream, and for a classic queue whose node was
  * stopped with `stop_app` (4.0.5 to 4.3.6). It rejects both for a quorum queue.
+ *
+ * @returns whether the queue exists
  */
 async function assertConditions(
   client: HttpClient,
   vhost: string,
   name: string,
   conditions: DeleteCondition[],
-): Promise<void> {
-  const queue = conditions.length > 0 ? await findBeforeDeletion(client, vhost, name) : undefined
-  if (!queue) return
+): Promise<boolean> {
+  const queue = await findBeforeDeletion(client, vhost, name)
+  if (!queue) return false
   const subject = `queue '${name}' in vhost '${vhost}'`
   if (queue.type === 'stream')
     throw new DeleteConditionIgnored(`cannot delete ${subject}. ${conditions[0]} is not supported by streams`)
   const readyCount = countOf(queue, 'messages_ready')
   if (conditions.includes('if-empty') && !hasStaleCounts(queue) && readyCount !== 'unknown' && readyCount > 0)
     throw new DeleteConditionFailed('if-empty', `${subject} not empty`)
+  return true
 }
 
 /**

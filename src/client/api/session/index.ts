@@ -15,9 +15,9 @@ const cache = new WeakMap<HttpClient, Promise<CurrentUser>>()
 
 /** Fetches the name and tags of the authenticated user: `GET /api/whoami`. Cached per client. */
 export function whoami(client: HttpClient): Promise<CurrentUser> {
-  const response = cache.get(client) ?? client.get<CurrentUser>('/whoami', {}, {name: 'string'})
-  cache.set(client, response)
-  response.catch(() => cache.delete(client))
+  const response = cache.get(client.unguarded) ?? client.get<CurrentUser>('/whoami', {}, {name: 'string'})
+  cache.set(client.unguarded, response)
+  response.catch(() => cache.delete(client.unguarded))
   return response
 }
 

@@ -12,6 +12,7 @@ import type {JsonObject} from '../../../lib/json.js'
 import {rejectionError, UserExists, UserNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
+import {runCheck, untilWritten} from '../../http/revalidation.js'
 import {readModifyWrite} from '../read_modify_write.js'
 import {type CurrentUser, parseTags} from '../session/index.js'
 import {assertStorableTags} from '../tags.js'
@@ -122,12 +123,15 @@ export async function exists(client: HttpClient, name: string): Promise<boolean>
  */
 export async function create(client: HttpClient, name: string, password: Password): Promise<void> {
   const userPath = path`/users/${name}`
-  if (await exists(client, name)) throw new UserExists(name)
+  const guard = await runCheck(client, async () => {
+    if (await exists(client, name)) throw new UserExists(name)
+  })
   const outcomeIfLost = async () => {
     if (!(await exists(client, name))) return 'undone'
     return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
   }
   const status = await client
+    .withGuard(untilWritten(guard))
     .put(userPath, {...password, tags: ''}, {outcomeIfLost})
     .catch(explainRejectedPassword(client))
   if (status !== 201) {

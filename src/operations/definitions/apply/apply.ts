@@ -5,6 +5,8 @@ import {waitForOtherCreators} from '../../../client/api/permissions/other_creato
 import * as queues from '../../../client/api/queues/index.js'
 import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import {isNotFound} from '../../../client/broker_errors.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {AlreadyApplied} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
 import {getOrCompute, groupBy} from '../../../lib/collections.js'
 import {ignoreError, isDataError, isTransient, ToolError} from '../../../lib/errors.js'
@@ -19,7 +21,7 @@ import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/pla
 import {selectNewRoutes} from '../plan/risks.js'
 import {orderPolicyChanges} from './policy_order.js'
 import {applyReplacements} from './replacements.js'
-import {checkObjects, checkRisks, type Execution, guardAgainstPauses, revalidate} from './revalidate.js'
+import {ChangeRefused, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
 
 /**
  * The minimum number of objects in an import, since a large broker takes seconds even for one. The maximum is there because
@@ -74,7 +76,7 @@ function buildStages(execution: Execution): Stage[] {
   const isGrantInNewVhost = ({kind, item}: Change) => kind === permission && newVhosts.has(item.vhost)
   const createStage = (stageChanges: readonly Change[]): Stage => {
     const changesToRevalidate = stageChanges.filter((change) => !isGrantInNewVhost(change))
-    return () => applyStage(execution, stageChanges, changesToRevalidate)
+    return () => applyStage(execution, stageChanges, clock.now(), changesToRevalidate)
   }
   const routes = selectNewRoutes(changes)
   const routeStages = [queue, binding].map((kind) => createStage(routes.filter((change) => change.kind === kind)))
@@ -106,16 +108,21 @@ const isDefaultTypeSwitch = ({kind, action, item, differences}: Change, allChang
 
 /** Raises limits before creating the queues that would exceed them. Limits are lowered later, in their own stage. */
 async function raiseLimits(execution: Execution, changes: readonly Change[]): Promise<void> {
-  const {client, outcomes} = execution
+  const {outcomes} = execution
   const increases = new Map<Change, JsonObject>()
   for (const change of changes) {
     const limits = change.live && mergeRaisedLimits(change.item, change.live)
     if (limits) increases.set(change, limits)
   }
-  await revalidate(execution, [...increases.keys()], checkObjects)
+  const objects = [...increases.keys()]
+  const getClient = guardChanges(execution, {objects, risks: [], checkedAt: clock.now()})
+  await revalidate(execution, objects, checkObjects)
   for (const [change, limits] of increases) {
     if (!outcomes.isPending(change)) continue
-    await vhostLimits.create(client, limits).catch((error) => outcomes.failWith(change, error))
+    await vhostLimits
+      .create(getClient(change), limits)
+      .catch(ignoreError(AlreadyApplied))
+      .catch((error) => outcomes.failWith(change, error))
     outcomes.interimItems.set(change, limits)
   }
 }
@@ -123,10 +130,11 @@ async function raiseLimits(execution: Execution, changes: readonly Change[]): Pr
 /** Stops at the first failed step, so that every queue has either its old policy or its new one. */
 async function applyPolicyChanges(execution: Execution, changes: Change[]): Promise<void> {
   const {outcomes} = execution
+  const checkedAt = clock.now()
   await revalidate(execution, changes, checkRisks)
   const {steps, temporaryPolicies} = orderPolicyChanges(changes.filter(outcomes.isPending))
   for (const step of steps) {
-    await applyStage(execution, step)
+    await applyStage(execution, step, checkedAt)
     if (!step.every(outcomes.isDone)) break
   }
   for (const {change, creation, removal} of temporaryPolicies) {
@@ -137,7 +145,13 @@ async function applyPolicyChanges(execution: Execution, changes: Change[]): Prom
   }
 }
 
-async function applyStage(execution: Execution, changes: readonly Change[], changesToRevalidate = changes) {
+/** @param checkedAt when the first check of these changes began, by `clock.now` */
+async function applyStage(
+  execution: Execution,
+  changes: readonly Change[],
+  checkedAt: number,
+  changesToRevalidate = changes,
+) {
   const {client, outcomes, username, isAdministrator, signal} = execution
   const listPending = (isSelected: (change: Change) => unknown) => changes.filter(outcomes.isPending).filter(isSelected)
   const grantedVhosts = changes
@@ -152,19 +166,22 @@ async function applyStage(execution: Execution, changes: readonly Change[], chan
   await createWithSpreadLeaders(execution, changes.filter(outcomes.isPending))
   const isImportable = (change: Change) =>
     isAdministrator && change.kind.isImportable && change.action !== 'delete' && !isReplaced(change)
-  await writeWithoutImport(execution, listPending(isImportable))
+  const risks = listPending((change) => !isReplaced(change))
+  const getClient = guardChanges(execution, {objects: changesToRevalidate, risks, checkedAt})
+  await writeWithoutImport(execution, listPending(isImportable), getClient)
   const importableChanges = listPending(isImportable)
   let importSize = minImportSize
   while (importableChanges.length > 0 && !signal.aborted) {
     const startedAt = clock.now()
-    await importChanges(execution, importableChanges.splice(0, importSize))
+    // A repeated check may have failed later changes too.
+    const chunk = importableChanges.splice(0, importSize).filter(outcomes.isPending)
+    if (chunk.length > 0) await importChanges({...execution, client: getClient(...chunk)}, chunk)
     const durationMs = Math.max(1, clock.now() - startedAt)
     const idealSize = Math.ceil((importSize * targetImportDurationMs) / durationMs)
     importSize = Math.min(maxImportSize, Math.max(minImportSize, idealSize))
   }
   await applyReplacements(execution, listPending(isReplaced))
   const remainingChanges = listPending((change) => !isReplaced(change))
-  const getClient = guardAgainstPauses(execution, remainingChanges)
   let isBrokerUnreachable = false
   const applyOne = async (change: Change) => {
     // The API has no conditional deletion for virtual hosts.
@@ -207,7 +224,11 @@ const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined
  * Sends a few changes one by one, because after each import the broker runs the garbage collector on all its processes. A
  * change that this does not complete stays pending and is imported, which needs no permissions in the virtual host.
  */
-async function writeWithoutImport(execution: Execution, changes: readonly Change[]): Promise<void> {
+async function writeWithoutImport(
+  execution: Execution,
+  changes: readonly Change[],
+  getClient: (change: Change) => HttpClient,
+): Promise<void> {
   const {client, outcomes, signal} = execution
   if (changes.length === 0 || changes.length > maxNamedObjects) return
   const vhosts = new Set(execution.changes.filter(({kind}) => kind.isImportable).map(vhostNameOf))
@@ -218,7 +239,10 @@ async function writeWithoutImport(execution: Execution, changes: readonly Change
   const write = async (change: Change) => {
     outcomes.inFlight.add(change)
     // For a parameter, this is also the update.
-    await change.kind.create(client, change.item).finally(() => outcomes.inFlight.delete(change))
+    await change.kind
+      .create(getClient(change), change.item)
+      .catch(ignoreError(AlreadyApplied))
+      .finally(() => outcomes.inFlight.delete(change))
     outcomes.complete(change)
   }
   await consumeConcurrently(permitted, write, () => !signal.aborted).catch(ignoreError(ToolError))
@@ -240,6 +264,8 @@ async function importChanges({client, outcomes}: Execution, changes: readonly Ch
     await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => bulk.isVhostPossiblyStarting(error)})
     for (const change of changes) outcomes.complete(change)
   } catch (error) {
+    // A repeated check has recorded the outcome of some changes. The others are applied individually.
+    if (error instanceof AlreadyApplied || error instanceof ChangeRefused) return
     const planned = changes.map(({item}) => item)
     const liveItems = isDataError(error) ? await fetchItems(client, kind, planned).catch(() => undefined) : undefined
     if (!liveItems) for (const change of changes) outcomes.failWith(change, error)
@@ -258,7 +284,7 @@ async function tryChange(execution: Execution, change: Change): Promise<boolean>
   const {outcomes} = execution
   outcomes.inFlight.add(change)
   try {
-    await applyChange(execution, change)
+    await applyChange(execution, change).catch(ignoreError(AlreadyApplied))
     outcomes.complete(change)
     return true
   } catch (error) {

@@ -1,7 +1,8 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {repeatAfterPause} from '../../../client/revalidation.js'
+import {AlreadyApplied, type Guard} from '../../../client/http/guards.js'
+import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
-import {groupBy} from '../../../lib/collections.js'
+import {groupBy, groupValues} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {type Risk, type RiskObject, toRiskKey} from '../../../model/risks/risk.js'
@@ -112,28 +113,50 @@ export const checkRisks: Check = async (execution, changes) => {
   }
 }
 
+/** A write was not sent, because a repeated check has failed a change that it is for. */
+export class ChangeRefused extends ToolError {}
+
+/** The changes that `checkObjects` and `checkRisks` have passed, and when the first of them began, by `clock.now`. */
+export interface CheckedChanges {
+  objects: readonly Change[]
+  risks: readonly Change[]
+  checkedAt: number
+}
+
 /**
- * Returns a function that provides the client for one of these changes. If a rate limiter holds up its request, that
- * client runs `checkRisks` again before it sends it, and does not send it after an interruption.
+ * Returns a function that provides the client for the requests of some changes. If they are delayed, that client repeats
+ * their checks first. It throws AlreadyApplied if the changes have become needless, and otherwise ChangeRefused if one has
+ * failed.
  */
-export function guardAgainstPauses(execution: Execution, changes: readonly Change[]): (change: Change) => HttpClient {
+export function guardChanges(execution: Execution, {objects, risks, checkedAt}: CheckedChanges) {
   const {client, outcomes, signal} = execution
   // The plan lacks the temporary copies of policies.
-  const withSteps = {...execution, changes: [...new Set([...execution.changes, ...changes])]}
-  const clients = new Map<Change, HttpClient>()
-  for (const group of groupBy(changes.filter(needsState), vhostNameOf).values()) {
-    const checkAgain = repeatAfterPause(client, () => revalidate(withSteps, group, checkRisks))
-    for (const change of group) {
-      const guard = async () => {
-        await checkAgain()
-        if (signal.aborted) throw new ToolError('the command was interrupted.', 'temporary')
-        const {error} = outcomes.get(change)
-        if (error !== undefined) throw new ToolError(error, 'differs')
-      }
-      clients.set(change, client.withGuard(guard))
-    }
+  const withSteps = {...execution, changes: [...new Set([...execution.changes, ...risks])]}
+  const createGuard = (changes: readonly Change[], check: Check) =>
+    repeatAfterDelay(client, () => revalidate(withSteps, changes, check), checkedAt)
+  const riskGuards = new Map<Change, Guard>()
+  const riskyChanges = risks.filter((change) => needsState(change) || change.kind === parameter)
+  for (const group of groupValues(riskyChanges, vhostNameOf)) {
+    const guard = createGuard(group, checkRisks)
+    for (const change of group) riskGuards.set(change, guard)
   }
-  return (change) => clients.get(change) ?? client
+  const overwritingChanges = new Set(objects.filter(mayOverwrite))
+
+  return (...changes: Change[]): HttpClient => {
+    // The slowest check comes first, so that it does not outdate the other.
+    const guards = [...new Set(changes.flatMap((change) => riskGuards.get(change) ?? []))]
+    const overwriting = changes.filter((change) => overwritingChanges.has(change))
+    if (overwriting.length > 0) guards.push(untilWritten(createGuard(overwriting, checkObjects)))
+    guards.push(() => {
+      if (changes.every(outcomes.isDone)) throw new AlreadyApplied()
+      const isInterrupted = signal.aborted && changes.some(needsState)
+      const error = isInterrupted
+        ? 'the command was interrupted.'
+        : changes.map(outcomes.get).find(({error}) => error)?.error
+      if (error !== undefined) throw new ChangeRefused(error, isInterrupted ? 'temporary' : 'differs')
+    })
+    return guards.reduce((guarded, guard) => guarded.withGuard(guard), client)
+  }
 }
 
 /**

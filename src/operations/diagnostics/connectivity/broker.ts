@@ -7,6 +7,7 @@ import {NodeNotRunning} from '../../../client/broker_errors.js'
 import type {Credentials} from '../../../client/http/auth.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {TimeBudget} from '../../../client/http/deadline.js'
+import {RetryDelays} from '../../../client/http/delays.js'
 import {defaultLimits, Endpoint} from '../../../client/http/endpoint.js'
 import type {Target} from '../../../client/http/options.js'
 import {type HttpResponse, isHtml, toResponseError} from '../../../client/http/response.js'
@@ -30,7 +31,12 @@ export async function checkBroker(
   settings: Settings,
   timeoutMs: number,
 ): Promise<CheckResult[]> {
-  const endpoint = new Endpoint(target, {...defaultLimits, connectMs: timeoutMs}, createHooks(io, settings))
+  const endpoint = new Endpoint(
+    target,
+    {...defaultLimits, connectMs: timeoutMs},
+    createHooks(io, settings),
+    new RetryDelays(),
+  )
   const request = {
     method: 'GET',
     path: '/api/overview?columns=node,rabbitmq_version,erlang_version&disable_stats=true',

@@ -18,6 +18,7 @@ export class Publications {
   readonly #inFlight = new Set<Promise<void>>()
   /** The lines that were started but not confirmed, in ascending order, and whether each may have been published. */
   readonly #unconfirmed = new Map<number, boolean>()
+  readonly #pendingLines = new Set<number>()
   #lastLine = 0
   #isInterrupted = false
   #startedAt: number | undefined
@@ -43,6 +44,7 @@ export class Publications {
 
   async #track(line: number, publish: () => Promise<void>): Promise<void> {
     this.#unconfirmed.set(line, true)
+    this.#pendingLines.add(line)
     try {
       await publish()
       this.count++
@@ -52,6 +54,7 @@ export class Publications {
       this.errors.push(error)
       this.#unconfirmed.set(line, UnknownOutcome.findInCauses(error) !== undefined)
     }
+    this.#pendingLines.delete(line)
   }
 
   /** Waits for the messages in flight. */
@@ -62,10 +65,13 @@ export class Publications {
   /**
    * Starts no more messages, and waits briefly for those in flight. The outcome of an aborted publish is unknown, and the
    * broker can leak its connection (seen on 4.2.5).
+   *
+   * @param isSending whether the broker may have a request. Otherwise the remaining messages wait for a rate limiter.
    */
-  async interrupt(): Promise<void> {
+  async interrupt(isSending: () => boolean): Promise<void> {
     this.#isInterrupted = true
     await Promise.race([this.settle(), clock.sleep(gracePeriodMs)])
+    if (!isSending()) for (const line of this.#pendingLines) this.#unconfirmed.set(line, false)
   }
 
   /** Such as `12 messages were published, up to line 24 except lines 20, 22`. All other lines remain to be published. */

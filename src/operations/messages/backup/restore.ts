@@ -6,6 +6,8 @@ import {getProperties} from '../../../client/api/messages/losses.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ExchangeNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {repeatAfterDelay} from '../../../client/http/revalidation.js'
+import {clock} from '../../../lib/clock.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {findArrivalRisks, type Incoming} from '../../../model/risks/arrivals.js'
@@ -28,6 +30,12 @@ export class MessageRestorer {
   /** The state of each queue before its first message, and the volume that it has received since. */
   readonly #receivers = new Map<string, {state: VhostState; messages: number; bytes: number}>()
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
+  /** The messages that have passed `assertKept` and are not confirmed yet, with their target. */
+  readonly #unconfirmed = new Map<messages.Message, string | undefined>()
+  #lastCheck: Promise<unknown> = Promise.resolve()
+  /** Whether one of the receivers can lose messages at all, so that its check can become outdated. */
+  #hasLimitedReceiver = false
+  readonly #publisher: HttpClient
   #closing: Promise<void> | undefined
   readonly #client: HttpClient
   readonly #vhost: string
@@ -38,6 +46,11 @@ export class MessageRestorer {
     this.#client = client
     this.#vhost = vhost
     this.#isLossAllowed = isLossAllowed
+    const guard = repeatAfterDelay(client, () => this.#inTurn(() => this.#checkAgain()), clock.now())
+    this.#publisher = client.withGuard(async (hasWritten) => {
+      if (this.#closing) await waitForExit()
+      if (this.#hasLimitedReceiver) await guard(hasWritten)
+    })
   }
 
   /**
@@ -47,9 +60,12 @@ export class MessageRestorer {
    * @returns whether it was routed to a queue
    * @throws ToolError as `messages.publish` does, (65) if the queue does not exist
    */
-  async publish(queue: string | undefined, message: messages.Message): Promise<boolean> {
-    if (this.#closing) await waitForExit()
-    if (queue === undefined) return messages.publish(this.#client, this.#vhost, message)
+  publish(queue: string | undefined, message: messages.Message): Promise<boolean> {
+    return this.#publish(queue, message).finally(() => this.#unconfirmed.delete(message))
+  }
+
+  async #publish(queue: string | undefined, message: messages.Message): Promise<boolean> {
+    if (queue === undefined) return messages.publish(this.#publisher, this.#vhost, message)
     const {exchange} = message
     const isSentToQueue = exchange === '' && listKeys(message).every((key) => key === queue)
     const target = isSentToQueue ? '' : await this.#resolveExchange(exchange, queue)
@@ -64,13 +80,32 @@ export class MessageRestorer {
   }
 
   /**
-   * Checks that a queue keeps a message, together with the earlier ones. Calls must not overlap.
+   * Checks that a queue keeps a message, together with the earlier ones. If its request is delayed, `publish` checks again.
    *
    * @param target by default, all queues that the message may reach with its own exchange and routing keys
    * @throws ToolError (2) if one of them would lose messages
    */
   async assertKept(target: string | undefined, message: messages.Message): Promise<void> {
     if (this.#isLossAllowed) return
+    await this.#inTurn(async () => {
+      await this.#assertReceiversKeep(target, message)
+      this.#unconfirmed.set(message, target)
+    })
+  }
+
+  #inTurn(check: () => Promise<void>): Promise<void> {
+    const result = this.#lastCheck.then(check)
+    this.#lastCheck = result.catch(() => {})
+    return result
+  }
+
+  /** The confirmed messages are in the counts by now. */
+  async #checkAgain(): Promise<void> {
+    this.#receivers.clear()
+    for (const [message, target] of [...this.#unconfirmed]) await this.#assertReceiversKeep(target, message)
+  }
+
+  async #assertReceiversKeep(target: string | undefined, message: messages.Message): Promise<void> {
     if (target !== undefined) return this.#assertQueueKeeps(target, message)
     const exchange = message.exchange === 'amq.default' ? '' : message.exchange
     const load = () => loadVhost(this.#client, this.#vhost, {exchanges: [exchange]})
@@ -87,6 +122,7 @@ export class MessageRestorer {
     const load = async () =>
       measureRisks(this.#client, await loadVhost(this.#client, this.#vhost, {queues: [name]}), findRisks)
     const receiver = this.#receivers.get(name) ?? {state: (await load()).state, messages: 0, bytes: 0}
+    if (!this.#receivers.has(name)) this.#hasLimitedReceiver ||= findRisks(receiver.state).length > 0
     this.#receivers.set(name, receiver)
     receiver.messages++
     receiver.bytes += Buffer.byteLength(payload, encoding === 'base64' ? 'base64' : 'utf8')
@@ -97,9 +133,8 @@ export class MessageRestorer {
 
   /** @returns whether the message was routed to a queue; `false` if the exchange does not exist */
   async #send(message: messages.Message, exchange: string): Promise<boolean> {
-    if (this.#closing) await waitForExit()
     try {
-      return await messages.publish(this.#client, this.#vhost, {...message, exchange})
+      return await messages.publish(this.#publisher, this.#vhost, {...message, exchange})
     } catch (error) {
       if (error instanceof ToolError && error.cause instanceof ExchangeNotFound) return false
       throw error

@@ -2,7 +2,8 @@ import * as queues from '../../../client/api/queues/index.js'
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import {countNodes} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
+import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Io} from '../../../output/io.js'
@@ -12,7 +13,7 @@ import {generateMoveName} from '../../temporary.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
 import {withRouteCleanup} from './route.js'
 import {moveChunk, type ShovelOutcome} from './shovel.js'
-import type {MoveDestination, MoveSource} from './source_destination.js'
+import {dataLossError, type MoveDestination, type MoveSource} from './source_destination.js'
 
 /** What every move needs: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {
@@ -54,6 +55,9 @@ const defaultChunkSize = 1000
 const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
 
+/** A shovel was not started, because its messages no longer fit. */
+class CapacityShrank extends Error {}
+
 /**
  * Moves messages in chunks, with one shovel per chunk, so that the move can be cancelled between chunks.
  *
@@ -75,6 +79,18 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
   let progressCount = 0
   let capacity = 0
   const describeProgress = () => `${progressCount} of ${total} messages moved`
+  const checkAgain = async () => {
+    const reason = await options.findLoss(total - result.moved)
+    if (reason !== undefined) throw result.moved === 0 ? dataLossError(reason) : new ToolError(`${reason}.`, 'differs')
+    capacity = await options.fetchCapacity()
+  }
+  // The client exists only for this move, so each of its delays may have outdated the checks of the destination.
+  const guard = repeatAfterDelay(client, checkAgain, Number.NEGATIVE_INFINITY)
+  const guardStart = (size: number) =>
+    untilWritten(async (hasWritten) => {
+      await guard(hasWritten)
+      if (capacity < size) throw new CapacityShrank()
+    })
   const moveChunks = async () => {
     while (result.moved < total && !signal.aborted) {
       if (capacity === 0) capacity = await options.fetchCapacity()
@@ -89,13 +105,15 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       const chunk = {source, route, signal, size, shovelName, onProgress, initialDepth, isCancellable}
       const outcome = await route
         .assertOpen()
-        .then(() => moveChunk(client, chunk))
+        .then(() => moveChunk(client.withGuard(guardStart(size)), chunk))
+        .catch(ignoreError(CapacityShrank))
         .catch(async (error) => {
           // If the queue was deleted, the original error names only the temporary exchange in front of it.
           if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
             throw queues.notFoundError(queue.vhost, queue.name)
           throw error
         })
+      if (!outcome) continue
       // Publishers make the estimate for a cancelled shovel too low.
       const removed = outcome.wasCancelled ? initialDepth.messages - (await fetchDepth(client, source)).messages : size
       const moved = Math.min(size, Math.max(0, removed))

@@ -2,9 +2,9 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {pluralize} from '../../../lib/text.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
-import {isExempt} from '../../../model/risks/exemptions.js'
+import {findRefusal, isExempt} from '../../../model/risks/exemptions.js'
 import type {Risk} from '../../../model/risks/risk.js'
-import {unknownVolume} from '../../../model/vhost_state.js'
+import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
 import {fromJson} from '../../../output/columns.js'
 import type {Context} from '../../../output/context.js'
 import type {Requirements} from '../../preflight.js'
@@ -15,7 +15,7 @@ import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from 
 import {findDeadLetterOrigins, findUnnamedOrigins} from './origins.js'
 import {RequeueTopology} from './requeue_topology.js'
 import {withRouteCleanup} from './route.js'
-import {assertNoLoss, type MoveSource} from './source_destination.js'
+import {dataLossError, type MoveSource} from './source_destination.js'
 
 /** Dead letters are routed by the headers that name their queue. */
 export const requeueRequirements: Requirements = {
@@ -65,20 +65,27 @@ export async function requeueDeadLetters(
   // The size of the chunks respects this limit.
   const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
   const lossyQueues = receivers.filter((name) => findArrivalRisks(state, name, unknownVolume).some(isLengthRisk))
-  if (!isLossAllowed) {
-    const risks = await measureArrivalRisks(client, state, origins.directQueues, incoming, since)
-    assertNoLoss(
+  const findLossIn = async (current: VhostState, messages: number, loadedAt?: number) => {
+    const existing = origins.directQueues.filter((name) => current.findQueue(name))
+    const risks = await measureArrivalRisks(client, current, existing, {source, messages}, loadedAt)
+    return findRefusal(
       'requeue',
       risks.filter((risk) => !isLengthRisk(risk)),
     )
   }
+  const reason = isLossAllowed ? undefined : await findLossIn(state, options.total, since)
+  if (reason !== undefined) throw dataLossError(reason)
+  const findLoss = async (messages: number) =>
+    isLossAllowed
+      ? undefined
+      : findLossIn(await loadVhost(client, source.vhost, {queues: origins.directQueues}), messages)
   const initialDepths = {source: await fetchDepth(client, source)}
   const topology = await RequeueTopology.open(client, source, origins)
   const outcome = await withRouteCleanup(topology, async () => {
     const fetchCapacity = () => fetchMinCapacity(client, state, receivers, lossyQueues)
     const {route} = topology
     const beforeChunk = (size: number) => topology.reserveCapacity(size)
-    const moveOptions = {...options, source, route, receivers, fetchCapacity, beforeChunk, mayRequeue: false}
+    const moveOptions = {...options, source, route, receivers, fetchCapacity, findLoss, beforeChunk, mayRequeue: false}
     const result = await moveMessages(client, context.io, moveOptions)
     const countsByQueue = result.wasDisrupted ? undefined : await topology.fetchCounts(result.moved)
     if (!result.wasDisrupted) await topology.assertOriginsBound(countsByQueue)

@@ -6,7 +6,7 @@ import {ignoreNotFound, QueueNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
-import {findRefusal, type Operation} from '../../../model/risks/exemptions.js'
+import {findRefusal} from '../../../model/risks/exemptions.js'
 import {describeRisk, type Risk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
@@ -69,6 +69,8 @@ export interface MoveDestination {
   receivers: readonly string[]
   /** Returns how many messages the destination can accept now. */
   fetchCapacity: () => Promise<number>
+  /** Loads the receivers again. Returns why they would lose some of so many messages, unless that is allowed. */
+  findLoss: (messages: number) => Promise<string | undefined>
   /** Whether messages may return to the source, because they are rejected or unroutable. */
   mayRequeue: boolean
 }
@@ -90,25 +92,37 @@ export async function openQueueDestination(
   await fetchAvailableQueue(client, queueRef)
   const state = await loadVhost(client, vhost, {queues: [name]})
   if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
-  if (!isLossAllowed) assertNoLoss('move', await measureArrivalRisks(client, state, [name], {source, messages: total}))
+  if (!isLossAllowed) assertNoLoss(await measureArrivalRisks(client, state, [name], {source, messages: total}))
   const route = await TemporaryRoute.toQueue(client, source, queueRef)
-  return {name, queue: queueRef, route, ...describeReceivers(client, state, [name])}
+  return {name, queue: queueRef, route, ...describeReceivers(client, state, [name], source, isLossAllowed)}
 }
 
-const describeReceivers = (client: HttpClient, state: VhostState, receivers: readonly string[]) => ({
+const describeReceivers = (
+  client: HttpClient,
+  state: VhostState,
+  receivers: readonly string[],
+  source: MoveSource,
+  isLossAllowed: boolean,
+) => ({
   receivers,
+  async findLoss(messages: number) {
+    if (isLossAllowed) return undefined
+    const current = await loadVhost(client, state.facts.vhost, {queues: receivers})
+    const existing = receivers.filter((name) => current.findQueue(name))
+    return findRefusal('move', await measureArrivalRisks(client, current, existing, {source, messages}))
+  },
   fetchCapacity: () => fetchMinCapacity(client, state, receivers),
   mayRequeue: selectRejecting(state, receivers).length > 0,
 })
 
 /** @throws ToolError (2) if a move needs `--allow-data-loss` for one of the risks */
-export function assertNoLoss(operation: Operation, risks: readonly Risk[]): void {
-  const reason = findRefusal(operation, risks)
+function assertNoLoss(risks: readonly Risk[]): void {
+  const reason = findRefusal('move', risks)
   if (reason !== undefined) throw dataLossError(reason)
 }
 
 /** Creates the error (2) that refuses a move. */
-const dataLossError = (reason: string) =>
+export const dataLossError = (reason: string) =>
   new ToolError(`nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.`, 'differs')
 
 /**
@@ -155,11 +169,10 @@ export async function openExchangeDestination(
       `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
       'unavailable',
     )
-  if (!isLossAllowed)
-    assertNoLoss('move', await measureArrivalRisks(client, state, receivers, {source, messages: total}))
+  if (!isLossAllowed) assertNoLoss(await measureArrivalRisks(client, state, receivers, {source, messages: total}))
   const route = new TemporaryRoute(client, source, vhost)
 
-  const destination = {name, route, ...describeReceivers(client, state, receivers)}
+  const destination = {name, route, ...describeReceivers(client, state, receivers, source, isLossAllowed)}
   const routesAll = (each: string) => routing.reachesQueue(each) === 'certainly'
   const doDownstreamExchangesRouteAll = outgoingBindings.every(
     ({destination: target, destination_type: type}) => type === 'queue' || routesAll(target),

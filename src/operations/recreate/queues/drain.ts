@@ -1,5 +1,6 @@
 import * as consumers from '../../../client/api/consumers.js'
 import * as queues from '../../../client/api/queues/index.js'
+import {writeIf} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
@@ -99,11 +100,15 @@ export async function discardUnavailableQueues(group: QueueGroup): Promise<void>
   const candidates = group.members.filter((member) => member.item.discardsIfUnavailable && hasOldQueue(member))
   await group.forEach(candidates, async (member) => {
     const {item} = member
-    const [queue] = await queues.list(client, vhost, ['name', 'messages'], {name: item.name, source: 'queue'})
-    if (!queue || isAvailable(queue) || isElecting(queue)) return
-    item.bindings = (await listBindingCopies(client, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
-    await group.context.run.saveJournal()
-    await queues.remove(client, vhost, item.name, [])
+    const saveBindingsIfUnavailable = async () => {
+      const [queue] = await queues.list(client, vhost, ['name', 'messages'], {name: item.name, source: 'queue'})
+      if (!queue || isAvailable(queue) || isElecting(queue)) return false
+      item.bindings = (await listBindingCopies(client, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
+      await group.context.run.saveJournal()
+      return true
+    }
+    if (!(await writeIf(client, saveBindingsIfUnavailable, (guarded) => queues.remove(guarded, vhost, item.name, []))))
+      return
     member.queue = undefined
     member.wasDeleted = true
   })

@@ -1,5 +1,7 @@
 import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import type {Guard} from '../../../client/http/guards.js'
+import {untilWritten} from '../../../client/http/revalidation.js'
 import {TemporaryRoute, withRouteCleanup} from '../../messages/move/route.js'
 import {fetchDepth, fetchFreshDepth, type ResourceRef} from '../../state/counts.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
@@ -7,18 +9,21 @@ import type {QueueGroup, QueueReplacement} from './group.js'
 /**
  * Moves the messages that are currently in a member's queue to its temporary queue (`out`), or the reverse (`back`).
  *
+ * @param guard applies to the start of the shovel
  * @returns whether the broker was unreachable or stalled during the move
  */
 export async function moveMessages(
   {client, context: {shovels, signal}}: QueueGroup,
   {item, tempQueue}: QueueReplacement,
   direction: 'out' | 'back',
+  guard: Guard = () => {},
 ): Promise<boolean> {
   const [source, destination] = direction === 'out' ? [item, tempQueue] : [tempQueue, item]
   const route = await TemporaryRoute.toQueue(client, source, destination, `${tempQueue.name}-${direction}`)
   return withRouteCleanup(route, async () => {
     const initialDepth = await fetchDepth(client, source)
-    return (await shovels.move(client, {source, route, size: 'queue-length', initialDepth, signal})).wasDisrupted
+    const chunk = {source, route, size: 'queue-length', initialDepth, signal} as const
+    return (await shovels.move(client.withGuard(untilWritten(guard)), chunk)).wasDisrupted
   })
 }
 

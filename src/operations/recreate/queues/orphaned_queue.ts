@@ -4,6 +4,7 @@ import * as queues from '../../../client/api/queues/index.js'
 import {hasStatistics} from '../../../client/api/statistics.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {writeIf} from '../../../client/http/revalidation.js'
 import {HttpError, TimedOut, ToolError} from '../../../lib/errors.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
@@ -20,18 +21,19 @@ export const probeTimeout = 10
  *
  * @throws ToolError (69) if the queue does not respond and may contain messages, or if one of its members is down
  */
-export async function removeOrphanedQueue(
-  client: HttpClient,
-  vhost: string,
-  {action, queue: name}: PendingRequest,
-): Promise<void> {
+export async function removeOrphanedQueue(client: HttpClient, vhost: string, request: PendingRequest): Promise<void> {
+  const remove = (guarded: HttpClient) => ignoreNotFound(queues.remove(guarded, vhost, request.queue, []))
+  await writeIf(client, () => isOrphaned(client, vhost, request), remove)
+}
+
+async function isOrphaned(client: HttpClient, vhost: string, {action, queue: name}: PendingRequest): Promise<boolean> {
   const find = () => ignoreNotFound(queues.get(client, vhost, name, ['type', 'members', 'open_files']))
   // Message counts prove nothing: they may belong to an earlier queue of the same name.
   const hasReportedStats = async () => (await find())?.open_files !== undefined
   const queue = await find()
-  if (queue?.type !== 'quorum') return
+  if (queue?.type !== 'quorum') return false
   const probeResult = await probeQueue(client, {vhost, name})
-  if (probeResult === 'works') return
+  if (probeResult === 'works') return false
   // Clients may have published to the queue since, and it may be unresponsive only because the broker is busy.
   const isEmpty =
     (probeResult === 'dead' && action === 'delete') || ((await hasStatistics(client)) && !(await hasReportedStats()))
@@ -41,7 +43,7 @@ export async function removeOrphanedQueue(
       'unavailable',
     )
   await assertMembersRunning(client, {vhost, name}, queue.members)
-  await ignoreNotFound(queues.remove(client, vhost, name, []))
+  return true
 }
 
 /** A queue that has lost quorum is also unresponsive and has no statistics, but it may contain messages. */

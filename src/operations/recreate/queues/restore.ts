@@ -1,6 +1,8 @@
 import * as bindings from '../../../client/api/bindings/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {listUnavailable} from '../../../client/api/queues/unavailable.js'
+import type {Guard} from '../../../client/http/guards.js'
+import {runCheck} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
@@ -18,6 +20,13 @@ import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
 import {refreshQueues} from './inspect.js'
 import {countReady, moveMessages} from './moves.js'
 
+class LossPredicted extends Error {
+  /** @param reason a clause */
+  constructor(readonly reason: string) {
+    super()
+  }
+}
+
 /**
  * Moves everything back from the temporary queues. A member fails with LeftoverMessagesError (3) if its queue rejects
  * or would drop messages: the queue gets the bindings, and these messages stay in the temporary queue.
@@ -26,7 +35,8 @@ import {countReady, moveMessages} from './moves.js'
  */
 export async function restoreQueues(
   group: QueueGroup,
-  moveBacklog = (member: QueueReplacement): Promise<unknown> => moveMessages(group, member, 'back'),
+  moveBacklog = (member: QueueReplacement, guard: Guard): Promise<unknown> =>
+    moveMessages(group, member, 'back', guard),
 ): Promise<void> {
   const {client, vhost} = group
   await sleepUntil(Math.max(...group.members.map(({durableAt}) => durableAt)))
@@ -42,9 +52,19 @@ export async function restoreQueues(
     if (!member.hasTempQueue) return
     const unavailableQueue = unavailableQueues.find(({name}) => name === item.name || name === tempQueue.name)
     if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
-    const reason = await findLoss(member)
-    // Messages are moved before bindings, to preserve their order.
-    if (!reason && (member.hasBacklog || (await countReady(client, tempQueue)) > 0)) await moveBacklog(member)
+    const assertNoLoss = async () => {
+      const reason = await findLoss(member)
+      if (reason) throw new LossPredicted(reason)
+    }
+    let reason: string | undefined
+    try {
+      const guard = await runCheck(client, assertNoLoss)
+      // Messages are moved before bindings, to preserve their order.
+      if (member.hasBacklog || (await countReady(client, tempQueue)) > 0) await moveBacklog(member, guard)
+    } catch (error) {
+      if (!(error instanceof LossPredicted)) throw error
+      reason = error.reason
+    }
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name)
     if (reason) throw createLeftoverError(member, reason, await fetchMovableCount(client, tempQueue))
     await moveRemainingMessages(group, member)

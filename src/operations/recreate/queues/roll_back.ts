@@ -29,11 +29,11 @@ const restoreService: Phase = (group) => {
   const {client} = group
   const requirements = {purpose: 'move the messages back', plugins: ['rabbitmq_shovel'], publishes: true} as const
   let check: Promise<void> | undefined
-  return restoreQueues(group, async (member) => {
+  return restoreQueues(group, async (member, guard) => {
     try {
       check ??= assertRequirements(client, requirements)
       await check
-      await moveMessages(group, member, 'back')
+      await moveMessages(group, member, 'back', guard)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
       await moveBindings(client, {...member.tempQueue, kind: 'queue'}, member.item.name)

@@ -1,7 +1,8 @@
 import * as queues from '../../../client/api/queues/index.js'
-import {AmqpError, ignoreNotFound} from '../../../client/broker_errors.js'
-import {repeatAfterPause} from '../../../client/revalidation.js'
-import {ToolError} from '../../../lib/errors.js'
+import {DeleteConditionFailed, ignoreNotFound} from '../../../client/broker_errors.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {writeIf} from '../../../client/http/revalidation.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {fetchNodeChooser} from '../../placement.js'
 import {isTemporary} from '../../temporary.js'
 import {listBindingCopies} from '../bindings.js'
@@ -48,33 +49,27 @@ const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
   queue: item.name,
 })
 
-class QueueInUse extends Error {}
-
-/** Reads the definition, bindings and counts of the old queue again. @throws QueueInUse if its deletion would lose something */
-async function assertUnused(group: QueueGroup, member: QueueReplacement): Promise<void> {
+/** Reads the definition, bindings and counts of the old queue again. @returns whether its deletion would lose nothing */
+async function isUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   const {client, vhost} = group
   const {item, queue} = member
   await assertAsPlanned(client, item, await queues.get(client, vhost, item.name, definitionFields))
   const risk = queue?.type === 'quorum' && (await findStaleReplicaRisk(client, item, await listDownNodes(client)))
   if (risk) throw new ToolError(`${risk}.`, 'unavailable')
   const isBound = (await listBindingCopies(client, item, item.name)).length > 0
-  if (isBound || !(await isEmptyAndUnused(group, member))) throw new QueueInUse()
+  return !isBound && isEmptyAndUnused(group, member)
 }
 
 /** Deletes the old queue if nothing would be lost. @returns whether it is deleted */
 async function deleteIfUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   const {item, queue} = member
-  const client = group.client.withGuard(repeatAfterPause(group.client, () => assertUnused(group, member)))
-  try {
-    await assertUnused(group, member)
-    const conditions: queues.DeleteCondition[] = queue?.type === 'classic' ? ['if-empty', 'if-unused'] : []
-    await ignoreNotFound(queues.remove(client, group.vhost, item.name, conditions))
-  } catch (error) {
-    if (error instanceof QueueInUse || error instanceof AmqpError) return false
-    throw error
-  }
-  member.wasDeleted = true
-  return true
+  const conditions: queues.DeleteCondition[] = queue?.type === 'classic' ? ['if-empty', 'if-unused'] : []
+  const remove = (client: HttpClient) => ignoreNotFound(queues.remove(client, group.vhost, item.name, conditions))
+  const isDeleted = await writeIf(group.client, () => isUnused(group, member), remove).catch(
+    ignoreError(DeleteConditionFailed),
+  )
+  if (isDeleted) member.wasDeleted = true
+  return isDeleted === true
 }
 
 /** If that fails, declares the old queue at once, because the rollback begins only when the group is done. */

@@ -1,5 +1,6 @@
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
+import {writeIf} from '../../../client/http/revalidation.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
@@ -82,8 +83,12 @@ export const deleteTemporaryQueues = (group: QueueGroup): Promise<void> =>
     group.members.filter(({hasTempQueue}) => hasTempQueue),
     ({tempQueue}) => ({action: 'delete', queue: tempQueue.name}),
     async ({tempQueue}) => {
-      if ((await countReady(group.client, tempQueue)) > 0)
+      const isDeleted = await writeIf(
+        group.client,
+        async () => (await countReady(group.client, tempQueue)) === 0,
+        (client) => ignoreNotFound(queues.remove(client, group.vhost, tempQueue.name, [])),
+      )
+      if (!isDeleted)
         throw new ToolError(`the temporary queue '${tempQueue.name}' is still receiving messages.`, 'unavailable')
-      await ignoreNotFound(queues.remove(group.client, group.vhost, tempQueue.name, []))
     },
   )

@@ -1,7 +1,6 @@
 import type {RequestListener} from 'node:http'
 
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {repeatAfterPause} from '../../../../src/client/revalidation.js'
 import {clock} from '../../../../src/lib/clock.js'
 import {mapConcurrently} from '../../../../src/lib/parallel.js'
 import {Io} from '../../../../src/output/io.js'
@@ -184,30 +183,6 @@ describe('a rate limiter', () => {
     const client = open(await flaky(1, replies(429)), {retries: 2}).withGuard(guard)
     await expect(client.delete('/a')).rejects.toThrow('the lease is lost')
     expect(times).toHaveLength(1)
-  })
-
-  it.each([
-    ['1', 0],
-    ['30', 1],
-  ])('with Retry-After: %s causes %d more checks for concurrent writes', async (seconds, checkCount) => {
-    const client = open(await flaky(1, replies(429, {'retry-after': seconds})), {retries: 2})
-    const check = vi.fn(async () => {})
-    const guarded = client.withGuard(repeatAfterPause(client, check))
-    await Promise.all(['/a', '/b', '/c'].map((path) => guarded.delete(path)))
-    expect(check).toHaveBeenCalledTimes(checkCount)
-  })
-
-  it('does not get a write if it pauses every check', async () => {
-    const {url, accepted} = await limited(30_000, {'retry-after': '30'})
-    const client = open(url, {retries: 2})
-    const check = async () => {
-      await client.get('/count')
-      await client.get('/policy')
-    }
-    await check()
-    const error = await expectToolError(repeatAfterPause(client, check)().then(() => client.delete('/a')))
-    expect(error).toMatchObject({exit: 'temporary', message: expect.stringContaining('is too low')})
-    expect(accepted).not.toContain('/api/a')
   })
 
   it('lets a read through whose path needs a probe', async () => {

@@ -73,7 +73,9 @@ async function listRequests(kind: (typeof kinds)[number], item: JsonObject): Pro
     if (/^\/(vhosts|permissions)\//.test(path)) throw new HttpError(404, '', '')
     return {rabbitmq_version: '4.3.6', name: 'guest', tags: ['administrator']}
   }
-  const client = {
+  const client: object = {
+    unguarded: {},
+    withGuard: () => client,
     put: record,
     post: record,
     delete: record,

@@ -22,7 +22,7 @@ it('lets the messages in flight finish when it is interrupted, and starts no oth
   const publications = new Publications(8)
   const publish = vi.fn(() => setImmediate())
   for (const line of [1, 2]) await publications.add(line, publish)
-  const interruption = publications.interrupt()
+  const interruption = publications.interrupt(() => true)
   void publications.add(3, publish)
   await interruption
   expect(publish).toHaveBeenCalledTimes(2)

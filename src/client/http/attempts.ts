@@ -1,0 +1,47 @@
+import {clock} from '../../lib/clock.js'
+import type {RetryDelays} from './delays.js'
+import type {HttpRequest} from './endpoint.js'
+import type {Guard} from './guards.js'
+import type {RequestAttempt} from './response.js'
+
+/** A guard of a client, and its argument. */
+export interface GuardState {
+  guard: Guard
+  hasWritten: boolean
+}
+
+interface AttemptOptions {
+  delays: RetryDelays
+  /** In the order in which they are called. */
+  guards?: readonly GuardState[] | undefined
+  /** Has the request as long as it may be taking effect. */
+  inFlight?: Set<HttpRequest>
+}
+
+/** The responses after which a request may be sent again, since it has not been processed. */
+const refusalStatuses = [401, 403, 404, 429]
+
+const mayHaveTakenEffect = (attempt: RequestAttempt) =>
+  attempt.response ? !refusalStatuses.includes(attempt.response.status) : attempt.wasSent
+
+/** Returns a copy of a request that calls its guards before each attempt, and records the time between attempts. */
+export function observeAttempts(original: HttpRequest, {delays, guards = [], inFlight}: AttemptOptions): HttpRequest {
+  let previousAttemptAt: number | undefined
+  let isUncertain = false
+  const request: HttpRequest = {
+    ...original,
+    async intercept(attempt) {
+      if (previousAttemptAt !== undefined) delays.add(previousAttemptAt)
+      previousAttemptAt = undefined
+      for (const {guard, hasWritten} of guards) await guard(hasWritten)
+      previousAttemptAt = clock.now()
+      inFlight?.add(request)
+      const result = await attempt()
+      isUncertain ||= mayHaveTakenEffect(result)
+      if (isUncertain) for (const state of guards) state.hasWritten = true
+      else inFlight?.delete(request)
+      return result
+    },
+  }
+  return request
+}

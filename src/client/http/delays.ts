@@ -1,0 +1,33 @@
+import {clock} from '../../lib/clock.js'
+
+/** The times at which requests to one cluster have waited to be sent again: after a 429, a failure or a lost response. */
+export class RetryDelays {
+  /** By `clock.now`, in the order of their ends. They overlap if several requests have waited at the same time. */
+  readonly #intervals: {startMs: number; endMs: number}[] = []
+  #lastTurn: Promise<void> = Promise.resolve()
+
+  /** Records a delay that ends now. @param startMs by `clock.now` */
+  add(startMs: number): void {
+    this.#intervals.push({startMs, endMs: clock.now()})
+  }
+
+  /** Returns for how many milliseconds at least one request has waited. @param sinceMs by `clock.now` */
+  sumSince(sinceMs: number): number {
+    let sumMs = 0
+    let countedFromMs = Number.POSITIVE_INFINITY
+    const first = this.#intervals.findLastIndex(({endMs}) => endMs <= sinceMs) + 1
+    for (const {startMs, endMs} of this.#intervals.slice(first).reverse()) {
+      sumMs += Math.max(0, Math.min(endMs, countedFromMs) - Math.max(startMs, sinceMs))
+      countedFromMs = Math.min(countedFromMs, startMs)
+    }
+    return sumMs
+  }
+
+  /** Waits until all earlier callers have ended their turn. @returns a function that ends this one */
+  takeTurn(): Promise<() => void> {
+    const previousTurn = this.#lastTurn
+    return new Promise((startTurn) => {
+      this.#lastTurn = previousTurn.then(() => new Promise((endTurn) => startTurn(endTurn)))
+    })
+  }
+}

@@ -1,0 +1,81 @@
+import {clock} from '../../lib/clock.js'
+import type {RetryDelays} from './delays.js'
+import {type Guard, OutdatedCheck} from './guards.js'
+
+/** The parts of HttpClient that are used here. It uses this module itself. */
+interface Client {
+  readonly delays: RetryDelays
+}
+
+/** Covers one `Retry-After: 1` between a check and its write. */
+const minToleranceMs = 1500
+
+/** A check that a rate limiter always delays for longer than this proves too little. */
+const maxToleranceMs = 15_000
+
+/**
+ * Creates a guard (see `HttpClient.withGuard`) for writes that are safe only right after a check. It has the check
+ * repeated if any request has waited for a retry since the check began. Concurrent writes share a repetition.
+ *
+ * A steady rate limiter delays every repetition too, like a slow link. So from the second one on, the guard tolerates as
+ * much delay as the last two have both had, and 1.5 seconds more.
+ *
+ * @param check must send no write that has such a guard itself
+ * @param checkedAt when the caller began to check, by `clock.now`
+ */
+export function repeatAfterDelay(client: Client, check: () => Promise<unknown>, checkedAt: number): Guard {
+  let startedAt = checkedAt
+  let toleranceMs = 0
+  let previousDelayMs: number | undefined
+  let repetition: Promise<void> | undefined
+  const runCheck = async () => {
+    const now = clock.now()
+    await check()
+    startedAt = now
+    const delayMs = client.delays.sumSince(startedAt)
+    if (previousDelayMs !== undefined)
+      toleranceMs = Math.min(maxToleranceMs, Math.min(previousDelayMs, delayMs) + minToleranceMs)
+    previousDelayMs = delayMs
+  }
+  const repeat = () => (repetition ??= runCheck().finally(() => (repetition = undefined)))
+  return () => {
+    if (client.delays.sumSince(startedAt) > toleranceMs) throw new OutdatedCheck(repeat)
+  }
+}
+
+/** Runs a check, and returns the guard of `repeatAfterDelay` for it. */
+export async function runCheck(client: Client, check: () => Promise<unknown>): Promise<Guard> {
+  const guard = repeatAfterDelay(client, check, clock.now())
+  await check()
+  return guard
+}
+
+/** Limits a guard to the first write, for a check that would take that write for the change of another client. */
+export const untilWritten =
+  (guard: Guard): Guard =>
+  (hasWritten) =>
+    hasWritten ? undefined : guard(hasWritten)
+
+/**
+ * Writes if a condition holds. It is tested again after a delay; see `repeatAfterDelay`.
+ *
+ * @param write must use the client that it is given
+ * @returns whether the condition has held
+ */
+export async function writeIf<C extends Client & {withGuard(guard: Guard): C}>(
+  client: C,
+  condition: () => Promise<boolean>,
+  write: (client: C) => Promise<unknown>,
+): Promise<boolean> {
+  const failure = new Error('The condition does not hold.')
+  const check = async () => {
+    if (!(await condition())) throw failure
+  }
+  try {
+    await write(client.withGuard(await runCheck(client, check)))
+    return true
+  } catch (error) {
+    if (error === failure) return false
+    throw error
+  }
+}
