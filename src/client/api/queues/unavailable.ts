@@ -57,10 +57,12 @@ async function listUnresponsive(client: HttpClient, vhost: string, names: readon
 /**
  * Lists the unavailable classic queues whose bindings the API omits: `GET /api/queues/{vhost}`. Empty from 3.13 on; see
  * `treatsDownQueuesAsMissing`.
+ *
+ * @param name restricts the listing to one queue
  */
-export async function listWithUnknownBindings(client: HttpClient, vhost: string): Promise<Queue[]> {
+export async function listWithUnknownBindings(client: HttpClient, vhost: string, name?: string): Promise<Queue[]> {
   if (!(await treatsDownQueuesAsMissing(client))) return []
-  const records = await list(client, vhost, fields, {source: 'metadata'})
+  const records = await list(client, vhost, fields, {source: 'metadata', ...(name !== undefined && {name})})
   return records.filter((queue) => queue.type === 'classic' && !isAvailable(queue))
 }
 

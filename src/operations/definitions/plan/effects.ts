@@ -2,7 +2,7 @@ import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions/index.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
-import {listUnavailable, listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
+import {listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
 import {hasRates} from '../../../client/api/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -231,9 +231,8 @@ async function withOutageBlockers(client: HttpClient, vhost: string, changes: re
   if (affected.length === 0 || !(await treatsDownQueuesAsMissing(client))) return changes
   const names = [...new Set(affected.map(({item}) => nameOf(item)))]
   // Any queue may be bound to an exchange.
-  const hidingQueues = affected.some(({kind}) => kind === exchange)
-    ? await listWithUnknownBindings(client, vhost)
-    : (await listUnavailable(client, vhost, names)).filter(({type}) => type === 'classic')
+  const isOneQueue = names.length === 1 && !affected.some(({kind}) => kind === exchange)
+  const hidingQueues = await listWithUnknownBindings(client, vhost, isOneQueue ? names[0] : undefined)
   if (hidingQueues.length === 0) return changes
   const {rabbitmq_version: version} = await overview.get(client)
   return changes.map((change) => {
