@@ -70,16 +70,20 @@ describe.concurrent('while one queue is unresponsive', () => {
     expect(stdout).toMatch(/^shop\torders\t3$/m)
   })
 
-  it.runIf(canQueryOneQueue)('the counts of the others are from after the wait for it', async () => {
+  it.runIf(canQueryOneQueue)('the other queues and their counts are from after the wait for it', async () => {
     await sendRequest(broker, 'PUT', '/queues/shop/arrivals', {durable: true})
     const proxy = new InterceptingProxy(broker.url)
     const url = await proxy.http(async (request, response) => {
       // This request follows the one that has timed out.
-      if (/\/stuck\?(?!.*enable_queue_totals)/.test(`${request.url}`)) await fillQueue(broker, 'shop', 'arrivals', 5)
+      if (/\/stuck\?(?!.*enable_queue_totals)/.test(`${request.url}`)) {
+        await fillQueue(broker, 'shop', 'arrivals', 5)
+        await sendRequest(broker, 'PUT', '/queues/shop/latecomer', {durable: true})
+      }
       await passThrough(request, response, proxy)
     })
     const {stdout} = await runRmqctl({...broker, url}, ['list_queues', '-p', 'shop'], asRmqctl).finally(proxy.close)
     expect(stdout).toMatch(/^arrivals\t5$/m)
+    expect(stdout).toMatch(/^latecomer\t/m)
   })
 
   it('doctor reports it, and checks the others', async () => {

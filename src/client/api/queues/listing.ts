@@ -247,7 +247,8 @@ export async function listWithAndWithoutTotals(
 ): Promise<[Queue[], Queue[]]> {
   // A queue reports the mirrors that it once had (seen on 3.13.7).
   const reportedFields = fields.filter((field) => !mirrorFields.includes(field))
-  const records = request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics)
+  const listRecords = () => request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics)
+  const records = listRecords()
   const {remainingMs} = client
   const queueCount = records.then(
     ({length}) => length,
@@ -271,7 +272,8 @@ export async function listWithAndWithoutTotals(
       })
     return (await mapConcurrently(groups, listGroup)).flat()
   }
-  return [await client.waitFor('an unresponsive queue', split), declared]
+  // A queue that was declared during the wait has a record, but no counts.
+  return [await client.waitFor('an unresponsive queue', split), await listRecords()]
 }
 
 /** Each takes a connection for 15 seconds. A frozen node would make it all of its queues. */
