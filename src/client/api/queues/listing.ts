@@ -16,7 +16,14 @@ import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {assertStatistics, hasStatistics, noStatistics, queueTotalsOnly} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
-import {hasOwnCounts, isNotFoundConclusive, queryQueue, queueTimeoutMs} from './single.js'
+import {
+  hasFoundUnresponsive,
+  hasOwnCounts,
+  isNotFoundConclusive,
+  queryQueue,
+  queueTimeoutMs,
+  recheckTimeoutMs,
+} from './single.js'
 
 /** Selects the queue with a name, or up to 500 queues whose names start with a prefix. */
 interface NameFilter {
@@ -228,10 +235,11 @@ async function listWithTotals(client: HttpClient, request: QueueRequest, fields:
 }
 
 /**
- * How much longer than the metadata store the queues may take to respond to a listing: ten seconds, and a millisecond for
- * each. A short --timeout must leave time for the split requests.
+ * How much longer than the metadata store the queues may take to respond to a listing: ten seconds, besides a millisecond
+ * for each. A short --timeout must leave time for the split requests, and a known cause need not be waited for again.
  */
-const toListingTimeoutMs = (queueCount: number, remainingMs: number) => Math.min(10_000, remainingMs / 4) + queueCount
+const getListingTimeoutMs = (client: HttpClient) =>
+  Math.min(hasFoundUnresponsive(client) ? recheckTimeoutMs : 10_000, client.remainingMs / 4)
 
 /**
  * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`. One unresponsive queue
@@ -249,12 +257,12 @@ export async function listWithAndWithoutTotals(
   const reportedFields = fields.filter((field) => !mirrorFields.includes(field))
   const listRecords = () => request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics)
   const records = listRecords()
-  const {remainingMs} = client
+  const timeoutMs = getListingTimeoutMs(client)
   const queueCount = records.then(
     ({length}) => length,
     () => 0,
   )
-  const sender = client.withResponseTimeout(queueCount.then((count) => toListingTimeoutMs(count, remainingMs)))
+  const sender = client.withResponseTimeout(queueCount.then((count) => timeoutMs + count))
   const [reports, declared] = await Promise.all([
     request(reportedFields, queueTotalsOnly, sender).catch(ignoreError(NoResponse)),
     records,

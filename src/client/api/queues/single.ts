@@ -1,6 +1,8 @@
+import {getOrCompute} from '../../../lib/collections.js'
 import {ignoreStatus, NoResponse, onStatus} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {availabilityFields, countOf} from '../../../model/queue_counts.js'
+import {keyOf} from '../../../model/topology.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {noStatistics, queueTotalsOnly} from '../statistics.js'
@@ -13,12 +15,23 @@ export const maxNamedObjects = 20
 /** The default of `rabbitmqctl list_unresponsive_queues --queue-timeout`. */
 export const queueTimeoutMs = 15_000
 
+/** How long a request waits for a queue that has already failed to respond to the same client. */
+export const recheckTimeoutMs = 1000
+
+/** The queues that were unresponsive when a client last queried them. */
+const unresponsiveQueues = new WeakMap<HttpClient, Set<string>>()
+
+/** Whether a queue was unresponsive when `queryQueue` last sent `GET /api/queues/{vhost}/{name}` for it. */
+export const hasFoundUnresponsive = (client: HttpClient): boolean =>
+  Boolean(unresponsiveQueues.get(client.unguarded)?.size)
+
 /**
  * Asks one queue for its state and counts: `GET /api/queues/{vhost}/{name}?enable_queue_totals=true`. Unlike a listing,
  * it queries no other queue. The response has no counts before 3.13.1, and see `hasOwnCounts`.
  *
  * @param fields the response fields to request, in addition to those that `describeOutage` needs
- * @returns `undefined` for 404; see `isNotFoundConclusive`. The state is `unresponsive` after `timeoutMs`.
+ * @returns `undefined` for 404; see `isNotFoundConclusive`. The state is `unresponsive` after `timeoutMs`, or after
+ *   a second if it was so the last time.
  * @throws InvalidName (65) if a name is not a valid path segment
  */
 export async function queryQueue(
@@ -31,15 +44,19 @@ export async function queryQueue(
   const request = (sender: HttpClient, query: object) =>
     sender.get<Queue>(path`/queues/${vhost}/${name}`, {columns, ...query}).catch(ignoreStatus(404))
   const withState = (state: string, queue?: Queue) => ({...queue, vhost, name, state}) as Queue
+  const unresponsive = getOrCompute(unresponsiveQueues, client.unguarded, () => new Set())
+  const key = keyOf({vhost, name})
+  const sender = client.withResponseTimeout(unresponsive.has(key) ? Math.min(timeoutMs, recheckTimeoutMs) : timeoutMs)
   try {
     // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
-    return await request(client.withResponseTimeout(timeoutMs), queueTotalsOnly).catch(
-      onStatus([500], () => withState('down')),
-    )
+    const queue = await request(sender, queueTotalsOnly).catch(onStatus([500], () => withState('down')))
+    unresponsive.delete(key)
+    return queue
   } catch (error) {
     if (!(error instanceof NoResponse)) throw error
     // The queue is to blame only if the broker responds without it.
     const record = await request(client, noStatistics)
+    if (record) unresponsive.add(key)
     return record && withState('unresponsive', record)
   }
 }
