@@ -496,7 +496,14 @@ describe('publish_message --concurrency', () => {
     const toLine = (payload: string) => JSON.stringify({queue: 'fast', exchange: `gone${Number(payload) % 2}`, payload})
     writeFileSync(file, payloads.map((payload) => `${toLine(payload)}\n`).join(''))
   }
-  const parseLines = (text = '') => text.split(', ').filter(Boolean).map(Number)
+  const parseLines = (text = '') =>
+    text
+      .split(', ')
+      .filter(Boolean)
+      .flatMap((range) => {
+        const [first = 0, last = first] = range.split('-').map(Number)
+        return Array.from({length: last - first + 1}, (_, index) => first + index)
+      })
 
   it.each(['a failure', 'Ctrl-C'])('reports the lines to resume with after %s', async (cause) => {
     await declare('fast')
@@ -514,8 +521,10 @@ describe('publish_message --concurrency', () => {
     const child = spawnRmqctl({...broker, url}, restore, asRmqctl)
     const {stderr} = await collectOutcome(child)
     const [, count, last, gaps] =
-      /(\d+) messages were published, up to line (\d+)(?: except lines? (\d+(?:, \d+)*))?/.exec(stderr) ?? []
-    const unknown = parseLines(/may also have received lines? ([\d, ]+)/.exec(stderr)?.[1]).map((line) => `${line - 1}`)
+      /(\d+) messages were published, up to line (\d+)(?: except lines? ([\d-]+(?:, [\d-]+)*))?/.exec(stderr) ?? []
+    const unknown = parseLines(/may also have received lines? ([\d, -]+)/.exec(stderr)?.[1]).map(
+      (line) => `${line - 1}`,
+    )
     const rest = ids.filter((_, index) => index >= Number(last) || parseLines(gaps).includes(index + 1))
     expect(rest, stderr).toHaveLength(ids.length - Number(count))
     expect(unknown.length, stderr).toBeGreaterThan(0)

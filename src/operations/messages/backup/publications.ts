@@ -99,4 +99,14 @@ export class Publications {
   }
 }
 
-const formatLines = (lines: readonly number[]) => `${lines.length === 1 ? 'line' : 'lines'} ${lines.join(', ')}`
+/** Such as `lines 20, 22-25`. @param lines in ascending order */
+function formatLines(lines: readonly number[]): string {
+  const ranges: {first: number; last: number}[] = []
+  for (const line of lines) {
+    const previous = ranges.at(-1)
+    if (previous?.last === line - 1) previous.last = line
+    else ranges.push({first: line, last: line})
+  }
+  const text = ranges.map(({first, last}) => (first === last ? `${first}` : `${first}-${last}`)).join(', ')
+  return `${lines.length === 1 ? 'line' : 'lines'} ${text}`
+}

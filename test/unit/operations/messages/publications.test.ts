@@ -28,3 +28,14 @@ it('lets the messages in flight finish when it is interrupted, and starts no oth
   expect(publish).toHaveBeenCalledTimes(2)
   expect([publications.summary, publications.caveat]).toEqual(['2 messages were published, up to line 2', ''])
 })
+
+it('names consecutive lines as a range', async () => {
+  const publications = new Publications(9)
+  const publish = async (line: number) => {
+    await setImmediate()
+    if (![3, 7].includes(line)) throw new Error('rejected')
+  }
+  await Promise.all([1, 2, 3, 4, 5, 6, 7].map((line) => publications.add(line, () => publish(line))))
+  await publications.settle()
+  expect(publications.summary).toBe('2 messages were published, up to line 7 except lines 1-2, 4-6')
+})
