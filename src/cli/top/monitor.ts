@@ -7,6 +7,7 @@ import {addDetails, listDownQueues, listFirstPage, type MonitoredQueue} from '..
 import {describeMissingAccess} from '../../client/api/session/access.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {concurrency} from '../../lib/parallel.js'
 import {isAvailable} from '../../model/queue_counts.js'
 import {isDescending, isSelected, type TopSnapshot, type TopViewState} from './state.js'
 
@@ -31,6 +32,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   const detailed = await Promise.all(otherQueues.map((queue) => addDetails(client, queue)))
   const queues = [...downQueues, ...sortByCurrentCounts(detailed, selection)]
   const hint = total === 0 && filter === '' ? await describeMissingAccess(client, vhost) : undefined
+  const tookMs = performance.now() - startMs
   return {
     totals,
     nodes,
@@ -40,9 +42,16 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
     vhost,
     connections,
     vhosts: vhostList.sort(),
-    tookMs: performance.now() - startMs,
+    tookMs,
+    busyMs: subtractLatency(tookMs, client.latencyMs, otherQueues),
     fetchedAt: new Date(),
   }
+}
+
+/** Estimates how long a refresh has kept the broker busy. Two round trips precede the requests of `addDetails`. */
+export function subtractLatency(tookMs: number, latencyMs: number, queues: readonly Pick<MonitoredQueue, 'type'>[]) {
+  const requestCount = queues.length + queues.filter(({type}) => type === 'classic').length
+  return Math.max(0, tookMs - (2 + Math.ceil(requestCount / concurrency)) * latencyMs)
 }
 
 /** The page is sorted by older counts than those that are shown. A queue that does not report any comes first. */
@@ -63,7 +72,7 @@ function includeSelectedQueue(queues: MonitoredQueue[], viewState: TopViewState)
 
 /**
  * Returns the seconds between refreshes: the configured interval or, to limit the load on the broker, ten times the
- * duration of the last refresh (up to 30 seconds), whichever is longer.
+ * time that it has spent on the last refresh (up to 30 seconds), whichever is longer.
  */
-export const getRefreshInterval = ({tookMs}: Pick<TopSnapshot, 'tookMs'>, {seconds}: {seconds: number}): number =>
-  Math.max(seconds, Math.min(30, Math.ceil(tookMs / 100)))
+export const getRefreshInterval = ({busyMs}: Pick<TopSnapshot, 'busyMs'>, {seconds}: {seconds: number}): number =>
+  Math.max(seconds, Math.min(30, Math.ceil(busyMs / 100)))

@@ -19,6 +19,8 @@ export interface TopSnapshot {
   hint?: string | undefined
   /** The duration of all requests of the refresh. */
   tookMs: number
+  /** The part of `tookMs` that the latency of the link does not explain. */
+  busyMs: number
   fetchedAt: Date
 }
 

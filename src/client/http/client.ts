@@ -139,6 +139,11 @@ export class HttpClient {
     return this.#failover.delays
   }
 
+  /** An estimate of the round-trip time: that of the fastest response of the current endpoint, or infinity. */
+  get latencyMs(): number {
+    return this.#failover.current.latencyMs
+  }
+
   /** The URL of the current endpoint, without userinfo, for messages. */
   get url(): string {
     return this.#failover.current.url

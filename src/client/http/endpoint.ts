@@ -67,6 +67,8 @@ export class Endpoint {
   readonly #hooks: ClientHooks
   readonly #prefix: string
   hasResponded = false
+  /** The shortest time from sending a request to the start of its response. */
+  latencyMs = Number.POSITIVE_INFINITY
   /** The URL and any proxy, as shown in messages. */
   readonly #label: string
   /** The paths of the probes that reached the broker unaltered. */
@@ -206,6 +208,7 @@ export class Endpoint {
         onHeaders: () => {
           progress.hasHeaders = true
           this.hasResponded = true
+          this.latencyMs = Math.min(this.latencyMs, clock.now() - sentAtMs)
           deadline.extend()
           deadline.endResponseLimit()
         },

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {getRefreshInterval} from '../../../src/cli/top/monitor.js'
+import {getRefreshInterval, subtractLatency} from '../../../src/cli/top/monitor.js'
 import {
   applyKey,
   createViewState,
@@ -78,6 +78,7 @@ const snapshot: TopSnapshot = {
   connections: [],
   vhosts: ['/', 'orders'],
   tookMs: 120,
+  busyMs: 100,
   fetchedAt: new Date(0),
 }
 
@@ -113,10 +114,15 @@ describe('the keys of top', () => {
   })
 
   it('change the interval, which is never shorter than the minimum for the broker', () => {
-    expect(getRefreshInterval({tookMs: 100}, pressAll())).toBe(5)
-    expect(getRefreshInterval({tookMs: 100}, pressAll('+'))).toBe(10)
-    expect(getRefreshInterval({tookMs: 1200}, pressAll('-'))).toBe(12)
-    expect(getRefreshInterval({tookMs: 9000}, pressAll())).toBe(30)
+    expect(getRefreshInterval({busyMs: 100}, pressAll())).toBe(5)
+    expect(getRefreshInterval({busyMs: 100}, pressAll('+'))).toBe(10)
+    expect(getRefreshInterval({busyMs: 1200}, pressAll('-'))).toBe(12)
+    expect(getRefreshInterval({busyMs: 9000}, pressAll())).toBe(30)
+  })
+
+  it('does not take the latency of the link for load', () => {
+    const queues = Array(20).fill({type: 'classic'})
+    expect([1, 200, 300].map((latencyMs) => subtractLatency(1500, latencyMs, queues))).toEqual([1493, 100, 0])
   })
 })
 

@@ -145,6 +145,17 @@ describe('Retry-After', () => {
   })
 })
 
+it('takes the fastest response for the latency', async () => {
+  const delaysMs = [300, 100, 200]
+  const port = await servers.http((_request, response) => {
+    vi.advanceTimersByTime(delaysMs.shift() ?? 0)
+    response.writeHead(200, brokerHeaders).end('{}')
+  })
+  const client = open(`http://127.0.0.1:${port}`)
+  while (delaysMs.length > 0) await client.get('/x')
+  expect(client.latencyMs).toBe(100)
+})
+
 it('has the whole timeout left before the first request', () => {
   expect(open('http://127.0.0.1:1', {timeout: 10}).remainingMs).toBe(10_000)
 })
