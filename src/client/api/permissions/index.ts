@@ -4,7 +4,6 @@ import {
   HttpError,
   InvalidName,
   ignoreError,
-  ignoreStatus,
   onStatus,
   ToolError,
   UnsupportedFeature,
@@ -19,20 +18,9 @@ import * as session from '../session/index.js'
 import * as users from '../users/index.js'
 import {nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
+import {find, type Grant, type Grantee, type Permissions} from './grant.js'
 
-export type Permissions = {
-  configure: string
-  write: string
-  read: string
-}
-
-/** The user that permissions are granted to, and the virtual host in which they apply. */
-type Grantee = {
-  user: string
-  vhost: string
-}
-
-export type Grant = Permissions & Grantee
+export {find, type Grant, type Permissions}
 
 /** The routing key patterns for one topic exchange. */
 export type TopicPermissions = {
@@ -50,14 +38,6 @@ export const list = (client: HttpClient) => client.list<Grant>('/permissions')
 
 /** Lists the topic permissions of all users in all virtual hosts: `GET /api/topic-permissions` (administrators only). */
 export const listTopics = (client: HttpClient) => emptyIfUnsupported(client.list<TopicGrant>('/topic-permissions'))
-
-/**
- * Fetches the permissions of a user in a virtual host: `GET /api/permissions/{vhost}/{user}` (administrators only).
- *
- * @returns `undefined` if there are none, or if the user or the virtual host does not exist
- */
-export const find = async (client: HttpClient, vhost: string, username: string) =>
-  client.get<Grant>(path`/permissions/${vhost}/${username}`, {}, {configure: 'string'}).catch(ignoreStatus(404))
 
 /**
  * Lists the permissions in a virtual host: `GET /api/vhosts/{vhost}/permissions`.

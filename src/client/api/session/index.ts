@@ -1,7 +1,7 @@
 import {HttpError, InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
+import {find as findGrant} from '../permissions/grant.js'
 
 export interface CurrentUser {
   name: string
@@ -65,7 +65,7 @@ export async function withPermissionHint(client: HttpClient, vhost: string, erro
   if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
   const {name} = await whoami(client)
   // The reason is the same for every refusal of the connection, as opposed to that of a resource.
-  if (error.reason === 'Access refused.' && (await hasGrant(client, vhost, name)))
+  if (error.reason === 'Access refused.' && (await findGrant(client, vhost, name).catch(ignoreError(ToolError))))
     return new ToolError(
       `${error.message} The user has permissions, but each such request opens a connection: check max-connections with list_vhost_limits and list_user_limits, or send fewer at once.`,
       'noPermission',
@@ -76,12 +76,6 @@ export async function withPermissionHint(client: HttpClient, vhost: string, erro
     'noPermission',
     {cause: error},
   )
-}
-
-/** Whether a user is known to have permissions: `GET /api/permissions/{vhost}/{user}` (administrators only). */
-async function hasGrant(client: HttpClient, vhost: string, username: string): Promise<boolean> {
-  const fetchGrant = async () => client.get(path`/permissions/${vhost}/${username}`)
-  return (await fetchGrant().catch(ignoreError(ToolError))) !== undefined
 }
 
 /** Tells a user how to get permissions in a virtual host, as a clause. */

@@ -1,0 +1,25 @@
+import {ignoreStatus} from '../../../lib/errors.js'
+import type {HttpClient} from '../../http/client.js'
+import {path} from '../../http/path.js'
+
+export type Permissions = {
+  configure: string
+  write: string
+  read: string
+}
+
+/** The user that permissions are granted to, and the virtual host in which they apply. */
+export type Grantee = {
+  user: string
+  vhost: string
+}
+
+export type Grant = Permissions & Grantee
+
+/**
+ * Fetches the permissions of a user in a virtual host: `GET /api/permissions/{vhost}/{user}` (administrators only).
+ *
+ * @returns `undefined` if there are none, or if the user or the virtual host does not exist
+ */
+export const find = async (client: HttpClient, vhost: string, username: string) =>
+  client.get<Grant>(path`/permissions/${vhost}/${username}`, {}, {configure: 'string'}).catch(ignoreStatus(404))
