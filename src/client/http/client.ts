@@ -1,18 +1,9 @@
 import {getOrCompute} from '../../lib/collections.js'
-import {
-  HttpError,
-  ignoreStatus,
-  isTransient,
-  TooLarge,
-  ToolError,
-  UnexpectedResponse,
-  UnknownOutcome,
-} from '../../lib/errors.js'
-import {type Json, parse, smallJsonLength, stringify} from '../../lib/json.js'
+import {HttpError, isTransient, ToolError, UnknownOutcome} from '../../lib/errors.js'
+import {parse, stringify} from '../../lib/json.js'
 import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/capabilities.js'
 import {readsStatistics} from '../data_sources.js'
 import {normalizeResponse} from '../old_responses.js'
-import {hasAmbiguousTable} from '../table_values.js'
 import {type GuardState, observeAttempts} from './attempts.js'
 import type {Credentials} from './auth.js'
 import type {ChangeTracker} from './changes.js'
@@ -23,6 +14,7 @@ import {avoidFixedRoutes} from './fixed_routes.js'
 import {type Guard, sendWithCurrentChecks} from './guards.js'
 import type {Login} from './login.js'
 import type {AccountSettings, ChangeRequest, ConnectionLimits} from './options.js'
+import {describeSource, parseResponse} from './parse_response.js'
 import {
   type HttpResponse,
   hasBrokerHeaders,
@@ -31,11 +23,10 @@ import {
   proxyBlockedError,
   toResponseError,
 } from './response.js'
-import {isTooExpensiveToParse, limitHeapGrowth} from './response_size.js'
 import {runCheck, untilWritten} from './revalidation.js'
 import {StatisticsWait} from './statistics_wait.js'
 import {type ChangeOutcome, recoverChange, toUnknownOutcome} from './unknown_outcomes.js'
-import {type ResponseShape, validateList, validateObject} from './validate.js'
+import {omitUnrequestedFields, type ResponseShape, validateList, validateObject} from './validate.js'
 
 /** A path that every management user may read. */
 const overviewPath = '/api/overview?columns=node&disable_stats=true'
@@ -257,32 +248,10 @@ export class HttpClient {
     // itself may need the overview.
     if (precedesWait && wait?.hasStarted && (wait.isOver || (await this.awaitStatistics())))
       return this.#getJson(path, query)
-    const source = `${response.label} responded to GET ${request.path}`
-    const isLarge = response.text.length > smallJsonLength
-    if (response.text.length > 5 * smallJsonLength) limitHeapGrowth()
-    if (isLarge && isTooExpensiveToParse(response.text))
-      throw new TooLarge({summary: `${source} with more data than rmqctl can read`})
-    try {
-      const body = (await parse(response.text)) as Json
-      const isAmbiguous = response.text.includes('"undefined"') && hasAmbiguousTable(body)
-      const value = isAmbiguous ? await this.#restoreNulls(request, body) : body
-      this.#failover.checkDeadline()
-      return {value: normalizeResponse(path, query?.columns, value), source}
-    } catch (error) {
-      // Excessively nested JSON causes a RangeError.
-      if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error
-      if (!/json/i.test(response.contentType)) throw toResponseError(request, response)
-      throw new UnexpectedResponse(`${source} with invalid JSON.`)
-    }
-  }
-
-  /** Repeats a request for Erlang terms, which unlike the API's JSON distinguish null from the text `undefined`. */
-  async #restoreNulls(request: HttpRequest, body: Json): Promise<Json> {
-    const response = await this.#sendListing({...request, headers: {accept: 'application/bert'}}).catch(
-      ignoreStatus(406),
-    )
-    const {restoreNulls} = await import('./null_values.js')
-    return restoreNulls(body, Buffer.from(response?.text ?? '', 'latin1'), (warning) => this.warn(warning))
+    const fetchTerms = () => this.#sendListing({...request, headers: {accept: 'application/bert'}})
+    const value = await parseResponse(request, response, {fetchTerms, warn: (warning) => this.warn(warning)})
+    this.#failover.checkDeadline()
+    return {value: normalizeResponse(path, query?.columns, value), source: describeSource(request, response)}
   }
 
   async #sendListing(request: HttpRequest): Promise<HttpResponse> {
@@ -348,7 +317,7 @@ export class HttpClient {
 
   async #sendAndParse(request: HttpRequest): Promise<{value: unknown; source: string}> {
     const response = await this.#send(request)
-    const source = `${response.label} responded to ${request.method} ${request.path}`
+    const source = describeSource(request, response)
     return {value: response.text === '' ? undefined : await parse(response.text), source}
   }
 
@@ -513,11 +482,4 @@ export class HttpClient {
       ({rabbitmq_version: version}) => [version],
       () => [],
     )
-}
-
-/** Removes the fields that the `columns` query parameter does not request. */
-function omitUnrequestedFields<T>(shape: ResponseShape<T>, query: Record<string, string> = {}): ResponseShape<T> {
-  const columns = query.columns?.split(',').map((column) => column.split('.', 1)[0])
-  if (!columns) return shape
-  return Object.fromEntries(Object.entries(shape).filter(([field]) => columns.includes(field))) as ResponseShape<T>
 }

@@ -78,3 +78,13 @@ function describeType(value: unknown): string {
   const type = (['string', 'number', 'list', 'object'] as const).find((candidate) => typeGuards[candidate](value))
   return type ? typeDescriptions[type] : String(value)
 }
+
+/** Removes the fields that the `columns` query parameter does not request. */
+export function omitUnrequestedFields<T>(
+  shape: ResponseShape<T>,
+  query: Record<string, string> = {},
+): ResponseShape<T> {
+  const columns = query.columns?.split(',').map((column) => column.split('.', 1)[0])
+  if (!columns) return shape
+  return Object.fromEntries(Object.entries(shape).filter(([field]) => columns.includes(field))) as ResponseShape<T>
+}

@@ -1,0 +1,44 @@
+import {ignoreStatus, TooLarge, UnexpectedResponse} from '../../lib/errors.js'
+import {type Json, parse, smallJsonLength} from '../../lib/json.js'
+import {hasAmbiguousTable} from '../table_values.js'
+import {type HttpResponse, type RequestLine, toResponseError} from './response.js'
+import {isTooExpensiveToParse, limitHeapGrowth} from './response_size.js'
+
+interface ParseOptions {
+  /** Repeats the request for Erlang terms, which unlike the API's JSON distinguish null from the text `undefined`. */
+  fetchTerms: () => Promise<HttpResponse>
+  warn: (warning: string) => void
+}
+
+/** Identifies a response in error messages, as the start of a sentence. */
+export const describeSource = ({method, path}: RequestLine, {label}: HttpResponse): string =>
+  `${label} responded to ${method} ${path}`
+
+/**
+ * Parses the JSON in the response to a GET.
+ *
+ * @throws TooLarge (69) if that would take too much memory, UnexpectedResponse (69) if it is invalid
+ */
+export async function parseResponse(
+  request: RequestLine,
+  response: HttpResponse,
+  {fetchTerms, warn}: ParseOptions,
+): Promise<Json> {
+  const {text} = response
+  const source = describeSource(request, response)
+  if (text.length > 5 * smallJsonLength) limitHeapGrowth()
+  if (text.length > smallJsonLength && isTooExpensiveToParse(text))
+    throw new TooLarge({summary: `${source} with more data than rmqctl can read`})
+  try {
+    const body = (await parse(text)) as Json
+    if (!text.includes('"undefined"') || !hasAmbiguousTable(body)) return body
+    const terms = await fetchTerms().catch(ignoreStatus(406))
+    const {restoreNulls} = await import('./null_values.js')
+    return restoreNulls(body, Buffer.from(terms?.text ?? '', 'latin1'), warn)
+  } catch (error) {
+    // Excessively nested JSON causes a RangeError.
+    if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error
+    if (!/json/i.test(response.contentType)) throw toResponseError(request, response)
+    throw new UnexpectedResponse(`${source} with invalid JSON.`)
+  }
+}
