@@ -72,10 +72,12 @@ describe.concurrent('while one queue is unresponsive', () => {
 
   it.runIf(canQueryOneQueue)('the other queues and their counts are from after the wait for it', async () => {
     await sendRequest(broker, 'PUT', '/queues/shop/arrivals', {durable: true})
+    let hasTimedOut = false
     const proxy = new InterceptingProxy(broker.url)
     const url = await proxy.http(async (request, response) => {
       // This request follows the one that has timed out.
-      if (/\/stuck\?(?!.*enable_queue_totals)/.test(`${request.url}`)) {
+      if (!hasTimedOut && /\/stuck\?(?!.*enable_queue_totals)/.test(`${request.url}`)) {
+        hasTimedOut = true
         await fillQueue(broker, 'shop', 'arrivals', 5)
         await sendRequest(broker, 'PUT', '/queues/shop/latecomer', {durable: true})
       }
