@@ -7,6 +7,8 @@ import * as messages from '../client/api/messages/index.js'
 import {createNullHeaderWarner} from '../client/api/messages/losses.js'
 import * as queues from '../client/api/queues/index.js'
 import {QueueNotFound} from '../client/broker_errors.js'
+import type {HttpClient} from '../client/http/client.js'
+import {runCheck} from '../client/http/revalidation.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {describeRisk} from '../model/risks/risk.js'
@@ -116,7 +118,9 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const queue = {...found, vhost, name}
     if (queue.type === 'stream')
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
-    if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, queue)
+    const needsRoute = reject && !this.flags['allow-data-loss']
+    const guard = needsRoute && (await runCheck(this.client, () => assertDeadLettersArrive(this.client, queue)))
+    const client = guard ? this.client.withGuard(guard) : this.client
     const ackMode = remove ? 'remove' : reject ? 'reject' : 'keep'
     const plan = await planPeek(this.client, queue)
     if (plan.risk && !this.flags['allow-data-loss'])
@@ -126,7 +130,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       )
     let received: messages.ReceivedMessage[] = []
     await withPeeks(this.client, this.context, plan, async (peek) => {
-      if (ackMode !== 'keep') return this.#drain(queue, ackMode, peek)
+      if (ackMode !== 'keep') return this.#drain(client, queue, ackMode, peek)
       received = await peek(() => messages.get(this.client, queue, {count, ackMode, truncate}))
       await this.#printMessages(received)
     })
@@ -169,10 +173,10 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   /** Removes messages, each of them after it was printed. */
-  async #drain(queue: queues.Queue, ackMode: 'remove' | 'reject', peek: Peek): Promise<void> {
+  async #drain(client: HttpClient, queue: queues.Queue, ackMode: 'remove' | 'reject', peek: Peek): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = this.#file ? 'json_stream' : raw || this.#isText ? 'text' : this.printer.formatterName
-    await backUpMessages(this.client, this.context, {
+    await backUpMessages(client, this.context, {
       vhost,
       name: this.args.queue,
       count,

@@ -79,8 +79,7 @@ describe('add_vhost', () => {
         .reply(200, [{name: 'orders'}])
       management().get('/api/permissions').reply(200, grants)
     }
-    post().reply(204)
-    getVhost().reply(200, {name: 'orders'})
+    getVhost().times(2).reply(200, {name: 'orders'})
     deletePermissions().reply(204)
     expect(await run('add_vhost', 'orders', '--retries', '1')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })

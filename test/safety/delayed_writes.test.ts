@@ -66,7 +66,8 @@ const unchecked = Object.values({
     'streams:delete_super_stream',
   ],
   'Each peek counts as a delivery. Other messages than the expected ones are saved after their removal.': [
-    'get_messages',
+    'get_messages source --count 10 --raw',
+    'get_messages source --count 4 --remove',
   ],
 }).flat()
 

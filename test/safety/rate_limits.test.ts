@@ -1,7 +1,14 @@
 import {once} from 'node:events'
 import {describe, expect} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {InterceptingProxy, passThrough, respondWith} from '../helpers/intercepting_proxy.js'
+import {
+  delayResponse,
+  dropRequest,
+  dropResponse,
+  InterceptingProxy,
+  passThrough,
+  respondWith,
+} from '../helpers/intercepting_proxy.js'
 import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -11,15 +18,23 @@ import {it} from './isolated_vhost.js'
 
 const ids = Array.from({length: 10}, (_, id) => `${id}`)
 
-/** Runs a command through a rate limiter that rejects one write, during which another client acts. */
-async function runWithWait(args: string[], write: RegExp, act: () => Promise<unknown>, retryAfter = '1', stdin = '') {
+const reject = (retryAfter: string) => respondWith(429, {'retry-after': retryAfter})
+
+/** Runs a command through a proxy that rejects or drops one write, during which another client acts. */
+async function runWithWait(
+  args: string[],
+  write: RegExp,
+  act: () => Promise<unknown>,
+  fault = reject('1'),
+  stdin = '',
+) {
   let hasRejected = false
   const proxy = new InterceptingProxy(broker.url)
   const url = await proxy.http(async (request, response) => {
     if (hasRejected || !write.test(`${request.method} ${request.url}`)) return passThrough(request, response, proxy)
     hasRejected = true
     await act()
-    return respondWith(429, {'retry-after': retryAfter})(request, response, proxy)
+    return fault(request, response, proxy)
   })
   const outcome = await runRmqctl({...broker, url}, args, {...asRmqctl, stdin}).finally(proxy.close)
   expect(hasRejected, outcome.stdout + outcome.stderr).toBe(true)
@@ -27,8 +42,8 @@ async function runWithWait(args: string[], write: RegExp, act: () => Promise<unk
 }
 
 /** Like `runWithWait`. The other client publishes to the queue `orders`. */
-const runWithPause = (vhost: string, args: string[], write: RegExp, messageCount: number, retryAfter?: string) =>
-  runWithWait(['-p', vhost, ...args], write, () => fillQueue(broker, vhost, 'orders', messageCount), retryAfter)
+const runWithPause = (vhost: string, args: string[], write: RegExp, messageCount: number, retryAfter = '1') =>
+  runWithWait(['-p', vhost, ...args], write, () => fillQueue(broker, vhost, 'orders', messageCount), reject(retryAfter))
 
 const apply = (definitions: object) => ['apply', writeDefinitionsFile(JSON.stringify(definitions))]
 
@@ -196,7 +211,7 @@ describe.concurrent('after a rate limiter has held it up,', () => {
       await drainQueue(broker, vhost, 'orders')
       const act = () => fillQueue(broker, vhost, 'orders', messageCount)
       const args = ['-p', vhost, 'publish_message', '--from', '-']
-      const {exitCode, stderr} = await runWithWait(args, /^POST .*publish$/, act, '1', backup.stdout)
+      const {exitCode, stderr} = await runWithWait(args, /^POST .*publish$/, act, reject('1'), backup.stdout)
       expect(await drainQueue(broker, vhost, 'orders')).toEqual(fits ? ids.slice(0, 5) : ids)
       expect(exitCode, stderr).toBe(fits ? 0 : 2)
     })
@@ -255,6 +270,89 @@ describe.concurrent('after a rate limiter has held it up,', () => {
   })
 })
 
+const toBackup = (payloads: readonly string[]) =>
+  payloads
+    .map((payload) => ({
+      queue: 'orders',
+      exchange: '',
+      routing_key: 'orders',
+      properties: {},
+      payload,
+      payload_encoding: 'string',
+    }))
+    .map((message) => `${JSON.stringify(message)}\n`)
+    .join('')
+
+describe.concurrent('after a lost request or response,', () => {
+  const deleteVhost = (name: string) => apply({rmqctl: {absent: {vhosts: [{name}]}}})
+
+  it('apply keeps a virtual host that has gained a queue', async ({isolatedVhost: {vhost, declare, namesOf}}) => {
+    const {exitCode} = await runWithWait(deleteVhost(vhost), /^DELETE /, () => declare('orders'), dropRequest)
+    expect(await namesOf('queues')).toEqual(['orders'])
+    expect(exitCode).not.toBe(0)
+  })
+
+  it('apply recognises its own creation and deletion of a virtual host', async ({task}) => {
+    const name = `lost${task.id}`
+    const created = await runWithWait(apply({vhosts: [{name}]}), /^POST /, async () => {}, dropResponse)
+    expect([created.exitCode, await sendRequest(broker, 'GET', `/vhosts/${name}/permissions`)]).toEqual([0, []])
+    expect(await runWithWait(deleteVhost(name), /^DELETE \/api\/vhosts/, async () => {}, dropResponse)).toMatchObject({
+      exitCode: 0,
+    })
+  })
+
+  it('declare_shovel recognises its own shovel', async ({isolatedVhost: {vhost, declare}}) => {
+    for (const name of ['a', 'b']) await declare(name)
+    const args = ['-p', vhost, 'declare_shovel', 's', '--src-queue', 'a', '--dest-queue', 'b']
+    const {exitCode, stdout} = await runWithWait(args, /^PUT /, async () => {}, dropResponse)
+    expect([exitCode, stdout]).toEqual([0, expect.stringContaining('was created')])
+  })
+})
+
+describe.concurrent('while other writes are in flight,', () => {
+  /** Rejects the last of some slow writes, and with `failsReads` all later reads. */
+  async function runWithLastRejected(args: string[], count: number, {stdin = '', failsReads = false}) {
+    let writeCount = 0
+    const proxy = new InterceptingProxy(broker.url)
+    const url = await proxy.http((request, response) => {
+      const onRead = failsReads && writeCount >= count ? respondWith(502) : passThrough
+      const handle = request.method === 'GET' ? onRead : ++writeCount === count ? reject('0') : delayResponse(300)
+      return handle(request, response, proxy)
+    })
+    return runRmqctl({...broker, url}, args, {...asRmqctl, stdin}).finally(proxy.close)
+  }
+
+  it('a restore counts each message once', async ({isolatedVhost: {vhost, declare}}) => {
+    await declare('orders', '--argument', 'x-max-length=10')
+    const args = ['-p', vhost, 'publish_message', '--from', '-', '--concurrency', '10']
+    expect(await runWithLastRejected(args, 10, {stdin: toBackup(ids)})).toMatchObject({exitCode: 0})
+    expect((await drainQueue(broker, vhost, 'orders')).sort()).toEqual(ids)
+  })
+
+  it('a check that fails leaves their outcome alone', async ({isolatedVhost: {vhost, declare}}) => {
+    for (const name of ['a', 'b', 'c']) await declare(name)
+    const args = ['-p', vhost, ...apply({queues: []}), '--prune', '--retries', '4']
+    expect((await runWithLastRejected(args, 3, {failsReads: true})).stdout).toContain('2 deleted, 1 failed')
+  })
+})
+
+it('a restore notices a limit that is set during a wait', async ({isolatedVhost: {vhost, declare, rmqctl}}) => {
+  await declare('orders')
+  const args = ['-p', vhost, 'publish_message', '--from', '-']
+  const act = () => rmqctl('set_policy', 'short', 'orders', '{"max-length": 2}')
+  const {exitCode} = await runWithWait(args, /^POST /, act, reject('1'), toBackup(ids))
+  expect([exitCode, await drainQueue(broker, vhost, 'orders')]).toEqual([3, ['0', '1']])
+})
+
+it('add_vhost keeps the permissions that another client sets during a wait', async ({task, onTestFinished}) => {
+  const name = `granted${task.id}`
+  onTestFinished(() => sendRequest(broker, 'DELETE', `/vhosts/${name}`))
+  const {name: user} = await sendRequest(broker, 'GET', '/whoami')
+  const grant = () => sendRequest(broker, 'PUT', `/permissions/${name}/${user}`, {configure: 'a', write: '', read: ''})
+  expect(await runWithWait(['add_vhost', name], /^DELETE /, grant)).toMatchObject({exitCode: 0})
+  expect(await sendRequest(broker, 'GET', `/vhosts/${name}/permissions`)).toMatchObject([{configure: 'a'}])
+})
+
 it('apply does not send a rejected deletion again after Ctrl-C', async ({isolatedVhost: {vhost, declare}}) => {
   await declare('orders')
   await fillQueue(broker, vhost, 'orders', ids.length)
@@ -285,15 +383,7 @@ it.for([
       (request.method === 'GET' ? passThrough : respondWith(429, {'retry-after': '30'}))(request, response, proxy),
     )
     const child = spawnRmqctl({...broker, url}, ['-p', vhost, ...args], asRmqctl)
-    const message = {
-      queue: 'orders',
-      exchange: '',
-      routing_key: 'orders',
-      properties: {},
-      payload: 'new',
-      payload_encoding: 'string',
-    }
-    child.stdin.end(`${JSON.stringify(message)}\n`)
+    child.stdin.end(toBackup(['new']))
     child.stderr.on('data', (text) => /Rate limited/.test(text) && !child.killed && child.kill('SIGINT'))
     const {stderr} = await collectOutcome(child).finally(proxy.close)
     expect(stderr).toContain(report)

@@ -2,7 +2,7 @@ import {clock} from '../../lib/clock.js'
 import {ignoreError} from '../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
-import {repeatAfterDelay, untilWritten} from '../http/revalidation.js'
+import {repeatAfterDelay} from '../http/revalidation.js'
 
 class OutdatedBody extends Error {}
 
@@ -30,7 +30,7 @@ export async function readModifyWrite(
     if (!(await isUnchanged())) throw new OutdatedBody()
   }
   const outcomeIfLost = async () => ((await isUnchanged()) ? 'undone' : 'unknown')
-  const guarded = client.withGuard(untilWritten(repeatAfterDelay(client, assertUnchanged, checkedAt)))
+  const guarded = client.withGuard(repeatAfterDelay(client, assertUnchanged, checkedAt))
   const status = await guarded.put(path, body, {outcomeIfLost}).catch(ignoreError(OutdatedBody))
   return status ?? readModifyWrite(client, path, buildBody)
 }

@@ -15,7 +15,7 @@ import {emptyIfUnsupported, VhostNotFound} from '../broker_errors.js'
 import type {HttpClient} from '../http/client.js'
 import {AlreadyApplied} from '../http/guards.js'
 import {path} from '../http/path.js'
-import {repeatAfterDelay, untilWritten} from '../http/revalidation.js'
+import {repeatAfterDelay} from '../http/revalidation.js'
 import {readModifyWrite} from './read_modify_write.js'
 import * as session from './session/index.js'
 import {noStatistics} from './statistics.js'
@@ -133,7 +133,7 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
   const assertAbsent = async () => {
     if (await exists(client, name)) throw new AlreadyApplied()
   }
-  const guarded = client.withGuard(untilWritten(repeatAfterDelay(client, assertAbsent, checkedAt)))
+  const guarded = client.withGuard(repeatAfterDelay(client, assertAbsent, checkedAt))
   await withoutCreatorPermissions(client, [name], async (outcomeIfLost) => {
     if (!isImportable) return guarded.put(vhostPath, body, {outcomeIfLost})
     const importError = await guarded.post('/definitions', {vhosts: [definition]}, {outcomeIfLost}).then(

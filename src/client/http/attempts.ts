@@ -4,10 +4,11 @@ import type {HttpRequest} from './endpoint.js'
 import type {Guard} from './guards.js'
 import type {RequestAttempt} from './response.js'
 
-/** A guard of a client, and its argument. */
+/** A guard of a client. */
 export interface GuardState {
   guard: Guard
-  hasWritten: boolean
+  /** The first write that it has let through and that may have taken effect. */
+  firstWrite?: HttpRequest
 }
 
 interface AttemptOptions {
@@ -24,7 +25,7 @@ const refusalStatuses = [401, 403, 404, 429]
 const mayHaveTakenEffect = (attempt: RequestAttempt) =>
   attempt.response ? !refusalStatuses.includes(attempt.response.status) : attempt.wasSent
 
-/** Returns a copy of a request that calls its guards before each attempt, and records the time between attempts. */
+/** Returns a copy of a write that calls its guards before each attempt, and records the time between attempts. */
 export function observeAttempts(original: HttpRequest, {delays, guards = [], inFlight}: AttemptOptions): HttpRequest {
   let previousAttemptAt: number | undefined
   let isUncertain = false
@@ -33,12 +34,12 @@ export function observeAttempts(original: HttpRequest, {delays, guards = [], inF
     async intercept(attempt) {
       if (previousAttemptAt !== undefined) delays.add(previousAttemptAt)
       previousAttemptAt = undefined
-      for (const {guard, hasWritten} of guards) await guard(hasWritten)
+      for (const {guard, firstWrite = request} of guards) await guard(firstWrite !== request)
       previousAttemptAt = clock.now()
       inFlight?.add(request)
       const result = await attempt()
       isUncertain ||= mayHaveTakenEffect(result)
-      if (isUncertain) for (const state of guards) state.hasWritten = true
+      if (isUncertain) for (const state of guards) state.firstWrite ??= request
       else inFlight?.delete(request)
       return result
     },

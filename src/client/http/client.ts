@@ -1,3 +1,4 @@
+import {clock} from '../../lib/clock.js'
 import {getOrCompute} from '../../lib/collections.js'
 import {HttpError, isTransient, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {parse, stringify} from '../../lib/json.js'
@@ -23,7 +24,7 @@ import {
   proxyBlockedError,
   toResponseError,
 } from './response.js'
-import {runCheck, untilWritten} from './revalidation.js'
+import {runCheck} from './revalidation.js'
 import {StatisticsWait} from './statistics_wait.js'
 import {type ChangeOutcome, recoverChange, toUnknownOutcome} from './unknown_outcomes.js'
 import {omitUnrequestedFields, type ResponseShape, validateList, validateObject} from './validate.js'
@@ -256,12 +257,14 @@ export class HttpClient {
 
   async #sendListing(request: HttpRequest): Promise<HttpResponse> {
     for (let attempt = 1; ; attempt++) {
+      const startMs = clock.now()
       try {
         return await this.#send(request)
       } catch (error) {
         const isCrash = HttpError.is(error, 500) && error.reason === ''
         if (!isCrash || attempt > this.#failover.retries) throw error
         await this.#failover.backOff(attempt * listingBackoffMs)
+        this.delays.add(startMs)
       }
     }
   }
@@ -331,7 +334,7 @@ export class HttpClient {
    * this client's connections and deadline.
    */
   withGuard(guard: Guard): HttpClient {
-    const guards = [...(this.#overrides.guards ?? []), {guard, hasWritten: false}]
+    const guards = [...(this.#overrides.guards ?? []), {guard}]
     return new HttpClient(this.#failover, {...this.#overrides, guards}, this.unguarded)
   }
 
@@ -414,7 +417,7 @@ export class HttpClient {
       warning = await this.#overrides.checkChange?.(this, {method, path, body})
     })
     // A change without a warning is harmless whatever other clients do.
-    const sender = warning ? this.withGuard(untilWritten(guard)) : this
+    const sender = warning ? this.withGuard(guard) : this
     const request = sender.#toChange({method, path: `/api${path}`, ...(headers && {headers}), body: json})
     const send = async () => (await this.#send(request)).status
     const status = await this.changes.track(request, async () => {
@@ -442,10 +445,8 @@ export class HttpClient {
   }
 
   async #sendUncached(request: HttpRequest): Promise<HttpResponse> {
-    const {delays, url} = this
-    const observed = avoidFixedRoutes(request.intercept ? request : observeAttempts(request, {delays}))
-    const send = () => this.#failover.send(observed, this.#overrides.credentials)
-    const response = await sendWithCurrentChecks(delays, url, send)
+    const send = () => this.#failover.send(avoidFixedRoutes(request), this.#overrides.credentials)
+    const response = await sendWithCurrentChecks(this.delays, this.url, send)
     // 3.6 labels an empty response as HTML.
     if (response.status < 300 && (!isHtml(response) || (response.status === 204 && hasBrokerHeaders(response)))) {
       this.#failover.recordSuccess(request)

@@ -11,6 +11,15 @@ export class RetryDelays {
     this.#intervals.push({startMs, endMs: clock.now()})
   }
 
+  /** Returns a function to call before each attempt of a request. It records the time since the previous one. */
+  trackAttempts(): () => void {
+    let previousMs: number | undefined
+    return () => {
+      if (previousMs !== undefined) this.add(previousMs)
+      previousMs = clock.now()
+    }
+  }
+
   /** Returns for how many milliseconds at least one request has waited. @param sinceMs by `clock.now` */
   sumSince(sinceMs: number): number {
     let sumMs = 0

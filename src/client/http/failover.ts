@@ -145,7 +145,9 @@ export class Failover {
    */
   async send(request: HttpRequest, credentials?: Credentials): Promise<HttpResponse> {
     const failures: Failures = new Map()
-    const tryEndpoints = () => this.#tryEndpoints({...request, retries: this.retries}, failures, credentials)
+    const startAttempt = this.delays.trackAttempts()
+    const tryEndpoints = () =>
+      this.#tryEndpoints({...request, retries: this.retries}, failures, startAttempt, credentials)
     let attempt = await tryEndpoints()
     if (this.retries > 0 && isRetryable(request, attempt, failures)) {
       const {retryRequest} = await import('./retry.js')
@@ -188,13 +190,21 @@ export class Failover {
   }
 
   /** Tries each endpoint once, starting with the current one. Skips endpoints on which this request has timed out. */
-  async #tryEndpoints(request: HttpRequest, failures: Failures, credentials?: Credentials): Promise<RequestAttempt> {
+  async #tryEndpoints(
+    request: HttpRequest,
+    failures: Failures,
+    startAttempt: () => void,
+    credentials?: Credentials,
+  ): Promise<RequestAttempt> {
     const candidates = this.#orderEndpoints(this.current).filter((endpoint) => !isTimedOut(failures.get(endpoint)))
     let endpointsLeft = candidates.length
     for (const endpoint of candidates) {
       const endpointCredentials = await endpoint.resolveCredentials(credentials)
       this.#warnIfUnencrypted(endpoint, endpointCredentials)
-      const send: Send = (sender) => endpoint.send(request, this.#allocateBudget(endpoint, endpointsLeft), sender)
+      const send: Send = (sender) => {
+        startAttempt()
+        return endpoint.send(request, this.#allocateBudget(endpoint, endpointsLeft), sender)
+      }
       const probe: Send = (sender) => endpoint.send({method: 'GET', path: '/api/whoami'}, probeBudget, sender)
       const attempt = await (credentials ? send(credentials) : endpoint.target.login.send(send, probe))
       const isLast = --endpointsLeft === 0

@@ -5,7 +5,8 @@ import type {RetryDelays} from './delays.js'
 /**
  * Called immediately before each attempt of a write. If it throws, the request is not sent.
  *
- * @param hasWritten whether an attempt that it has let through may have taken effect
+ * @param hasWritten whether an earlier write of the guarded client may have taken effect. A lost attempt of this one may
+ *   have too.
  */
 export type Guard = (hasWritten: boolean) => Promise<void> | void
 

@@ -4,7 +4,7 @@ import {type Guard, OutdatedCheck} from './guards.js'
 
 /** The parts of HttpClient that are used here. It uses this module itself. */
 interface Client {
-  readonly delays: RetryDelays
+  readonly delays: Pick<RetryDelays, 'sumSince'>
 }
 
 /** Covers one `Retry-After: 1` between a check and its write. */
@@ -17,8 +17,8 @@ const maxToleranceMs = 15_000
  * Creates a guard (see `HttpClient.withGuard`) for writes that are safe only right after a check. It has the check
  * repeated if any request has waited for a retry since the check began. Concurrent writes share a repetition.
  *
- * A steady rate limiter delays every repetition too, like a slow link. So from the second one on, the guard tolerates as
- * much delay as the last two have both had, and 1.5 seconds more.
+ * A steady rate limiter delays the repetitions too, like a slow link. Once that has happened, the guard tolerates as much
+ * delay as the last two have both had, and 1.5 seconds more.
  *
  * @param check must send no write that has such a guard itself
  * @param checkedAt when the caller began to check, by `clock.now`
@@ -27,17 +27,25 @@ export function repeatAfterDelay(client: Client, check: () => Promise<unknown>, 
   let startedAt = checkedAt
   let toleranceMs = 0
   let previousDelayMs: number | undefined
+  let isLimited = false
+  let repetitionCount = 0
   let repetition: Promise<void> | undefined
-  const runCheck = async () => {
+  const measureCheck = async () => {
     const now = clock.now()
     await check()
     startedAt = now
     const delayMs = client.delays.sumSince(startedAt)
-    if (previousDelayMs !== undefined)
+    isLimited ||= delayMs > 0
+    if (isLimited && previousDelayMs !== undefined)
       toleranceMs = Math.min(maxToleranceMs, Math.min(previousDelayMs, delayMs) + minToleranceMs)
     previousDelayMs = delayMs
   }
-  const repeat = () => (repetition ??= runCheck().finally(() => (repetition = undefined)))
+  const checkAgain = async () => {
+    await measureCheck()
+    // The check may use up exactly what the limiter admits after each wait. Only running it twice in a row shows that.
+    if (++repetitionCount === 2 && !isLimited) await measureCheck()
+  }
+  const repeat = () => (repetition ??= checkAgain().finally(() => (repetition = undefined)))
   return () => {
     if (client.delays.sumSince(startedAt) > toleranceMs) throw new OutdatedCheck(repeat)
   }
@@ -50,7 +58,7 @@ export async function runCheck(client: Client, check: () => Promise<unknown>): P
   return guard
 }
 
-/** Limits a guard to the first write, for a check that would take that write for the change of another client. */
+/** Limits a guard to the first write, for a check that would take its result for the change of another client. */
 export const untilWritten =
   (guard: Guard): Guard =>
   (hasWritten) =>

@@ -3,7 +3,8 @@ import type {RequiredPlugin} from '../../client/api/nodes/plugins.js'
 import * as parameters from '../../client/api/parameters.js'
 import {UnknownComponent} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {writeIf} from '../../client/http/revalidation.js'
+import {AlreadyApplied} from '../../client/http/guards.js'
+import {runCheck} from '../../client/http/revalidation.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {redactSecrets} from '../../lib/redact.js'
@@ -63,31 +64,36 @@ export async function declareLink(
   const features = listItemFeatures('parameters', {component, value: link.value})
   await preflight(client, {purpose: `declare this ${noun}`, features, tag: 'policymaker', plugins: [plugin]})
   let outcome = 'created'
-  const isNeeded = async () => {
+  const check = async () => {
     const live = await parameters.find(client, {...link, component})
+    await checkDeclaration(client, kind, link, live && toMap(live.value), options)
     outcome = live ? 'replaced' : 'created'
-    return checkDeclaration(client, kind, link, live && toMap(live.value), options)
   }
-  const write = (guarded: HttpClient) =>
-    parameters.set(guarded, {...link, component}).catch((error) => {
+  try {
+    const guard = await runCheck(client, check)
+    if (options['dry-run']) return `The ${noun} would be ${outcome}`
+    await parameters.set(client.withGuard(guard), {...link, component}).catch((error) => {
       throw error instanceof ToolError ? explainRejection(kind, link, error) : error
     })
-  if (!(await (options['dry-run'] ? isNeeded() : writeIf(client, isNeeded, write)))) return `The ${noun} already exists`
-  return `The ${noun} ${options['dry-run'] ? 'would be' : 'was'} ${outcome}`
+    return `The ${noun} was ${outcome}`
+  } catch (error) {
+    if (error instanceof AlreadyApplied) return `The ${noun} already exists`
+    throw error
+  }
 }
 
-/** @returns false if an equivalent link exists @throws ToolError if the options do not allow the declaration */
+/** @throws AlreadyApplied if an equivalent link exists, ToolError if the options do not allow the declaration */
 async function checkDeclaration(
   client: HttpClient,
   kind: LinkKind,
   link: Link,
   liveValue: JsonObject | undefined,
   options: DeclareOptions,
-): Promise<boolean> {
+): Promise<void> {
   const {noun} = kind
   if (liveValue) {
     const differences = compare({value: normalize(kind, link.value)}, {value: normalize(kind, liveValue)})
-    if (differences.length === 0) return false
+    if (differences.length === 0) throw new AlreadyApplied()
     if (!options.replace)
       throw new ToolError(
         `${noun} '${link.name}' already exists with different settings: ${differences.map(describeDifference).join(', ')}. To overwrite it, add --replace.`,
@@ -97,7 +103,6 @@ async function checkDeclaration(
   const risk = await kind.check(client, link, liveValue)
   if (risk && !options['allow-data-loss'])
     throw new NothingChanged(`${risk}. To declare the ${noun} anyway, add --allow-data-loss.`)
-  return true
 }
 
 function normalize({defaults, renamedKeys = {}}: LinkKind, value: JsonObject): JsonObject {

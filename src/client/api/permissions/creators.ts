@@ -5,7 +5,9 @@ import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import {compileBytePattern} from '../../../model/byte_pattern.js'
 import type {HttpClient} from '../../http/client.js'
+import {AlreadyApplied} from '../../http/guards.js'
 import {path} from '../../http/path.js'
+import {runCheck} from '../../http/revalidation.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
@@ -78,11 +80,15 @@ async function resetPermissions(
   await mapConcurrently(vhosts, async (vhost) => {
     try {
       const permissionsPath = path`/permissions/${vhost}/${caller}`
-      // Anything but the automatic grant was set by another client in the meantime.
-      if (!isFullAccess(await client.get<UserPermissions>(permissionsPath))) return
       const permissions = defaults?.(vhost)
-      await (permissions ? client.put(permissionsPath, permissions) : client.delete(permissionsPath))
+      // Anything but the automatic grant was set by another client in the meantime.
+      const guard = await runCheck(client, async () => {
+        if (!isFullAccess(await client.get<UserPermissions>(permissionsPath))) throw new AlreadyApplied()
+      })
+      const guarded = client.withGuard(guard)
+      await (permissions ? guarded.put(permissionsPath, permissions) : guarded.delete(permissionsPath))
     } catch (error) {
+      if (error instanceof AlreadyApplied) return
       if (!(error instanceof ToolError)) throw error
       // The virtual host was not created, or the caller is not an internal user and got no permissions.
       if (HttpError.is(error, 400, 404)) return

@@ -5,8 +5,9 @@ import {type NamedPolicy, type Policy, withoutMirroring} from '../../../model/po
 import {listPolicyFeatures} from '../../../model/required_features.js'
 import {emptyIfUnsupported, ParameterNotFound, rejectionError, VhostNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
+import {AlreadyApplied} from '../../http/guards.js'
 import {path} from '../../http/path.js'
-import {runCheck, untilWritten} from '../../http/revalidation.js'
+import {runCheck} from '../../http/revalidation.js'
 import * as session from '../session/index.js'
 import {assertSupported} from '../versions.js'
 import * as vhosts from '../vhosts.js'
@@ -42,16 +43,21 @@ export async function removeMirroring(client: HttpClient, kind: PolicyKind): Pro
   const guard = await runCheck(client, async () => (current = await listMirroring(client, kind)))
   await consumeConcurrently([...current], async (listed) => {
     const {vhost, name, definition, ...policy} = listed
-    const guarded = client.withGuard(untilWritten(guard)).withGuard(() => {
-      if (!current.some((each) => isDeepStrictEqual(each, listed)))
+    const guarded = client.withGuard(guard).withGuard(() => {
+      const live = current.find((each) => each.vhost === vhost && each.name === name)
+      if (!live) throw new AlreadyApplied()
+      if (!isDeepStrictEqual(live, listed))
         throw new ToolError(
           `another client has changed policy '${name}' in vhost '${vhost}': run the command again.`,
           'temporary',
         )
     })
     const newDefinition = withoutMirroring(definition)
-    if (newDefinition === undefined) await clear(guarded, kind, vhost, name)
-    else await set(guarded, kind, vhost, name, {...policy, definition: newDefinition})
+    const write =
+      newDefinition === undefined
+        ? clear(guarded, kind, vhost, name)
+        : set(guarded, kind, vhost, name, {...policy, definition: newDefinition})
+    await write.catch(ignoreError(AlreadyApplied))
   })
 }
 

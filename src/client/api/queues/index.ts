@@ -21,7 +21,7 @@ import {
 import {selectFields} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
-import {runCheck, untilWritten} from '../../http/revalidation.js'
+import {runCheck} from '../../http/revalidation.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import {assertWritable} from '../../table_values.js'
 import * as nodes from '../nodes/index.js'
@@ -247,7 +247,7 @@ export async function remove(
   }
   try {
     const guard = query && (await runCheck(client, () => assertConditions(client, vhost, name, conditions)))
-    if (guard) await client.withGuard(untilWritten(guard)).delete(`${queuePath}?${query}`, {outcomeIfLost})
+    if (guard) await client.withGuard(guard).delete(`${queuePath}?${query}`, {outcomeIfLost})
     else await client.delete(queuePath, {outcomeIfLost})
   } catch (error) {
     if (HttpError.is(error, 404)) throw new QueueNotFound(name)

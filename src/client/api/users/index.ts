@@ -12,7 +12,7 @@ import type {JsonObject} from '../../../lib/json.js'
 import {rejectionError, UserExists, UserNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
-import {runCheck, untilWritten} from '../../http/revalidation.js'
+import {runCheck} from '../../http/revalidation.js'
 import {readModifyWrite} from '../read_modify_write.js'
 import {type CurrentUser, parseTags} from '../session/index.js'
 import {assertStorableTags} from '../tags.js'
@@ -131,7 +131,7 @@ export async function create(client: HttpClient, name: string, password: Passwor
     return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
   }
   const status = await client
-    .withGuard(untilWritten(guard))
+    .withGuard(guard)
     .put(userPath, {...password, tags: ''}, {outcomeIfLost})
     .catch(explainRejectedPassword(client))
   if (status !== 201) {

@@ -1,3 +1,4 @@
+import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {AlreadyApplied, type Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
@@ -43,7 +44,8 @@ export async function revalidate(execution: Execution, changes: readonly Change[
   const pending = changes.filter(outcomes.isPending)
   if (pending.length === 0) return
   await check(execution, pending).catch((error) => {
-    for (const change of pending) outcomes.failWith(change, error)
+    // Requests that were in flight may have completed some.
+    for (const change of pending.filter(outcomes.isPending)) outcomes.failWith(change, error)
   })
 }
 
@@ -86,7 +88,9 @@ export const checkRisks: Check = async (execution, changes) => {
   const parameterChanges = changes.filter(({kind}) => kind === parameter)
   const remaining = parameterChanges.length > 0 ? execution.changes.filter(outcomes.isPending) : []
   const linkRisk = (await fetchLinkRisks(client, remaining)).find((risk) => !allowsLoss(risk))
-  if (linkRisk) for (const change of parameterChanges) outcomes.fail(change, describeNewRisk(change, linkRisk))
+  if (linkRisk)
+    for (const change of parameterChanges.filter(outcomes.isPending))
+      outcomes.fail(change, describeNewRisk(change, linkRisk))
 
   const since = clock.now()
   for (const [name, group] of groupBy(changes.filter(needsState), vhostNameOf)) {
@@ -98,8 +102,12 @@ export const checkRisks: Check = async (execution, changes) => {
       return owner !== undefined && !(owner.effects.hasRisk && allowsLoss(risk))
     }
     const findRisks = (state: VhostState) => findRemainingRisks(state, planned, outcomes).filter(isRefused)
-    if (!(await mayAffectObjects(client, name, planned))) continue
-    const state = await loadPlanState(client, name, planned)
+    const load = async () => (await mayAffectObjects(client, name, planned)) && loadPlanState(client, name, planned)
+    const state = await load().catch((error) => {
+      if (!(error instanceof VhostNotFound) || group.some(({action}) => action !== 'delete')) throw error
+      for (const change of group) outcomes.complete(change)
+    })
+    if (!state) continue
     // A queue that stays because its deletion has failed may depend on an object that is still to be deleted.
     while (group.some(outcomes.isPending)) {
       const {risks} = await measureRisks(client, state, findRisks, since)
@@ -147,8 +155,8 @@ export function guardChanges(execution: Execution, {objects, risks, checkedAt}: 
     const guards = [...new Set(changes.flatMap((change) => riskGuards.get(change) ?? []))]
     const overwriting = changes.filter((change) => overwritingChanges.has(change))
     if (overwriting.length > 0) guards.push(untilWritten(createGuard(overwriting, checkObjects)))
-    guards.push(() => {
-      if (changes.every(outcomes.isDone)) throw new AlreadyApplied()
+    guards.push((hasWritten) => {
+      if (!hasWritten && changes.every(outcomes.isDone)) throw new AlreadyApplied()
       const isInterrupted = signal.aborted && changes.some(needsState)
       const error = isInterrupted
         ? 'the command was interrupted.'

@@ -10,6 +10,7 @@ import {repeatAfterDelay} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
+import {poll} from '../../../lib/poll.js'
 import {findArrivalRisks, type Incoming} from '../../../model/risks/arrivals.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {sumVolumes, unknownVolume, type VhostState} from '../../../model/vhost_state.js'
@@ -33,8 +34,6 @@ export class MessageRestorer {
   /** The messages that have passed `assertKept` and are not confirmed yet, with their target. */
   readonly #unconfirmed = new Map<messages.Message, string | undefined>()
   #lastCheck: Promise<unknown> = Promise.resolve()
-  /** Whether one of the receivers can lose messages at all, so that its check can become outdated. */
-  #hasLimitedReceiver = false
   readonly #publisher: HttpClient
   #closing: Promise<void> | undefined
   readonly #client: HttpClient
@@ -49,7 +48,7 @@ export class MessageRestorer {
     const guard = repeatAfterDelay(client, () => this.#inTurn(() => this.#checkAgain()), clock.now())
     this.#publisher = client.withGuard(async (hasWritten) => {
       if (this.#closing) await waitForExit()
-      if (this.#hasLimitedReceiver) await guard(hasWritten)
+      if (this.#unconfirmed.size > 0) await guard(hasWritten)
     })
   }
 
@@ -99,8 +98,10 @@ export class MessageRestorer {
     return result
   }
 
-  /** The confirmed messages are in the counts by now. */
+  /** Waits for the messages in flight first, so that each message is either in the counts or unconfirmed. */
   async #checkAgain(): Promise<void> {
+    await poll(async () => this.#client.changes.inFlight.size === 0, {until: Boolean, intervalMs: 20})
+    this.#statesByExchange.clear()
     this.#receivers.clear()
     for (const [message, target] of [...this.#unconfirmed]) await this.#assertReceiversKeep(target, message)
   }
@@ -122,7 +123,6 @@ export class MessageRestorer {
     const load = async () =>
       measureRisks(this.#client, await loadVhost(this.#client, this.#vhost, {queues: [name]}), findRisks)
     const receiver = this.#receivers.get(name) ?? {state: (await load()).state, messages: 0, bytes: 0}
-    if (!this.#receivers.has(name)) this.#hasLimitedReceiver ||= findRisks(receiver.state).length > 0
     this.#receivers.set(name, receiver)
     receiver.messages++
     receiver.bytes += Buffer.byteLength(payload, encoding === 'base64' ? 'base64' : 'utf8')

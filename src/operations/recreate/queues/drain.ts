@@ -101,7 +101,11 @@ export async function discardUnavailableQueues(group: QueueGroup): Promise<void>
   await group.forEach(candidates, async (member) => {
     const {item} = member
     const saveBindingsIfUnavailable = async () => {
-      const [queue] = await queues.list(client, vhost, ['name', 'messages'], {name: item.name, source: 'queue'})
+      // A new client waits in full for a queue that was unresponsive before.
+      const [queue] = await queues.list(client.withTimeout(120), vhost, ['name', 'messages'], {
+        name: item.name,
+        source: 'queue',
+      })
       if (!queue || isAvailable(queue) || isElecting(queue)) return false
       item.bindings = (await listBindingCopies(client, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
       await group.context.run.saveJournal()

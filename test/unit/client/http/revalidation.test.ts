@@ -26,7 +26,10 @@ async function connect(findFault: (line: string) => Fault | undefined): Promise<
   const port = await servers.decodingProxy((request, response) => {
     const line = `${request.method} ${request.url?.replace('/api', '')}`
     const fault = findFault(line)
-    if (fault === 'reset') return void response.socket?.resetAndDestroy()
+    if (fault === 'reset') {
+      vi.advanceTimersByTime(10)
+      return void response.socket?.resetAndDestroy()
+    }
     if (fault) return void response.writeHead(429, {'retry-after': fault.retryAfter}).end()
     if (line.endsWith('whoami%2F')) return void response.writeHead(400).end()
     accepted.push({line, at: clock.now()})
@@ -75,9 +78,10 @@ describe('a check', () => {
     },
   )
 
-  it('is repeated after each of several waits', async () => {
-    await checkAndDelete(await withFaults('DELETE', ...Array(4).fill({retryAfter: '2'})))
-    expect(listAccepted()).toEqual([...Array(5).fill('GET /a'), 'DELETE /a'])
+  it.each(['', '1', '2'])('follows the last of several waits with Retry-After: %s', async (retryAfter) => {
+    await checkAndDelete(await withFaults('DELETE', ...Array(4).fill({retryAfter})))
+    const [read, write] = accepted.slice(-2)
+    expect(write).toEqual({line: 'DELETE /a', at: read?.at})
   })
 
   it('is repeated if one of its own requests has waited', async () => {
@@ -87,11 +91,14 @@ describe('a check', () => {
     expect(listAccepted()).toEqual(['GET /count', 'GET /policy', 'GET /count', 'GET /policy', 'DELETE /a'])
   })
 
-  it('is repeated if the probe for an encoded slash has waited', async () => {
-    const client = await withFaults('GET /whoami', {retryAfter: '4'})
-    await client.withGuard(await runCheck(client, () => client.get('/count'))).delete('/queues/%2F/a')
-    expect(listAccepted().filter((line) => line === 'GET /count')).toHaveLength(2)
-  })
+  it.each<Fault>([{retryAfter: '4'}, 'reset'])(
+    'is repeated if the probe for an encoded slash meets %j',
+    async (fault) => {
+      const client = await withFaults('GET /whoami', fault)
+      await client.withGuard(await runCheck(client, () => client.get('/count'))).delete('/queues/%2F/a')
+      expect(listAccepted().filter((line) => line === 'GET /count')).toHaveLength(2)
+    },
+  )
 
   it('is repeated once for concurrent writes', async () => {
     const client = await withFaults('DELETE', {retryAfter: '4'})
@@ -105,6 +112,12 @@ describe('a check', () => {
     const guarded = client.withGuard(untilWritten(await runCheck(client, () => client.get('/count'))))
     for (const path of ['/a', '/b']) await guarded.delete(path)
     expect(listAccepted()).toEqual(['GET /count', 'DELETE /a', 'DELETE /b'])
+  })
+
+  it('is repeated if that first write is lost', async () => {
+    const client = await withFaults('DELETE', 'reset')
+    await client.withGuard(untilWritten(await runCheck(client, () => client.get('/a')))).delete('/a')
+    expect(listAccepted()).toEqual(['GET /a', 'GET /a', 'DELETE /a'])
   })
 
   it('can find that a write whose response was lost has taken effect', async () => {
