@@ -1,4 +1,3 @@
-import {once} from 'node:events'
 import {describe, expect} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {
@@ -10,7 +9,7 @@ import {
   respondWith,
 } from '../helpers/intercepting_proxy.js'
 import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
-import {sendRequest} from '../helpers/live/requests.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 import {collectOutcome} from './fault_proxy.js'
@@ -336,6 +335,25 @@ describe.concurrent('while other writes are in flight,', () => {
   })
 })
 
+it('apply deletes several virtual hosts behind a steady rate limiter', async ({task}) => {
+  const vhosts = ['a', 'b', 'c'].map((suffix) => ({name: `steady${task.id}${suffix}`}))
+  for (const {name} of vhosts) {
+    await createVhost(broker, name)
+    await sendRequest(broker, 'PUT', `/queues/${name}/orders`, {durable: true})
+  }
+  // Ten requests pass after each rejection, so the result does not depend on the speed of the machine.
+  let tokens = 10
+  const proxy = new InterceptingProxy(broker.url)
+  const url = await proxy.http((request, response) => {
+    if (tokens-- > 0) return passThrough(request, response, proxy)
+    tokens = 10
+    return reject('1')(request, response, proxy)
+  })
+  const args = apply({rmqctl: {absent: {vhosts}}})
+  const {stdout} = await runRmqctl({...broker, url}, args, asRmqctl).finally(proxy.close)
+  expect(stdout).toContain('3 deleted')
+})
+
 it('a restore notices a limit that is set during a wait', async ({isolatedVhost: {vhost, declare, rmqctl}}) => {
   await declare('orders')
   const args = ['-p', vhost, 'publish_message', '--from', '-']
@@ -364,8 +382,8 @@ it('apply does not send a rejected deletion again after Ctrl-C', async ({isolate
   })
   const args = [...apply({queues: []}), '-p', vhost, '--prune', '--allow-data-loss']
   const child = spawnRmqctl({...broker, url}, args, asRmqctl)
-  await once(child, 'exit').finally(proxy.close)
-  expect(child.killed).toBe(true)
+  const {stdout} = await collectOutcome(child).finally(proxy.close)
+  expect(stdout).toContain('1 not started')
   expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
 })
 

@@ -49,7 +49,7 @@ export async function sendWithCurrentChecks<T>(delays: RetryDelays, url: string,
         }
         if (repeated.filter((each) => each === error.repeat).length === maxRepetitions)
           throw new ToolError(
-            `requests to ${url} are rate limited or retried too often to check the change right before it is sent.`,
+            `requests to ${url} are rate limited or retried too often to check the change right before it is sent: raise the rate limit, or make fewer changes at once.`,
             'temporary',
           )
         repeated.push(error.repeat)

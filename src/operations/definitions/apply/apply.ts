@@ -21,7 +21,7 @@ import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/pla
 import {selectNewRoutes} from '../plan/risks.js'
 import {orderPolicyChanges} from './policy_order.js'
 import {applyReplacements} from './replacements.js'
-import {ChangeRefused, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
+import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
 
 /**
  * The minimum number of objects in an import, since a large broker takes seconds even for one. The maximum is there because
@@ -122,6 +122,7 @@ async function raiseLimits(execution: Execution, changes: readonly Change[]): Pr
     await vhostLimits
       .create(getClient(change), limits)
       .catch(ignoreError(AlreadyApplied))
+      .catch(ignoreError(ChangeWithheld))
       .catch((error) => outcomes.failWith(change, error))
     outcomes.interimItems.set(change, limits)
   }
@@ -245,7 +246,9 @@ async function writeWithoutImport(
       .finally(() => outcomes.inFlight.delete(change))
     outcomes.complete(change)
   }
-  await consumeConcurrently(permitted, write, () => !signal.aborted).catch(ignoreError(ToolError))
+  await consumeConcurrently(permitted, write, () => !signal.aborted)
+    .catch(ignoreError(ToolError))
+    .catch(ignoreError(ChangeWithheld))
 }
 
 /** Changes that the broker rejects get no result, so that they are retried individually to obtain the reason. */
@@ -265,7 +268,7 @@ async function importChanges({client, outcomes}: Execution, changes: readonly Ch
     for (const change of changes) outcomes.complete(change)
   } catch (error) {
     // A repeated check has recorded the outcome of some changes. The others are applied individually.
-    if (error instanceof AlreadyApplied || error instanceof ChangeRefused) return
+    if (error instanceof AlreadyApplied || error instanceof ChangeWithheld) return
     const planned = changes.map(({item}) => item)
     const liveItems = isDataError(error) ? await fetchItems(client, kind, planned).catch(() => undefined) : undefined
     if (!liveItems) for (const change of changes) outcomes.failWith(change, error)
@@ -288,6 +291,7 @@ async function tryChange(execution: Execution, change: Change): Promise<boolean>
     outcomes.complete(change)
     return true
   } catch (error) {
+    if (error instanceof ChangeWithheld) return true
     if (change.action === 'delete' && isNotFound(error)) outcomes.complete(change)
     else outcomes.failWith(change, error)
     return error instanceof ToolError && !isTransient(error)

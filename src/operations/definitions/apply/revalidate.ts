@@ -4,7 +4,6 @@ import {AlreadyApplied, type Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
-import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {type Risk, type RiskObject, toRiskKey} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -121,8 +120,8 @@ export const checkRisks: Check = async (execution, changes) => {
   }
 }
 
-/** A write was not sent, because a repeated check has failed a change that it is for. */
-export class ChangeRefused extends ToolError {}
+/** A write was not sent, because the run was interrupted or a repeated check has failed a change. No outcome is due. */
+export class ChangeWithheld extends Error {}
 
 /** The changes that `checkObjects` and `checkRisks` have passed, and when the first of them began, by `clock.now`. */
 export interface CheckedChanges {
@@ -133,11 +132,11 @@ export interface CheckedChanges {
 
 /**
  * Returns a function that provides the client for the requests of some changes. If they are delayed, that client repeats
- * their checks first. It throws AlreadyApplied if the changes have become needless, and otherwise ChangeRefused if one has
- * failed.
+ * their checks first. It throws AlreadyApplied if the changes have become needless, and ChangeWithheld if they must not be
+ * sent.
  */
 export function guardChanges(execution: Execution, {objects, risks, checkedAt}: CheckedChanges) {
-  const {client, outcomes, signal} = execution
+  const {client} = execution
   // The plan lacks the temporary copies of policies.
   const withSteps = {...execution, changes: [...new Set([...execution.changes, ...risks])]}
   const createGuard = (changes: readonly Change[], check: Check) =>
@@ -150,21 +149,36 @@ export function guardChanges(execution: Execution, {objects, risks, checkedAt}: 
   }
   const overwritingChanges = new Set(objects.filter(mayOverwrite))
 
-  return (...changes: Change[]): HttpClient => {
-    // The slowest check comes first, so that it does not outdate the other.
-    const guards = [...new Set(changes.flatMap((change) => riskGuards.get(change) ?? []))]
+  const createCheckGuards = (changes: Change[]): Guard[] => {
     const overwriting = changes.filter((change) => overwritingChanges.has(change))
-    if (overwriting.length > 0) guards.push(untilWritten(createGuard(overwriting, checkObjects)))
-    guards.push((hasWritten) => {
-      if (!hasWritten && changes.every(outcomes.isDone)) throw new AlreadyApplied()
-      const isInterrupted = signal.aborted && changes.some(needsState)
-      const error = isInterrupted
-        ? 'the command was interrupted.'
-        : changes.map(outcomes.get).find(({error}) => error)?.error
-      if (error !== undefined) throw new ChangeRefused(error, isInterrupted ? 'temporary' : 'differs')
-    })
+    const risky = changes.filter((change) => riskGuards.has(change))
+    if (overwriting.length === 0) return [...new Set(risky.flatMap((change) => riskGuards.get(change) ?? []))]
+    // Two slow checks would keep outdating each other.
+    if (changes.length > 1 || changes.some(({effects}) => effects.contents))
+      return [
+        createGuard(changes, async () => {
+          await revalidate(withSteps, overwriting, checkObjects)
+          await revalidate(withSteps, risky, checkRisks)
+        }),
+      ]
+    return [
+      ...risky.flatMap((change) => riskGuards.get(change) ?? []),
+      untilWritten(createGuard(overwriting, checkObjects)),
+    ]
+  }
+  return (...changes: Change[]): HttpClient => {
+    const guards = [
+      ...createCheckGuards(changes),
+      (hasWritten: boolean) => assertPending(execution, changes, hasWritten),
+    ]
     return guards.reduce((guarded, guard) => guarded.withGuard(guard), client)
   }
+}
+
+/** @param hasWritten whether this is a later request of a change, which must then be finished */
+function assertPending({outcomes, signal}: Execution, changes: readonly Change[], hasWritten: boolean): void {
+  if (!hasWritten && changes.every(outcomes.isDone)) throw new AlreadyApplied()
+  if (changes.some(outcomes.hasFailed) || (signal.aborted && changes.some(needsState))) throw new ChangeWithheld()
 }
 
 /**
