@@ -200,6 +200,12 @@ export class Io {
     return this.root.#progress.track({kind, describe: () => this.redactor.text(describe())}, task)
   }
 
+  /** Ends the progress line for good, before another view takes over the terminal. */
+  stopProgress(): void {
+    this.options.showsProgress = false
+    this.root.#progress?.dismiss()
+  }
+
   async #logWait<T>(describe: () => string, task: () => Promise<T>): Promise<T> {
     const startedAt = Date.now()
     const log = () => {

@@ -49,6 +49,12 @@ export class ProgressLine {
     }
   }
 
+  /** Clears the line, and no longer shows the activities that are running. */
+  dismiss(): void {
+    this.#activities.clear()
+    this.#clear()
+  }
+
   /** Must be called before any other output, which then overwrites the progress line. */
   clearBefore(isTerminal: boolean, output: string | Uint8Array): void {
     this.#clear()

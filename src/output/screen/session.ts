@@ -44,7 +44,7 @@ export class ScreenSession implements LiveView {
   }
 
   open(): void {
-    this.#context.io.options.showsProgress = false
+    this.#context.io.stopProgress()
     this.#context.io.root.liveView = this
     this.#enterScreen()
     this.#removeHook = this.#context.shutdown.addHook(this.#restore)
