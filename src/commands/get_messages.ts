@@ -15,7 +15,7 @@ import {describeRisk} from '../model/risks/risk.js'
 import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
 import {type DeliveryLimitPlan, requeuesAtTail} from '../operations/messages/move/delivery_limit.js'
-import {type Peek, planPeek, withPeeks} from '../operations/messages/peek.js'
+import {findReordering, type Peek, planPeek, withPeeks} from '../operations/messages/peek.js'
 import {assertDeadLettersArrive} from '../operations/state/risks.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
@@ -176,7 +176,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   async #drain(client: HttpClient, queue: queues.Queue, ackMode: 'remove' | 'reject', peek: Peek): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = this.#file ? 'json_stream' : raw || this.#isText ? 'text' : this.printer.formatterName
-    await backUpMessages(client, this.context, {
+    const remainingCount = await backUpMessages(client, this.context, {
       vhost,
       name: this.args.queue,
       count,
@@ -184,10 +184,12 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       isChunked: ['text', 'table', 'json_stream'].includes(format),
       isBackup: ackMode === 'remove' && format.startsWith('json') && !isLossy,
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
+      reorders: isLossy ? undefined : await findReordering(this.client, queue),
       peek,
       file: this.#file,
       print: (received) => this.#printMessages(received),
     })
+    if (this.#file) this.#file.remainingCount = remainingCount
     if (this.#printedCount === 0 && (this.printer.isObjectFormat || this.#isText)) await this.#printMessages([])
   }
 }

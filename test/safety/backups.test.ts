@@ -214,6 +214,31 @@ describe.runIf(isVersionAtLeast('3.13'))('get_messages --remove from a quorum qu
   })
 })
 
+describe('get_messages --remove from a quorum queue with redelivered messages', () => {
+  beforeEach(async () => {
+    await declare('returned', 'quorum')
+    await fillQueue(broker, vhost, 'returned', 30)
+    await rmqctl('get_messages', '--count', '20', 'returned')
+  })
+
+  it.each([20, 25, 30])('saves exactly the %d messages that it removes, in order', async (count) => {
+    rmSync(file, {force: true})
+    const args = ['get_messages', '-p', vhost, '--remove', '--count', `${count}`, '--output-file', file, 'returned']
+    const {exitCode, stderr} = await runRmqctl(broker, args, asRmqctl)
+    expect(exitCode, stderr).toBe(0)
+    // 3.10.8 has shuffled them already.
+    expect(isVersionAtLeast('3.13') ? payloadsIn(file) : payloadsIn(file).sort(byNumber)).toEqual(numbers(count))
+    expect((await drainQueue(broker, vhost, 'returned')).sort(byNumber)).toEqual(numbers(30).slice(count))
+    expect(stderr).toMatch(count === 30 ? /^$/ : `the file omits ${30 - count} more messages`)
+  })
+
+  it('removes nothing if there are more of them than --count', async () => {
+    const outcome = await inShell('"$@"', [...backup, '5', 'returned'])
+    expect((await drainQueue(broker, vhost, 'returned')).sort(byNumber)).toEqual(numbers(30))
+    expect(outcome).toEqual({exitCode: 65, stdout: '', stderr: expect.stringContaining('reorders them')})
+  })
+})
+
 async function withClient<T>(use: (channel: amqp.ConfirmChannel) => Promise<T>): Promise<T> {
   const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
   const channel = await connection.createConfirmChannel()

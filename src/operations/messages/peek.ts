@@ -1,3 +1,4 @@
+import {nodeSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
 import type {Queue} from '../../model/queue.js'
@@ -23,6 +24,12 @@ export async function planPeek(client: HttpClient, queue: Queue): Promise<Delive
   const plan = await planDeliveryLimit(client, queue)
   const reason = plan.temporaryPolicy && (await checkTag(client, {purpose: 'raise it meanwhile', tag: 'policymaker'}))
   return reason ? toRiskyPlan(queue, `and ${reason}`) : plan
+}
+
+/** Returns which messages a peek reorders; see `DrainOptions.reorders`. */
+export async function findReordering(client: HttpClient, {type}: Queue) {
+  if (type !== 'quorum') return undefined
+  return (await nodeSupports(client, 'requeueAtTail')) ? 'redelivered' : 'requeued'
 }
 
 /** The broker requeues messages before it responds, but may hold those of an abandoned request indefinitely. */

@@ -25,13 +25,14 @@ export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile'
 /**
  * Prints messages and then removes them from the queue. If the process is interrupted, reports how many were removed.
  *
+ * @returns the number of messages that were ready in the queue after the last removal
  * @throws ToolError (65) at a message that `isBackup` or `isOrderUnsafe` excludes; see also `Drain.run`
  */
 export async function backUpMessages(
   client: HttpClient,
   context: Context,
   {print, file, isBackup, isOrderUnsafe, ...options}: BackupOptions,
-): Promise<void> {
+): Promise<number | undefined> {
   const {io, shutdown} = context
   const {name} = options
   const drain = new Drain(client, {
@@ -61,6 +62,7 @@ export async function backUpMessages(
     io.warn(
       `Warning: ${drain.missedCount} of these messages had left '${name}' before they could be removed, so another consumer may also have received them.`,
     )
+  return drain.remainingCount
 }
 
 /** Reports what was removed before a signal or an output failure ended the process. */

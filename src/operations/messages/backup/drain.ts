@@ -2,6 +2,7 @@ import {createHash} from 'node:crypto'
 import * as messages from '../../../client/api/messages/index.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {getOrCompute} from '../../../lib/collections.js'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
@@ -23,6 +24,11 @@ export interface DrainOptions {
   savesToFile: boolean
   /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
   findBlocker: (message: Received) => Promise<string | undefined>
+  /**
+   * A quorum queue puts requeued messages behind the other redelivered ones (`redelivered`; seen on 3.10.8 to 4.3.6). On
+   * 3.10.8 it also shuffles them (`requeued`).
+   */
+  reorders?: 'redelivered' | 'requeued' | undefined
   peek: Peek
 }
 
@@ -43,6 +49,8 @@ const chunkLimits = {messages: 100, bytes: 8_000_000}
  */
 export class Drain {
   removed = 0
+  /** The number of messages that were ready in the queue after the last removal. */
+  remainingCount: number | undefined
   /** The number of messages that are saved but not yet removed, by fingerprint. */
   readonly #pendingRemoval = new Map<string, number>()
   readonly recoveryBuffer = new RecoveryBuffer()
@@ -94,18 +102,51 @@ export class Drain {
 
   /** Fetches and requeues messages. */
   async #peek(count: number): Promise<PeekResult | 'too large'> {
-    const {isChunked, findBlocker, peek} = this.#options
+    const {name, isChunked, findBlocker, reorders} = this.#options
     try {
-      const peeked = await peek(() => messages.get(this.#client, this.#options, {count, ackMode: 'keep'}))
+      const firstSeen = new Map<string, number>()
+      const peeked = await this.#peekAtHead(count, firstSeen)
+      if (!peeked)
+        return {
+          chunk: [],
+          blocker: `the quorum queue '${name}' has more redelivered messages than --count, and reorders them, so others would be removed before they are printed. Raise --count, move them to a classic queue with move_messages, or add --allow-data-loss.`,
+        }
       for (const [index, message] of peeked.entries()) {
         const blocker = await findBlocker(message)
-        if (blocker) return {chunk: peeked.slice(0, index), blocker}
+        if (blocker) return {chunk: reorders === 'requeued' ? [] : peeked.slice(0, index), blocker}
       }
-      return {chunk: peeked}
+      if (firstSeen.size === 0) return {chunk: peeked}
+      const ranks = new Map(peeked.map((each) => [each, firstSeen.get(fingerprintMessage(each)) ?? firstSeen.size]))
+      return {chunk: peeked.toSorted((a, b) => Number(ranks.get(a)) - Number(ranks.get(b)))}
     } catch (error) {
       if (error instanceof TooLarge && isChunked && count > 1) return 'too large'
       throw this.#addProgressToError(error)
     }
+  }
+
+  /**
+   * Peeks at the messages that a removal would take next. If a peek reorders the redelivered messages, the next ones are
+   * larger, until one covers them all.
+   *
+   * @param firstSeen gets the original position of each reordered message, by fingerprint
+   * @returns `undefined` if there are more of them than are to be removed
+   */
+  async #peekAtHead(initialCount: number, firstSeen: Map<string, number>): Promise<Received[] | undefined> {
+    const {reorders, peek} = this.#options
+    const maxCount = this.#options.count - this.removed
+    const get = (count: number) => peek(() => messages.get(this.#client, this.#options, {count, ackMode: 'keep'}))
+    let peeked = await get(initialCount)
+    while (reorders && peeked.at(-1)?.redelivered && peeked.at(-1)?.message_count !== 0) {
+      const next = await get(Math.min(2 * peeked.length, maxCount))
+      const fingerprints = peeked.map(fingerprintMessage)
+      const repeated = next.slice(0, peeked.length).map(fingerprintMessage)
+      // The same messages come first again only if no other redelivered one was behind them.
+      if (repeated.sort().join() === fingerprints.toSorted().join()) return next
+      if (peeked.length === maxCount) return undefined
+      for (const fingerprint of fingerprints) getOrCompute(firstSeen, fingerprint, () => firstSeen.size)
+      peeked = next
+    }
+    return peeked
   }
 
   /**
@@ -132,6 +173,7 @@ export class Drain {
       )
     })
     this.removed += removedMessages.length
+    this.remainingCount = removedMessages.at(-1)?.message_count
     this.recoveryBuffer.add(removedMessages)
     const unsaved = removedMessages.filter((message) => !decrement(this.#pendingRemoval, fingerprintMessage(message)))
     if (unsaved.length > 0) await this.#options.save(unsaved)
