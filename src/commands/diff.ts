@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {accessFlags, definitionFileArgs, scopeFlags, toAccessOptions, toScopeOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
-import {resolveCluster} from '../config/clusters.js'
+import {resolveCluster, resolveDestination} from '../config/clusters.js'
 import {connect} from '../config/connect.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {groupByCategory, toExport} from '../operations/definitions/apply/undo.js'
@@ -56,7 +56,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
 
   protected override resolveSettings() {
     const {to} = this.flags
-    return to === undefined ? super.resolveSettings() : resolveCluster(to, this.flags, this.context)
+    return to === undefined ? super.resolveSettings() : resolveDestination(to, this.flags, this.context)
   }
 
   /** With --from, objects that exist only on the target cluster are shown too. */

@@ -1,4 +1,4 @@
-import {ConfigError} from '../lib/errors.js'
+import {ConfigError, UsageError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {type ConnectionFlags, findSetting} from './layers.js'
 import {resolveSettings, type Settings} from './resolve.js'
@@ -32,12 +32,35 @@ export function omitClusterVariables(context: Context): Context {
  * @throws ConfigError (78) if the profile does not exist, and any error of `resolveSettings`
  */
 export async function resolveCluster(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
-  const {config, timeout, vhost, node, 'trace-http': trace} = flags
+  const {config, timeout, retries, vhost, node, 'trace-http': trace} = flags
   const selector = name.includes('://') ? {url: [name]} : {profile: [name]}
-  const clusterFlags = {...selector, config, timeout, vhost, node, 'trace-http': trace} as ConnectionFlags
+  const clusterFlags = {...selector, config, timeout, retries, vhost, node, 'trace-http': trace} as ConnectionFlags
   const isolated = omitClusterVariables(context)
   if (selector.profile) await assertOwnUrl(name, config, isolated)
   return resolveSettings(clusterFlags, isolated)
+}
+
+/** The options that specify an address or credentials. */
+const clusterSpecificFlags = [
+  'url',
+  'endpoint-order',
+  'username',
+  'password',
+  'password-file',
+  'token',
+  'cacert',
+  'cert',
+  'key',
+  'insecure',
+  'proxy',
+] as const
+
+/** Like `resolveCluster`, for `--to`. @throws UsageError (64) for an option that would then apply to neither cluster */
+export function resolveDestination(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
+  const unused = clusterSpecificFlags.find((flag) => flags[flag] !== undefined)
+  if (unused)
+    throw new UsageError(`--${unused} does not apply to --to or --from: set it in the profile of the cluster.`)
+  return resolveCluster(name, flags, context)
 }
 
 /** @throws ConfigError (78) if a profile that stands for one of several clusters would inherit the URL of another */

@@ -1,7 +1,7 @@
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
-import {resolveCluster} from '../../config/clusters.js'
+import {resolveDestination} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
 import {formatList} from '../../lib/text.js'
 import {keyOf} from '../../model/topology.js'
@@ -64,7 +64,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   protected override resolveSettings(): Promise<Settings> {
     const {to} = this.flags
-    return to === undefined ? super.resolveSettings() : resolveCluster(to, this.flags, this.context)
+    return to === undefined ? super.resolveSettings() : resolveDestination(to, this.flags, this.context)
   }
 
   protected override async prepare() {

@@ -59,6 +59,46 @@ describe('migrate switch', () => {
     })
   })
 
+  it('checks again if a rate limiter has held up the request', async () => {
+    const queue = {vhost: '/', name: 'a', type: 'classic', arguments: {}, messages: 0}
+    const policies: object[] = []
+    mockClusters({
+      blue: {'/api/queues/%2F': [queue]},
+      green: {
+        '/api/parameters': [createMigrationShovel('a', 'old')],
+        '/api/queues/%2F': [queue],
+        '/api/policies/%2F': policies,
+      },
+    })
+    nock('http://green:15672')
+      .post('/api/definitions')
+      .reply(429, () => {
+        policies.push({
+          vhost: '/',
+          name: 'p',
+          pattern: 'a',
+          'apply-to': 'queues',
+          priority: 0,
+          definition: {'message-ttl': 1},
+        })
+        return ''
+      })
+    expect(await runMigrate('switch', '--retries', '1', 'a')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('nothing was switched'),
+    })
+  })
+
+  it.each([['--insecure'], ['--username', 'alice']])(
+    'rejects %s, which would apply to neither cluster',
+    async (...args) => {
+      expect(await runMigrate('switch', 'a', ...args)).toMatchObject({
+        exitCode: 64,
+        stderr: expect.stringContaining(`${args[0]} does not apply to --to or --from`),
+      })
+    },
+  )
+
   const refusing = {'x-max-length': 5, 'x-overflow': 'reject-publish-dlx'}
   const deadLetterArgs = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'}
   const brief = {'x-message-ttl': 5000}
