@@ -12,6 +12,7 @@ import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.j
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 import {collectOutcome} from './fault_proxy.js'
 import {it} from './isolated_vhost.js'
 
@@ -22,7 +23,7 @@ const reject = (retryAfter: string) => respondWith(429, {'retry-after': retryAft
 /** Runs a command through a proxy that rejects or drops one write, during which another client acts. */
 async function runWithWait(
   args: string[],
-  write: RegExp,
+  write: Pick<RegExp, 'test'>,
   act: () => Promise<unknown>,
   fault = reject('1'),
   stdin = '',
@@ -259,6 +260,37 @@ describe.concurrent('after a rate limiter has held it up,', () => {
     )
     expect(left.flat().sort()).toEqual(['0', '0', '1', '2'])
   })
+
+  it('a backlog does not return to a limited queue that has filled up', async ({
+    isolatedVhost: {vhost, declare, namesOf},
+  }) => {
+    await declare('orders')
+    await fillQueue(broker, vhost, 'orders', 5)
+    const args = ['-p', vhost, ...apply({queues: [{name: 'orders', arguments: {'x-max-length': 12}}]}), '--replace']
+    let isRedeclared = false
+    const isMoveBack = (line: string) => {
+      isRedeclared ||= /^PUT \/api\/queues\/[^/]+\/orders$/.test(line)
+      return isRedeclared && line.startsWith('PUT /api/parameters/shovel')
+    }
+    const {exitCode} = await runWithWait(args, {test: isMoveBack}, () => fillQueue(broker, vhost, 'orders', ids.length))
+    expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+    const temporary = (await namesOf('queues')).find((name) => name.startsWith('rmqctl-queue-'))
+    expect([exitCode, await drainQueue(broker, vhost, String(temporary))]).toEqual([3, ids.slice(0, 5)])
+  })
+
+  it.runIf(!isVersionAtLeast('4.0'))(
+    'the removal of mirroring keeps a policy that has changed',
+    async ({isolatedVhost: {segment}}) => {
+      const policyPath = `/policies/${segment}/mirrored`
+      const setPolicy = (expires: number) =>
+        sendRequest(broker, 'PUT', policyPath, {pattern: 'a', definition: {'ha-mode': 'all', expires}})
+      await setPolicy(1)
+      const {exitCode} = await runWithWait(['remove_classic_queue_mirroring_from_policies'], /^PUT /, () =>
+        setPolicy(2),
+      )
+      expect([exitCode, await sendRequest(broker, 'GET', policyPath)]).toMatchObject([75, {definition: {expires: 2}}])
+    },
+  )
 
   it('the replacement of a quorum queue keeps the new messages', async ({isolatedVhost: {vhost, declare}}) => {
     await declare('orders', '--type', 'quorum')
