@@ -115,6 +115,8 @@ export async function findIfVisible<T>(name: string, request: Promise<T>, hidden
     // 4.3 responds with 404 for a virtual host that the user has no access to.
     if (!HttpError.is(error, 401, 403, 404)) throw error
     hidden.push(name)
+    // The responses arrive in any order.
+    hidden.sort()
     return undefined
   }
 }
