@@ -1,5 +1,8 @@
-import {describe, expect} from 'vitest'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {randomUUID} from 'node:crypto'
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {afterAll, describe, expect} from 'vitest'
 import {
   delayResponse,
   dropRequest,
@@ -45,7 +48,15 @@ async function runWithWait(
 const runWithPause = (vhost: string, args: string[], write: RegExp, messageCount: number, retryAfter = '1') =>
   runWithWait(['-p', vhost, ...args], write, () => fillQueue(broker, vhost, 'orders', messageCount), reject(retryAfter))
 
-const apply = (definitions: object) => ['apply', writeDefinitionsFile(JSON.stringify(definitions))]
+const directory = mkdtempSync(join(tmpdir(), 'rate-limits-'))
+afterAll(() => rmSync(directory, {recursive: true}))
+
+/** `writeDefinitionsFile` cannot tell concurrent tests apart. */
+function apply(definitions: object): string[] {
+  const file = join(directory, `${randomUUID()}.json`)
+  writeFileSync(file, JSON.stringify(definitions))
+  return ['apply', file]
+}
 
 const cases = [
   {
@@ -297,7 +308,8 @@ describe.concurrent('after a rate limiter has held it up,', () => {
     const args = [...apply({queues: [{name: 'orders', type: 'classic'}]}), '--replace']
     const {exitCode, stderr} = await runWithPause(vhost, args, /^DELETE \/api\/queues\/[^/]+\/orders$/, ids.length)
     expect(exitCode, stderr).toBe(0)
-    expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+    // The peek that finds them sends the first to the tail on 3.13.
+    expect((await drainQueue(broker, vhost, 'orders')).sort()).toEqual(ids)
   })
 })
 

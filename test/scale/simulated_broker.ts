@@ -188,6 +188,11 @@ export async function startSimulatedBroker(size: Size) {
     if (path in statuses || path in singletons)
       return void response.end(JSON.stringify(singletons[path] ?? {error: 'none', reason: 'None'}))
     const [first = '', vhost, last] = path.split('/')
+    // If the machine is so busy that a listing times out, rmqctl queries the queues one by one. They are all alike.
+    if (first === 'queues' && last !== undefined) {
+      const [queue] = lists.queues?.(size, String(vhost)) ?? []
+      return void response.end(serialize({...queue, name: last}))
+    }
     const resource =
       first === 'vhosts' ? String(last) : path.endsWith('/failures/bindings/source') ? 'deadLetterBindings' : first
     const vhosts = vhostNames.filter((name) => (vhost ?? name) === name)
