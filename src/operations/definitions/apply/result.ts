@@ -19,11 +19,10 @@ import type {Execution} from './revalidate.js'
 
 /**
  * Plans again and marks applied changes as failed if their objects still differ from the desired state, or their queues
- * from the planned behaviour. Does nothing if the broker cannot be read, or after an interruption, since that can take long.
+ * from the planned behaviour. Does nothing if the broker cannot be read.
  */
 export async function verifyChanges(execution: Execution, {replan}: Comparison): Promise<void> {
-  const {changes, outcomes, username, signal} = execution
-  if (signal.aborted) return
+  const {changes, outcomes, username} = execution
   const ownChange = changes.filter(outcomes.isDone).find(({kind, item}) => kind === user && item.name === username)
   const client = ownChange ? withNewPassword(execution.client, ownChange.item) : execution.client
   await verifyBehaviour({...execution, client}).catch(ignoreError(ToolError))
