@@ -65,3 +65,22 @@ export async function awaitAll(writes: readonly Promise<unknown>[]): Promise<voi
   await Promise.all(writes.map((write) => write.catch((error) => errors.push(error))))
   if (errors.length > 0) throw errors[0]
 }
+
+/** Lets one task run at a time, in the order in which they have asked. */
+export class Mutex {
+  #lastRelease: Promise<void> = Promise.resolve()
+
+  /** Waits for all earlier callers. @returns a function that releases the lock; it may be called more than once */
+  acquire(): Promise<() => void> {
+    const previous = this.#lastRelease
+    return new Promise((onAcquired) => {
+      this.#lastRelease = previous.then(() => new Promise((release) => onAcquired(release)))
+    })
+  }
+
+  /** Runs a task while holding the lock. */
+  async run<T>(task: () => Promise<T>): Promise<T> {
+    const release = await this.acquire()
+    return task().finally(release)
+  }
+}

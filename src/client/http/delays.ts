@@ -1,10 +1,12 @@
 import {clock} from '../../lib/clock.js'
+import {Mutex} from '../../lib/parallel.js'
 
 /** The times at which requests to one cluster have waited to be sent again: after a 429, a failure or a lost response. */
 export class RetryDelays {
   /** By `clock.now`, in the order of their ends. They overlap if several requests have waited at the same time. */
   readonly #intervals: {startMs: number; endMs: number}[] = []
-  #lastTurn: Promise<void> = Promise.resolve()
+  /** Held by the write that is repeating its checks behind a rate limiter. */
+  readonly checkLock = new Mutex()
 
   /** Records a delay that ends now. @param startMs by `clock.now` */
   add(startMs: number): void {
@@ -30,13 +32,5 @@ export class RetryDelays {
       countedFromMs = Math.min(countedFromMs, startMs)
     }
     return sumMs
-  }
-
-  /** Waits until all earlier callers have ended their turn. @returns a function that ends this one */
-  takeTurn(): Promise<() => void> {
-    const previousTurn = this.#lastTurn
-    return new Promise((startTurn) => {
-      this.#lastTurn = previousTurn.then(() => new Promise((endTurn) => startTurn(endTurn)))
-    })
   }
 }

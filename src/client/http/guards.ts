@@ -43,7 +43,7 @@ export async function sendWithCurrentChecks<T>(delays: RetryDelays, url: string,
       } catch (error) {
         if (!(error instanceof OutdatedCheck)) throw error
         if (!endTurn && delays.sumSince(clock.now() - recentMs) > 0) {
-          endTurn = await delays.takeTurn()
+          endTurn = await delays.checkLock.acquire()
           // Another write may have repeated the check in the meantime.
           continue
         }

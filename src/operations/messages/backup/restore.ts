@@ -10,6 +10,7 @@ import {repeatAfterDelay} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
+import {Mutex} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import {findArrivalRisks, type Incoming} from '../../../model/risks/arrivals.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
@@ -33,7 +34,7 @@ export class MessageRestorer {
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
   /** The messages that have passed `assertKept` and are not confirmed yet, with their target. */
   readonly #unconfirmed = new Map<messages.Message, string | undefined>()
-  #lastCheck: Promise<unknown> = Promise.resolve()
+  readonly #checkLock = new Mutex()
   readonly #publisher: HttpClient
   #closing: Promise<void> | undefined
   readonly #client: HttpClient
@@ -45,7 +46,7 @@ export class MessageRestorer {
     this.#client = client
     this.#vhost = vhost
     this.#isLossAllowed = isLossAllowed
-    const guard = repeatAfterDelay(client, () => this.#inTurn(() => this.#checkAgain()), clock.now())
+    const guard = repeatAfterDelay(client, () => this.#checkLock.run(() => this.#checkAgain()), clock.now())
     this.#publisher = client.withGuard(async (hasWritten) => {
       if (this.#closing) await waitForExit()
       if (this.#unconfirmed.size > 0) await guard(hasWritten)
@@ -86,16 +87,10 @@ export class MessageRestorer {
    */
   async assertKept(target: string | undefined, message: messages.Message): Promise<void> {
     if (this.#isLossAllowed) return
-    await this.#inTurn(async () => {
+    await this.#checkLock.run(async () => {
       await this.#assertReceiversKeep(target, message)
       this.#unconfirmed.set(message, target)
     })
-  }
-
-  #inTurn(check: () => Promise<void>): Promise<void> {
-    const result = this.#lastCheck.then(check)
-    this.#lastCheck = result.catch(() => {})
-    return result
   }
 
   /** Waits for the messages in flight first, so that each message is either in the counts or unconfirmed. */

@@ -1,5 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
+import {Mutex} from '../../../lib/parallel.js'
 import {type ChunkOptions, moveChunk, type ShovelOutcome} from '../../messages/move/shovel.js'
 import {generateTemporaryName} from '../../temporary.js'
 
@@ -15,11 +16,11 @@ const headStartMs = 1000
  */
 export class ShovelScheduler {
   readonly #unusedNames: string[] = []
-  #nextTurn: Promise<void> = Promise.resolve()
+  readonly #lock = new Mutex()
 
   /** Like `moveChunk`, for a user who has permissions in the virtual host. */
   async move(client: HttpClient, chunk: Omit<ChunkOptions, 'shovelName'>): Promise<ShovelOutcome> {
-    const endTurn = await this.#takeTurn()
+    const endTurn = await this.#lock.acquire()
     const cancelTimer = clock.setTimer(endTurn, headStartMs)
     try {
       const name = this.#unusedNames.pop() ?? generateTemporaryName('move')
@@ -31,13 +32,5 @@ export class ShovelScheduler {
       cancelTimer()
       endTurn()
     }
-  }
-
-  /** @returns a function that ends the turn */
-  #takeTurn(): Promise<() => void> {
-    const previousTurn = this.#nextTurn
-    return new Promise((startTurn) => {
-      this.#nextTurn = previousTurn.then(() => new Promise((endTurn) => startTurn(endTurn)))
-    })
   }
 }
