@@ -303,14 +303,25 @@ describe.concurrent('after a rate limiter has held it up,', () => {
     },
   )
 
-  it('the replacement of a quorum queue keeps the new messages', async ({isolatedVhost: {vhost, declare}}) => {
-    await declare('orders', '--type', 'quorum')
-    const args = [...apply({queues: [{name: 'orders', type: 'classic'}]}), '--replace']
-    const {exitCode, stderr} = await runWithPause(vhost, args, /^DELETE \/api\/queues\/[^/]+\/orders$/, ids.length)
-    expect(exitCode, stderr).toBe(0)
-    // The peek that finds them sends the first to the tail on 3.13.
-    expect((await drainQueue(broker, vhost, 'orders')).sort()).toEqual(ids)
-  })
+  for (const retryAfter of ['1', '5'])
+    it(`the replacement of a quorum queue keeps the new messages, with Retry-After: ${retryAfter}`, async ({
+      isolatedVhost: {vhost, declare},
+    }) => {
+      await declare('orders', '--type', 'quorum')
+      const args = [...apply({queues: [{name: 'orders', type: 'classic'}]}), '--replace']
+      const {exitCode, stderr} = await runWithPause(
+        vhost,
+        args,
+        /^DELETE \/api\/queues\/[^/]+\/orders$/,
+        ids.length,
+        retryAfter,
+      )
+      expect(exitCode, stderr).toBe(0)
+      const received = await drainQueue(broker, vhost, 'orders')
+      // Until the count has refreshed, only a peek finds them. On 3.13 it sends the first to the tail.
+      const mayBeReordered = retryAfter === '1' && !isVersionAtLeast('4.0')
+      expect(mayBeReordered ? received.sort() : received).toEqual(ids)
+    })
 })
 
 const toBackup = (payloads: readonly string[]) =>
