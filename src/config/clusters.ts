@@ -1,6 +1,6 @@
 import {ConfigError, UsageError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import {type ConnectionFlags, findSetting} from './layers.js'
+import {type ConnectionFlags, findSetting, settingKeys, settingSpecs} from './layers.js'
 import {resolveSettings, type Settings} from './resolve.js'
 import {readLayers} from './sources.js'
 
@@ -32,28 +32,27 @@ export function omitClusterVariables(context: Context): Context {
  * @throws ConfigError (78) if the profile does not exist, and any error of `resolveSettings`
  */
 export async function resolveCluster(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
-  const {config, timeout, retries, vhost, node, 'trace-http': trace} = flags
+  const {config, timeout, retries, vhost, node, 'endpoint-order': order, 'trace-http': trace} = flags
   const selector = name.includes('://') ? {url: [name]} : {profile: [name]}
-  const clusterFlags = {...selector, config, timeout, retries, vhost, node, 'trace-http': trace} as ConnectionFlags
+  const clusterFlags = {
+    ...selector,
+    config,
+    timeout,
+    retries,
+    vhost,
+    node,
+    'endpoint-order': order,
+    'trace-http': trace,
+  } as ConnectionFlags
   const isolated = omitClusterVariables(context)
   if (selector.profile) await assertOwnUrl(name, config, isolated)
   return resolveSettings(clusterFlags, isolated)
 }
 
 /** The options that specify an address or credentials. */
-const clusterSpecificFlags = [
-  'url',
-  'endpoint-order',
-  'username',
-  'password',
-  'password-file',
-  'token',
-  'cacert',
-  'cert',
-  'key',
-  'insecure',
-  'proxy',
-] as const
+const clusterSpecificFlags = settingKeys
+  .filter((key) => key === 'url' || ['credentials', 'trust'].includes(settingSpecs[key].scope))
+  .map((key) => key.replaceAll('_', '-') as keyof ConnectionFlags)
 
 /** Like `resolveCluster`, for `--to`. @throws UsageError (64) for an option that would then apply to neither cluster */
 export function resolveDestination(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
