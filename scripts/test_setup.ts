@@ -14,9 +14,11 @@ import {captureOutput, detectMachine, runProgram, SourceUnavailable, which} from
 import {type BrokerVersion, debianSuites} from '../test/helpers/broker/versions.js'
 import {installWindowsNodejs} from '../test/helpers/wine.js'
 
-const services = ['nginx', 'apache2', 'haproxy', 'slapd']
+/** The systemd unit of each package that has one. */
+const services = {nginx: 'nginx', apache2: 'apache2', haproxy: 'haproxy', slapd: 'slapd', 'openssh-server': 'ssh'}
 const programs = ['ansible', 'bash', 'curl', 'debootstrap', 'fish', 'hyperfine', 'openssl', 'python3', 'tmux', 'zsh']
-const commonPackages = [...services, ...programs, 'ldap-utils', 'python3-celery', 'python3-kombu', 'python3-pika']
+const clients = ['ldap-utils', 'openssh-client', 'python3-celery', 'python3-kombu', 'python3-pika']
+const commonPackages = [...Object.keys(services), ...programs, ...clients]
 /** The preloader reserves the addresses that Wine needs, which Linux may otherwise assign at random. */
 const winePackages = ['binutils', 'wine', 'wine64', 'wine64-preloader']
 
@@ -47,9 +49,9 @@ function installPackages(packages: string[]) {
   } finally {
     if (!hadPolicy) rmSync(policyScript, {force: true})
   }
-  const newServices = services.filter((name) => missingPackages.includes(name))
-  if (newServices.length > 0 && existsSync('/run/systemd/system'))
-    runProgram(machine, ['systemctl', 'disable', ...newServices])
+  const newUnits = Object.entries(services).flatMap(([name, unit]) => (missingPackages.includes(name) ? [unit] : []))
+  if (newUnits.length > 0 && existsSync('/run/systemd/system'))
+    runProgram(machine, ['systemctl', 'disable', ...newUnits])
 }
 
 /** Installs a RabbitMQ version, or reports why it cannot and sets the exit code. */

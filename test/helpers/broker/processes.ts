@@ -14,11 +14,21 @@ const usesDirectory = (pid: number, directory: string) =>
     tryRead(() => readFileSync(`/proc/${pid}/${file}`, 'latin1'), '').includes(directory),
   ) || tryRead(() => readlinkSync(`/proc/${pid}/cwd`), '').startsWith(directory)
 
-/** Returns the PIDs of all processes, except this one, that use a data directory. */
-export const findProcesses = (directory: string) =>
+const listOtherProcesses = () =>
   readdirSync('/proc')
     .map(Number)
-    .filter((pid) => pid > 0 && pid !== process.pid && usesDirectory(pid, directory))
+    .filter((pid) => pid > 0 && pid !== process.pid)
+
+const readProcFile = (pid: number, file: string) => tryRead(() => readFileSync(`/proc/${pid}/${file}`, 'utf8'), '')
+
+/** Returns the PIDs of all processes, except this one, that use a data directory. */
+export const findProcesses = (directory: string) => listOtherProcesses().filter((pid) => usesDirectory(pid, directory))
+
+/** Returns the PIDs of the children of a process, and of their descendants. */
+export const findDescendants = (parent: number): number[] =>
+  listOtherProcesses()
+    .filter((pid) => readProcFile(pid, 'status').includes(`\nPPid:\t${parent}\n`))
+    .flatMap((pid) => [pid, ...findDescendants(pid)])
 
 interface Listener {
   address: string
