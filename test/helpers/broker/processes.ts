@@ -24,6 +24,13 @@ const readProcFile = (pid: number, file: string) => tryRead(() => readFileSync(`
 /** Returns the PIDs of all processes, except this one, that use a data directory. */
 export const findProcesses = (directory: string) => listOtherProcesses().filter((pid) => usesDirectory(pid, directory))
 
+/**
+ * Returns the PIDs of the live processes that were started with an environment variable. Give a command a unique value to
+ * find what it left behind, including orphans.
+ */
+export const findMarkedProcesses = (name: string, value: string) =>
+  listOtherProcesses().filter((pid) => readProcFile(pid, 'environ').split('\0').includes(`${name}=${value}`))
+
 /** Returns the PIDs of the children of a process, and of their descendants. */
 export const findDescendants = (parent: number): number[] =>
   listOtherProcesses()
