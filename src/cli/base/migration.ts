@@ -1,6 +1,7 @@
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
+import {runCheck} from '../../client/http/revalidation.js'
 import {resolveDestination} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
 import {formatList} from '../../lib/text.js'
@@ -105,6 +106,12 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   override async finally() {
     await this.old?.client.close()
     await super.finally()
+  }
+
+  /** Runs a check that reads both clusters, and returns a guard that repeats it after a delay on either. */
+  protected runCheck(check: () => Promise<unknown>) {
+    const sumSince = (ms: number) => this.client.delays.sumSince(ms) + this.old.client.delays.sumSince(ms)
+    return runCheck({delays: {sumSince}}, check)
   }
 
   /** Prints the closing sentence, to stderr if stdout is JSON. */

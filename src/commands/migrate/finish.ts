@@ -5,7 +5,7 @@ import {formatApplication} from '../../model/application.js'
 import {countOf, describeOutage} from '../../model/queue_counts.js'
 import {removeLinks} from '../../operations/migrate/links.js'
 import {findNonEmptyQueue, listConnectedApplications} from '../../operations/migrate/progress.js'
-import {listVhostsLinkedElsewhere} from '../../operations/migrate/stored_links.js'
+import {fetchLinks, listVhostsLinkedElsewhere} from '../../operations/migrate/stored_links.js'
 
 export default class Finish extends MigrationCommand<typeof Finish> {
   static override summary = 'Finish a migration and remove its shovels'
@@ -14,7 +14,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
   static override exits = {
     differs: 'Nothing was removed, because the old cluster is still in use',
-    partial: 'Messages were published to the old cluster during cleanup',
+    partial: 'The old cluster came into use during cleanup',
   }
   static override flags = clusterFlags
   static override verifyWith = 'migrate status'
@@ -25,30 +25,9 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   }
 
   protected override async work() {
-    const {old, clients, explicitVhost} = this
-    const {links} = this.stored
-    const unswitched = links.find(({active}) => active === 'old')
-    if (unswitched)
-      throw createRefusalError(
-        `'${unswitched.name}' in vhost '${unswitched.vhost}' is still active on ${old.name}: run migrate switch`,
-      )
-    const [foreignVhost] = await listVhostsLinkedElsewhere(clients, this.stored, explicitVhost)
-    if (foreignVhost !== undefined)
-      throw createRefusalError(
-        `vhost '${foreignVhost}' has migration exchanges only on ${old.name}: check --to, select another virtual host with --vhost, or run migrate start again`,
-      )
-    await this.#assertNoClients()
-    const nonEmpty = await findNonEmptyQueue(old.client, explicitVhost)
-    if (nonEmpty) {
-      const messages = countOf(nonEmpty)
-      throw createRefusalError(
-        messages === 'unknown'
-          ? `on ${old.name}, ${describeOutage(nonEmpty)}, so it may still have messages`
-          : `'${nonEmpty.name}' in vhost '${nonEmpty.vhost}' still has ${pluralize(messages, 'message')} on ${old.name}`,
-      )
-    }
-    // Counting takes seconds, during which a client may have connected.
-    await this.#assertNoClients()
+    const {old, client, explicitVhost} = this
+    const guard = await this.runCheck(() => this.#assertUnused())
+    const clients = {old: old.client.withGuard(guard), new: client.withGuard(guard)}
     await removeLinks(clients, this.stored, explicitVhost)
     const refilled = await findNonEmptyQueue(old.client, explicitVhost)
     if (refilled)
@@ -62,10 +41,42 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     this.printConclusion(`Migration finished${scope}. ${old.name} has no messages and no clients${scope && ' there'}.`)
   }
 
+  async #assertUnused() {
+    const {old, clients, explicitVhost} = this
+    const stored = await fetchLinks(old, clients.new, explicitVhost)
+    const unswitched = stored.links.find(({active}) => active === 'old')
+    if (unswitched)
+      throw this.#createRefusalError(
+        `'${unswitched.name}' in vhost '${unswitched.vhost}' is still active on ${old.name}: run migrate switch`,
+      )
+    const [foreignVhost] = await listVhostsLinkedElsewhere(clients, stored, explicitVhost)
+    if (foreignVhost !== undefined)
+      throw this.#createRefusalError(
+        `vhost '${foreignVhost}' has migration exchanges only on ${old.name}: check --to, select another virtual host with --vhost, or run migrate start again`,
+      )
+    await this.#assertNoClients()
+    const nonEmpty = await findNonEmptyQueue(old.client, explicitVhost)
+    if (nonEmpty) {
+      const messages = countOf(nonEmpty)
+      throw this.#createRefusalError(
+        messages === 'unknown'
+          ? `on ${old.name}, ${describeOutage(nonEmpty)}, so it may still have messages`
+          : `'${nonEmpty.name}' in vhost '${nonEmpty.vhost}' still has ${pluralize(messages, 'message')} on ${old.name}`,
+      )
+    }
+    // Counting takes seconds, during which a client may have connected.
+    await this.#assertNoClients()
+  }
+
   async #assertNoClients() {
     const [client] = await listConnectedApplications(this.old.client, this.explicitVhost)
-    if (client) throw createRefusalError(`${formatApplication(client)} is still connected to ${this.old.name}`)
+    if (client) throw this.#createRefusalError(`${formatApplication(client)} is still connected to ${this.old.name}`)
+  }
+
+  #createRefusalError(reason: string) {
+    const {client, old} = this
+    if (!client.changes.hasStarted && !old.client.changes.hasStarted)
+      return new ToolError(`nothing was removed: ${reason}.`, 'differs')
+    return new ToolError(`the cleanup was stopped: ${reason}. Run migrate start, switch and finish again.`, 'partial')
   }
 }
-
-const createRefusalError = (reason: string) => new ToolError(`nothing was removed: ${reason}.`, 'differs')

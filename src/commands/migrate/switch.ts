@@ -2,7 +2,6 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
 import {parseMatchFlag} from '../../cli/views/conditions.js'
-import {runCheck} from '../../client/http/revalidation.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {findRefusal} from '../../model/risks/exemptions.js'
@@ -65,9 +64,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     )
     const reversed = pending.filter((link) => link.active !== active)
     if (pending.length > 0) {
-      // The check reads both clusters.
-      const delays = {sumSince: (ms: number) => client.delays.sumSince(ms) + this.old.client.delays.sumSince(ms)}
-      const guard = await runCheck({delays}, async () => {
+      const guard = await this.runCheck(async () => {
         const pairs = await listQueuePairs(this.clients, flags.vhost)
         if (flags.gradual)
           assertConsumersMayOverlap(pairs.filter(({name}) => pending.some((link) => link.name === name)))

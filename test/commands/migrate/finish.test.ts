@@ -1,6 +1,7 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
+import {useFakeClock} from '../../helpers/clock.js'
 import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
 
 const connection = {
@@ -63,5 +64,66 @@ describe('migrate finish', () => {
       exitCode: 2,
       stderr: 'Error: nothing was removed: user web (10.0.0.1:5) is still connected to http://blue:15672.\n',
     })
+  })
+})
+
+describe('migrate finish after a 429', () => {
+  /** Rejects the first deletion of one of two shovels, and changes the clusters during the wait. */
+  async function finish(delayedQueue: string, change: (state: Record<string, unknown[]>) => unknown) {
+    useFakeClock()
+    const [queues, connections] = [[], []]
+    const shovels = ['a', 'b'].map((name) => createMigrationShovel(name, 'new'))
+    mockClusters({blue: {'/api/queues': queues, '/api/connections': connections}, green: {'/api/parameters': shovels}})
+    nock('http://green:15672')
+      .delete(`/api/parameters/shovel/%2F/rmqctl-migrate-${delayedQueue}`)
+      .reply(429, () => {
+        change({queues, connections, shovels})
+        return ''
+      })
+    const removed: string[] = []
+    for (const name of ['blue', 'green'])
+      nock(`http://${name}:15672`)
+        .persist()
+        .delete(/./)
+        .optionally()
+        .reply((request: string | {url: string}) => {
+          removed.push(decodeURIComponent(typeof request === 'string' ? request : request.url).replace(/.*\//, ''))
+          return [204, '']
+        })
+    return {...(await runMigrate('finish', '--retries', '1')), removed}
+  }
+  const publish = ({queues}: Record<string, unknown[]>) =>
+    queues?.push({vhost: '/', name: 'b', type: 'classic', messages: 1})
+
+  it('removes nothing if a message has arrived', async () => {
+    expect(await finish('a', publish)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining("nothing was removed: 'b' in vhost '/' still has 1 message"),
+      removed: [],
+    })
+  })
+
+  it('removes nothing if a client has connected', async () => {
+    const outcome = await finish('a', ({connections}) => connections?.push(connection))
+    expect(outcome).toMatchObject({exitCode: 2, stderr: expect.stringContaining('is still connected'), removed: []})
+  })
+
+  it('removes nothing if a queue was switched back', async () => {
+    const outcome = await finish('a', ({shovels}) => shovels?.splice(1, 1, createMigrationShovel('b', 'old')))
+    expect(outcome).toMatchObject({exitCode: 2, stderr: expect.stringContaining('is still active'), removed: []})
+  })
+
+  it('keeps the remaining shovels and exits with 3 if it has removed one', async () => {
+    expect(await finish('b', publish)).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining("the cleanup was stopped: 'b' in vhost '/' still has 1 message"),
+      removed: ['rmqctl-migrate-a'],
+    })
+  })
+
+  it('continues if nothing has changed', async () => {
+    const {exitCode, stderr, removed} = await finish('a', () => {})
+    expect(exitCode, stderr).toBe(0)
+    expect(removed.slice(0, 2)).toEqual(['rmqctl-migrate-a', 'rmqctl-migrate-b'])
   })
 })
