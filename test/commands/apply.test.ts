@@ -233,3 +233,37 @@ describe('apply with a policy that limits the length of a queue', () => {
     expect(broker.writes).toEqual([])
   })
 })
+
+describe('apply --replace of an exchange', () => {
+  const idle = {message_stats: {publish_in: 3, publish_in_details: {rate: 0}}}
+  const replace = (...args: string[]) =>
+    run(
+      'apply',
+      '--replace',
+      ...args,
+      writeDefinitionsFile('exchanges: [{name: a, type: topic}, {name: b, type: topic}]'),
+    )
+
+  it.each([
+    ['has had publishers (its statistics have publish_in)', idle, 'basic'],
+    ['has no publish statistics (rates_mode is none)', {}, 'none'],
+  ])('states in the plan and in the error that it %s', async (trigger, fields, mode) => {
+    const broker = new FakeBroker()
+    broker.addExchange('a', 'fanout', fields)
+    const overview = {rates_mode: mode, rabbitmq_version: broker.version, cluster_name: 'c', node: 'rabbit@host'}
+    broker.on(/^GET \/overview/, () => [200, overview])
+    const reason = `${trigger}, and may lose the messages published during the replacement: stop any publishers`
+    expect(await replace()).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining(`the exchange ${reason}`),
+      stderr: expect.stringContaining(`the plan needs --allow-data-loss. The exchange 'a' ${reason}`),
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('names an exchange whose risk is not accepted', async () => {
+    const broker = new FakeBroker()
+    for (const name of ['a', 'b']) broker.addExchange(name, 'fanout', idle)
+    expect((await replace('--allow-data-loss-for', 'a')).stderr).toContain("The exchange 'b' has had publishers")
+  })
+})

@@ -228,7 +228,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await expect.poll(isCounted, {timeout: 20_000}).toBe(1)
     await connection.close()
     for (const [name, risk] of [
-      ['busy', 'may lose the messages published during the replacement'],
+      ['busy', 'has had publishers (its statistics have publish_in), and may lose the messages'],
       ['matched', "cannot be restored: the argument 'any' is null"],
     ]) {
       const file = join(directory, 'risky.json')

@@ -6,6 +6,7 @@ import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {formatList} from '../../lib/text.js'
+import type {Risk} from '../../model/risks/risk.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan} from '../../operations/definitions/apply/expected_plan.js'
 import {applyRecovery, continuePlan, withRecoveries} from '../../operations/definitions/apply/recovery.js'
@@ -14,7 +15,13 @@ import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
 import {Outcomes} from '../../operations/definitions/plan/outcomes.js'
-import {type Change, hasWrites, type RequiredFlag, requiredFlags} from '../../operations/definitions/plan/plan.js'
+import {
+  type Change,
+  hasWrites,
+  type Plan,
+  type RequiredFlag,
+  requiredFlags,
+} from '../../operations/definitions/plan/plan.js'
 import {predictFailure, preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags, type PlanReport} from '../../operations/definitions/report/report.js'
@@ -72,6 +79,12 @@ interface PlanSteps {
 function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | undefined {
   const outage = [...changes.map(({effects}) => effects), ...risks].find((each) => each.outage)?.outage
   return outage && `${outage}, so its message count is unknown: if you can, start or restart the node first.`
+}
+
+/** An exchange holds no messages, so the need for --allow-data-loss is not obvious. */
+function formatReplacementAdvice(risks: readonly Risk[]): string | undefined {
+  const risk = risks.find(({kind, cause, detail}) => kind === 'exchange' && cause === 'replacement' && detail)
+  return risk && escapeLineForTerminal(`exchange '${risk.name}' ${risk.detail}.`)
 }
 
 /**
@@ -178,10 +191,15 @@ export class PlanRunner {
     const flags = this.#steps.getFlags()
     return listRequiredFlags(plan).flatMap((flag) => {
       if (flag !== 'allow-data-loss' || !flags['allow-data-loss-for']) return flags[flag] ? [] : flag
-      const isAccepted = resolveConsent(flags, plan.risks)
-      const refused = redactRisks({...plan, risks: plan.risks.filter((risk) => !isAccepted(risk))})
+      const refused = this.#listRefusedRisks(plan)
       return [...new Set(refused.map(({name}) => `${flag}-for=${escapeLineForTerminal(shellJoin([name]))}`))]
     })
+  }
+
+  /** Lists the risks that the command line does not accept, with redacted names. */
+  #listRefusedRisks(plan: Plan): Risk[] {
+    const isAccepted = resolveConsent(this.#steps.getFlags(), plan.risks)
+    return redactRisks({...plan, risks: plan.risks.filter((risk) => !isAccepted(risk))})
   }
 
   /**
@@ -240,7 +258,7 @@ export class PlanRunner {
     // No flag would help if the broker cannot do it.
     await preflightPlan(this.#command.client, comparison.plan)
     const reason = blocker ?? `the plan needs ${formatList(missingFlags, requiredFlags.length)}`
-    const advice = formatOutageAdvice(comparison)
+    const advice = formatOutageAdvice(comparison) ?? formatReplacementAdvice(this.#listRefusedRisks(comparison.plan))
     throw new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
   }
 

@@ -207,8 +207,10 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
 async function describeUnblockedClients(client: HttpClient, {kind, item}: Change, users: readonly string[]) {
   if (kind === exchange) {
     const {message_stats: stats} = (await exchanges.find(client, String(item.vhost), String(item.name))) ?? {}
-    const mayHavePublishers = stats?.publish_in !== undefined || !(await hasRates(client))
-    return mayHavePublishers ? 'may lose the messages published during the replacement' : undefined
+    const loss = 'may lose the messages published during the replacement: stop any publishers, then accept this risk'
+    // Neither a rate of 0 nor an empty list of connections rules out a client that connects for each message.
+    if (stats?.publish_in !== undefined) return `has had publishers (its statistics have publish_in), and ${loss}`
+    return (await hasRates(client)) ? undefined : `has no publish statistics (rates_mode is none), and ${loss}`
   }
   const caller = await session.whoami(client)
   if (users.includes(caller.name))
