@@ -9,6 +9,7 @@ import {UsageError} from '../lib/errors.js'
 import type {DesiredState} from '../operations/definitions/load/desired_state.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
 import {compare} from '../operations/definitions/plan/comparison.js'
+import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {toSelection} from '../operations/definitions/plan/unfinished_runs.js'
 import type {Selection} from '../operations/recreate/recovery.js'
 
@@ -69,14 +70,15 @@ export default class Apply extends ApiCommand<typeof Apply> {
   /** The files are loaded once, because a recovery plans again and they may be standard input. */
   async #compare() {
     const scope = toScopeOptions(this.flags)
-    this.#desired ??= await loadDesiredState(this.args.file ?? [], this.#loadOptions)
+    this.#desired ??= await loadDesiredState(this.args.file ?? [], {...this.#loadOptions, filter: scope.filter})
     return compare(this.client, this.#desired, scope)
   }
 
   /** Aborts the runs that have a queue or an exchange of the files, or else those of --vhost, or else all. */
   async #abort() {
     const {file: files} = this.args
-    const items = files && [...(await loadDesiredState(files, this.#loadOptions)).present.values()]
+    const options = {...this.#loadOptions, filter: new ItemFilter(['queues,exchanges'])}
+    const items = files && [...(await loadDesiredState(files, options)).present.values()]
     const includesVhost = (name: string) => (this.explicitVhost ?? name) === name
     const selection: Selection = items
       ? toSelection(items)

@@ -63,14 +63,15 @@ export default class Diff extends ApiCommand<typeof Diff> {
   async #compare(): Promise<Comparison> {
     const {flags, client, explicitVhost} = this
     const {file: files = []} = this.args
+    const scope = toScopeOptions(flags)
     const options = {
+      filter: scope.filter,
       context: this.context,
       vhost: explicitVhost,
       defaultVhost: flags.vhost,
       overrides: flags.override,
       access: toAccessOptions(flags, this.context, this.connection.settings),
     }
-    const scope = toScopeOptions(flags)
     if (flags.from === undefined) return compare(client, await loadDesiredState(files, options), scope)
     const settings = await resolveCluster(flags.from, {...flags, vhost: undefined, node: undefined}, this.context)
     const source = connect(this.io, settings, {idleMs: 0})

@@ -15,6 +15,7 @@ import {vhost} from './vhosts.js'
 export {
   binding,
   exchange,
+  globalParameter,
   operatorPolicy,
   parameter,
   permission,

@@ -50,6 +50,7 @@ const referencePattern = /\$\$\{|\$\{([^{}]*)(\}?)/g
  * @param file the definitions file; relative paths are resolved against its directory
  * @param expectsString whether the value at a path must remain a string even if it looks like a number
  * @param guard `undefined` only for trusted input, such as the command line
+ * @param isSkipped whether the references at a path stay unresolved, without being read
  * @throws ToolError (65) if the values exceed the guard's size limit
  */
 export function interpolate(
@@ -58,6 +59,7 @@ export function interpolate(
   file: string,
   expectsString: (path: DocumentPath) => boolean,
   guard: ReferenceGuard | undefined,
+  isSkipped?: (path: DocumentPath) => boolean,
 ): InterpolationResult {
   const replaced: ResolvedReference[] = []
   const unresolved: UnresolvedReference[] = []
@@ -85,6 +87,7 @@ export function interpolate(
   function resolveReference(name: string, path: DocumentPath): string {
     const [, source, target = ''] = /^(env|file):(.{1,4096})$/s.exec(name) ?? []
     if (!source) throw new InvalidReference('write ${env:NAME} or ${file:PATH} for a reference, and $${ for a plain ${')
+    if (isSkipped?.(path)) throw new Error('the reference was skipped')
     const variable = source === 'env' ? target : undefined
     const refuse = (reason: string | undefined) => {
       if (reason) throw new InvalidReference(`the ${variable ? 'variable' : 'file'} ${target} ${reason}`)

@@ -6,13 +6,15 @@ import {type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js
 import {createMatcher, MatchBudget} from '../../../lib/patterns.js'
 import {supports} from '../../../model/capabilities.js'
 import type {Context} from '../../../output/context.js'
-import {kindOf} from '../kinds/index.js'
+import {globalParameter, kindOf, parameter, user} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
 import type {DocumentPath} from '../kinds/values.js'
+import {ItemFilter} from '../plan/item_filter.js'
 import {isInternalItem} from '../plan/live_state.js'
 import {Access, type AccessOptions} from './access.js'
 import type {DesiredItem, DesiredState, NamePredicate} from './desired_state.js'
 import {type DefinitionsDocument, readDocuments} from './documents.js'
+import {findExcludedKind, isNameField} from './exclusions.js'
 import {findIgnoredFields} from './ignored_fields.js'
 import {interpolate} from './interpolation.js'
 import {describeField, describeItem, formatLocation, quote} from './naming.js'
@@ -40,6 +42,8 @@ export interface LoadOptions {
   overrides?: readonly string[] | undefined
   /** Whether the files are only validated. Unresolved references are then warnings instead of errors. */
   isValidationOnly?: boolean
+  /** The objects that will be compared. The others may keep unresolved references. Default: all. */
+  filter?: ItemFilter
   access: AccessOptions
 }
 
@@ -113,11 +117,13 @@ class DesiredStateBuilder {
   /** The settings shared by all base files that have items without a virtual host. Override files inherit them. */
   #commonSettings: FileSettings | undefined
   readonly #options: Omit<LoadOptions, 'access'>
+  readonly #filter: ItemFilter
   readonly #access: Access
   readonly #fileNames: readonly string[]
 
   constructor(options: Omit<LoadOptions, 'access'>, access: Access, fileNames: readonly string[]) {
     this.#options = options
+    this.#filter = options.filter ?? new ItemFilter()
     this.#access = access
     this.#fileNames = fileNames
   }
@@ -142,6 +148,7 @@ class DesiredStateBuilder {
       if (problem) return this.#addProblem(document, reference.path, problem)
     }
     for (const {path, message, isInvalid} of unresolved) {
+      if (!isInvalid && findExcludedKind(this.#filter, definitions, path)) continue
       const hint = path[0] === 'users' ? '. Set it, or omit the password to keep the current one' : ''
       if (isInvalid) await this.#addProblem(document, path, message)
       else if (!this.#options.isValidationOnly) await this.#addProblem(document, path, `${message}${hint}`)
@@ -211,7 +218,13 @@ class DesiredStateBuilder {
   async #interpolate({value, file}: DefinitionsDocument) {
     // The guard needs rmqctl's credentials, for which it may have to prompt.
     if (!toCanonicalJson(value).includes('${')) return {value, replaced: [], unresolved: []}
-    return interpolate(this.#options.context.env, value, file, expectsString, await this.#access.createGuard(value))
+    const guard = await this.#access.createGuard(value)
+    const resolve = (isSkipped?: (path: DocumentPath) => boolean) =>
+      interpolate(this.#options.context.env, value, file, expectsString, guard, isSkipped)
+    if (this.#filter.isEmpty) return resolve()
+    const {value: named} = resolve((path) => !isNameField(path))
+    // Other kinds are resolved if possible, to redact their values: risks show the settings of live queues and policies.
+    return resolve((path) => credentialKinds.has(findExcludedKind(this.#filter, named, path)))
   }
 
   /** @returns the document's virtual host (`named`), if one is specified, and the pattern of the names that it owns */
@@ -385,7 +398,7 @@ function normalizeExport(document: JsonObject): JsonObject {
   const hasMd5Hashes = supports(String(document.rabbit_version), 'md5Exports')
   return mapItems(document, {
     // Up to 3.5, RabbitMQ supported only MD5 hashes, and exports do not name the algorithm.
-    users: (user) => (hasMd5Hashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...user} : user),
+    users: (item) => (hasMd5Hashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...item} : item),
     // RabbitMQ 3.10 exports the string `undefined` if the exchange was imported without this field.
     exchanges: (exchange) => (exchange.auto_delete === 'undefined' ? {...exchange, auto_delete: false} : exchange),
   })
@@ -437,6 +450,8 @@ const isTopology = ({category}: Kind) => ['queues', 'exchanges', 'bindings'].inc
 const lacksVhost = (category: Category, items: unknown) =>
   !clusterWideCategories.includes(category) &&
   (items as JsonObject[] | undefined)?.some(({vhost}) => vhost === undefined) === true
+
+const credentialKinds = new Set<Kind | undefined>([user, parameter, globalParameter])
 
 const clusterWideCategories: readonly Category[] = ['users', 'vhosts', 'global_parameters']
 

@@ -23,11 +23,15 @@ export class ItemFilter {
     })
   }
 
+  get isEmpty(): boolean {
+    return this.#selectors.length === 0
+  }
+
   matchesKind = (kind: Kind): boolean =>
-    this.#selectors.length === 0 || this.#selectors.some(({selectedKinds}) => selectedKinds.includes(kind))
+    this.isEmpty || this.#selectors.some(({selectedKinds}) => selectedKinds.includes(kind))
 
   matches = (kind: Kind, item: JsonObject): boolean =>
-    this.#selectors.length === 0 ||
+    this.isEmpty ||
     this.#selectors.some(({selectedKinds, pattern}) => selectedKinds.includes(kind) && pattern.test(nameOf(item)))
 }
 

@@ -1,0 +1,26 @@
+import {isObject, type Json} from '../../../lib/json.js'
+import {kindOf, vhostLimits} from '../kinds/index.js'
+import {categories, type Kind} from '../kinds/kind.js'
+import type {DocumentPath} from '../kinds/values.js'
+import type {ItemFilter} from '../plan/item_filter.js'
+import {valueAt} from './secrets.js'
+
+/** Whether a path leads to a field that `findExcludedKind` reads. */
+export const isNameField = (path: DocumentPath): boolean =>
+  path.length === 3 && ['name', 'component', 'destination', 'user'].includes(String(path[2]))
+
+/**
+ * Returns the kind of the object at a path, if a filter excludes it and no plan needs the field. The identity of such an
+ * object is still needed: an excluded binding keeps its queue from being pruned.
+ *
+ * @param document not yet validated, with the references in its name fields resolved
+ */
+export function findExcludedKind(filter: ItemFilter, document: Json, path: DocumentPath): Kind | undefined {
+  const category = categories.find((each) => each === path[0])
+  const item = category && typeof path[1] === 'number' && valueAt(document, path.slice(0, 2))
+  if (!category || !isObject(item)) return undefined
+  const kind = kindOf(category, item)
+  if (isNameField(path) || kind.identity.includes(String(path[2]))) return undefined
+  // Limits are selected by their virtual host, which the item may inherit.
+  return (kind === vhostLimits ? filter.matchesKind(kind) : filter.matches(kind, item)) ? undefined : kind
+}
