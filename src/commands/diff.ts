@@ -5,12 +5,14 @@ import {vhost} from '../cli/parser/flags.js'
 import {resolveCluster, resolveDestination} from '../config/clusters.js'
 import {connect} from '../config/connect.js'
 import {ToolError, UsageError} from '../lib/errors.js'
+import {formatList} from '../lib/text.js'
 import {groupByCategory, toExport} from '../operations/definitions/apply/undo.js'
 import {kinds} from '../operations/definitions/kinds/index.js'
 import {loadDesiredState, toDesiredState} from '../operations/definitions/load/reader.js'
 import {type Comparison, compare} from '../operations/definitions/plan/comparison.js'
 import {fetchUserDefinedItems} from '../operations/definitions/plan/live_state.js'
 import {hasWrites} from '../operations/definitions/plan/plan.js'
+import {listReadableKinds} from '../operations/definitions/plan/readable_kinds.js'
 import {predictFailure} from '../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../operations/definitions/report/report.js'
@@ -76,8 +78,14 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const settings = await resolveCluster(flags.from, {...flags, vhost: undefined, node: undefined}, this.context)
     const source = connect(this.io, settings, {idleMs: 0})
     try {
-      const items = await fetchUserDefinedItems(source, explicitVhost)
-      const definitions = {rmqctl: {covers_vhosts: true}, ...groupByCategory([], kinds), ...toExport('', items)}
+      const sourceKinds = await listReadableKinds(source, explicitVhost, scope.filter)
+      const targetKinds = await listReadableKinds(client, explicitVhost, scope.filter)
+      const readKinds = sourceKinds.filter((kind) => targetKinds.includes(kind))
+      const unread = kinds.filter((kind) => scope.filter.matchesKind(kind) && !readKinds.includes(kind))
+      const names = formatList(unread.map(({plural}) => plural))
+      if (names) this.io.warn(`Note: ${names} are not compared: that needs the administrator tag on both clusters.`)
+      const items = await fetchUserDefinedItems(source, explicitVhost, readKinds)
+      const definitions = {rmqctl: {covers_vhosts: true}, ...groupByCategory([], readKinds), ...toExport('', items)}
       const desired = await toDesiredState(source.url, definitions, options)
       const pruning = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
       return await compare(client, desired, {...scope, ...pruning})

@@ -6,6 +6,7 @@ import {writeDefinitionsText} from '../cli/flags/definition_files.js'
 import {vhost} from '../cli/parser/flags.js'
 import {warnOfUnwritable} from '../client/api/definitions/index.js'
 import {ToolError} from '../lib/errors.js'
+import {formatList} from '../lib/text.js'
 import {dump} from '../operations/definitions/export/dump.js'
 import {serializeDefinitions} from '../operations/definitions/export/serialize.js'
 import {describeItem} from '../operations/definitions/load/naming.js'
@@ -21,7 +22,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     '<%= config.bin %> <%= command.id %> --vhost orders orders.yaml',
   ]
   static override section = 'Definitions'
-  static override access = 'the administrator tag'
+  static override access = 'the administrator tag, or with --vhost the policymaker tag and access to the virtual host'
   static override args = {
     file: Args.string({description: 'File to write, as JSON if its name ends in .json (default: standard output)'}),
   }
@@ -48,7 +49,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const {file = '-'} = this.args
     const vhostName = this.explicitVhost
     const isJson = this.printer.formatterName === 'json' || /\.json$/i.test(file)
-    const {definitions, omitted, variables} = await dump(this.client, vhostName)
+    const {definitions, omitted, unreadable, variables} = await dump(this.client, vhostName)
     warnOfUnwritable(this.client, definitions)
     const text = await serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
@@ -58,6 +59,10 @@ export default class Dump extends ApiCommand<typeof Dump> {
     if (names.length > 0)
       this.io.warn(
         `Note: temporary objects and their bindings were omitted, because they delete themselves: ${[...names, ...more].join(', ')}.`,
+      )
+    if (unreadable.length > 0)
+      this.io.warn(
+        `Note: ${formatList(unreadable.map(({plural}) => plural))} were omitted, because reading them needs the administrator tag. The file has no lists for them, so apply --prune keeps them.`,
       )
     if (variables.length > 0)
       this.io.warn(

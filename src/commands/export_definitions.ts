@@ -9,7 +9,7 @@ import * as definitions from '../client/api/definitions/index.js'
 export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'
   static override description =
-    'Export users, virtual hosts, queues and all other definitions to a file, or with --vhost those of one virtual host. A new file is readable only by its owner, because it contains password hashes'
+    'Export users, virtual hosts, queues and all other definitions to a file, or with --vhost those of one virtual host. A new file is readable only by its owner, because it contains password hashes. Without the administrator tag, use dump --vhost'
   static override usage = 'export_definitions <file_path | "-"> [--format <json | erlang>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> definitions.json',

@@ -66,8 +66,8 @@ describe('diff --prune of a dump', () => {
   })
 })
 
-it.each(['management', 'policymaker', 'monitoring', 'administrator'])(
-  'a dump with the %s tag is complete or refused',
+it.each(['management', 'policymaker', 'monitoring', 'monitoring,policymaker', 'administrator'])(
+  'a dump with the %s tag is complete, lacks only the permissions, or is refused',
   async (tag) => {
     const runAsUser = await addUser(tag)
     await addPolicy('dumped')
@@ -77,11 +77,98 @@ it.each(['management', 'policymaker', 'monitoring', 'administrator'])(
     await send('PUT', '/parameters/federation-upstream/dumped/east', {value: {uri: 'amqp://east'}})
     for (const hasPermissions of [false, true]) {
       if (hasPermissions) await send('PUT', '/permissions/dumped/dumper', {configure: '', write: '', read: ''})
-      for (const args of [['dump'], ['dump', '-p', 'dumped']])
-        expect((await runAsUser(...args)).stdout).toBe(tag === 'administrator' ? (await rmqctl(...args)).stdout : '')
+      for (const args of [['dump'], ['dump', '-p', 'dumped']]) {
+        const outcome = await runAsUser(...args)
+        const {stdout} = await rmqctl(...args)
+        if (tag === 'administrator') expect(outcome.stdout).toBe(stdout)
+        else if (tag.includes('policymaker') && hasPermissions && args.length > 1)
+          expect(outcome.stdout).toBe(stdout.replace(/^permissions:.*(?=^parameters:)/ms, ''))
+        else expect(outcome).toMatchObject({exitCode: 77, stdout: ''})
+      }
     }
   },
 )
+
+describe('a tenant of one virtual host', () => {
+  const ends = {'src-uri': 'amqp:///dumped', 'src-queue': 'jobs', 'dest-uri': 'amqp:///dumped', 'dest-queue': 'done'}
+  const limit = {pattern: '.*', definition: {'max-length': 10_000}}
+  const toUrl = (userInfo: string) => broker.url.replace('//', `//${userInfo}@`)
+  const [tenantUrl, adminUrl] = [() => toUrl('dumper:s3cret'), () => toUrl('guest:guest')]
+
+  async function addTenant(tag: string) {
+    const runAsUser = await addUser(tag)
+    await send('PUT', '/permissions/dumped/dumper', {configure: '.*', write: '.*', read: '.*'})
+    await send('PUT', '/topic-permissions/dumped/dumper', {exchange: 'amq.topic', write: '.*', read: '.*'})
+    await send('PUT', '/operator-policies/dumped/plan', limit)
+    await send('PUT', '/vhost-limits/dumped/max-queues', {value: 9})
+    await addPolicy('dumped')
+    await send('PUT', '/exchanges/dumped/events', {type: 'topic'})
+    for (const name of ['jobs', 'done']) await send('PUT', `/queues/dumped/${name}`, {durable: true})
+    await send('POST', '/bindings/dumped/e/events/q/jobs', {})
+    await send('PUT', '/parameters/shovel/dumped/forward', {value: ends})
+    return runAsUser
+  }
+
+  it('gets a dump in which neither it nor an administrator finds a change', async () => {
+    const runAsUser = await addTenant('policymaker')
+    const {exitCode, stdout, stderr} = await runAsUser('dump', '-p', 'dumped')
+    expect(exitCode, stderr).toBe(0)
+    expect(stderr).toContain('permissions and topic_permissions were omitted')
+    const file = writeDefinitionsFile(stdout)
+    const unchanged = {exitCode: 0, stdout: expect.stringMatching(/nothing to change; 8 unchanged/)}
+    for (const runAs of [runAsUser, rmqctl])
+      for (const command of ['diff', 'apply']) expect(await runAs(command, '--prune', file)).toMatchObject(unchanged)
+
+    await send('DELETE', '/exchanges/dumped/events')
+    await send('DELETE', '/policies/dumped/limit')
+    expect(await runAsUser('apply', '--prune', file)).toMatchObject({exitCode: 0})
+    expect((await runAsUser('dump', '-p', 'dumped')).stdout).toBe(stdout)
+  })
+
+  it('compares clusters without the types that either user cannot read', async () => {
+    await addTenant('policymaker')
+    for (const [from, to] of [
+      [tenantUrl(), tenantUrl()],
+      [tenantUrl(), adminUrl()],
+      [adminUrl(), tenantUrl()],
+    ] as const)
+      expect(await rmqctl('diff', '--from', from, '--to', to, '-p', 'dumped', '--exit-code')).toMatchObject({
+        exitCode: 0,
+        stdout: expect.stringContaining('9 unchanged'),
+        stderr: expect.stringContaining('users, permissions, topic_permissions and global_parameters are not compared'),
+      })
+  })
+
+  it.each([
+    ['policymaker', 'dump', 'select one with --vhost'],
+    ['policymaker', 'dump -p /', "no permissions in virtual host '/'"],
+    ['policymaker', 'export_definitions -p dumped -', 'administrator'],
+    ['policymaker', 'diff', 'select one with --vhost'],
+    ['policymaker', 'diff -p /', "no permissions in virtual host '/'"],
+    ['policymaker', 'diff -p dumped --only queues,users', 'needs the administrator tag to read the users'],
+    ['management', 'dump -p dumped', 'needs the policymaker tag'],
+    ['management', 'diff -p dumped', 'needs the policymaker tag'],
+  ])('with the %s tag is refused by %s', async (tag, line, reason) => {
+    const runAsUser = await addTenant(tag)
+    const clusters = line.startsWith('diff') ? ['--from', tenantUrl()] : []
+    const outcome = await runAsUser(...line.split(' '), ...clusters)
+    expect(outcome).toMatchObject({exitCode: 77, stdout: '', stderr: expect.stringContaining(reason)})
+  })
+
+  it('compares the topology with the management tag', async () => {
+    const runAsUser = await addTenant('management')
+    const outcome = await runAsUser(
+      'diff',
+      '--from',
+      tenantUrl(),
+      '-p',
+      'dumped',
+      '--only',
+      'exchanges,queues,bindings',
+    )
+    expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringContaining('4 unchanged'), stderr: ''})
+  })
+})
 
 it('apply sets the policy keys of RabbitMQ 4.3, or refuses them in the plan', async () => {
   const keys = '{delayed-retry-type: all, delayed-retry-min: 1, delayed-retry-max: 2, consumer-disconnected-timeout: 0}'

@@ -11,12 +11,15 @@ import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, toDefi
 import {mapScalars} from '../kinds/values.js'
 import {mayContainSecrets} from '../load/secrets.js'
 import {fetchLiveState, type LiveState} from '../plan/live_state.js'
+import {listReadableKinds} from '../plan/readable_kinds.js'
 import {escapeReferences, InterpolatedString, type Template} from './serialize.js'
 
 export interface DumpResult {
   definitions: Template
   /** The queues, exchanges and shovels that were omitted because they delete themselves. */
   omitted: DefinitionItem[]
+  /** The kinds that the user cannot read. They have no list, so the definitions do not manage them. */
+  unreadable: Kind[]
   /** The variables that stand for secrets. */
   variables: string[]
 }
@@ -26,10 +29,12 @@ export interface DumpResult {
  * values, and with references in place of secrets. Every type that was read has a list, even an empty one.
  *
  * @param onlyVhost the only virtual host to dump; its items then omit `vhost`
- * @throws VhostNotFound (65)
+ * @throws VhostNotFound (65), and the errors of `listReadableKinds`
  */
 export async function dump(client: HttpClient, onlyVhost?: string): Promise<DumpResult> {
-  const selectedKinds = kinds.filter((kind) => onlyVhost === undefined || isInVhost(kind))
+  const readableKinds = await listReadableKinds(client, onlyVhost)
+  const scopeKinds = kinds.filter((kind) => onlyVhost === undefined || isInVhost(kind))
+  const selectedKinds = scopeKinds.filter((kind) => readableKinds.includes(kind))
   const [live, hasTopicPermissions] = await Promise.all([
     fetchLiveState(client, {vhosts: onlyVhost === undefined ? undefined : [onlyVhost], kinds: selectedKinds}),
     nodeSupports(client, 'topicPermissions'),
@@ -54,6 +59,7 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
       rmqctl: onlyVhost === undefined ? {covers_vhosts: true} : {vhost: onlyVhost},
       ...groupByCategory(items, dumpedKinds),
     },
+    unreadable: scopeKinds.filter((kind) => !readableKinds.includes(kind)),
     variables: references.variables,
     omitted: liveItems.filter(({kind, item}) =>
       kind.isBuiltIn?.(item) ? item.component === 'shovel' : isSelfDeleting(item),

@@ -1,0 +1,38 @@
+import {describeMissingAccess} from '../../../client/api/session/access.js'
+import * as session from '../../../client/api/session/index.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
+import {type AccessLevel, checkTag} from '../../preflight.js'
+import {kinds, vhost} from '../kinds/index.js'
+import type {Kind} from '../kinds/kind.js'
+import {ItemFilter} from './item_filter.js'
+
+/** Operator policies and limits share a list with parameters, so `--prune` would delete them if a dump lacked them. */
+function tagToRead(kind: Kind): AccessLevel {
+  if (kind === vhost) return 'management'
+  return kind.category === 'parameters' ? 'policymaker' : kind.access
+}
+
+/**
+ * Lists the kinds to read: all for an administrator, otherwise those of the filter, or else those that a policymaker sees.
+ *
+ * @param onlyVhost `undefined` for all virtual hosts
+ * @throws ToolError (77) if the user cannot list all of their objects
+ */
+export async function listReadableKinds(client: HttpClient, onlyVhost?: string, filter = new ItemFilter()) {
+  const user = await session.whoami(client)
+  if (session.isAdministrator(user)) return kinds
+  if (onlyVhost === undefined)
+    throw new ToolError(
+      `user '${user.name}' needs the administrator tag to read all virtual hosts of ${client.url}: select one with --vhost.`,
+      'noPermission',
+    )
+  const selected = kinds.filter(filter.isEmpty ? (kind) => tagToRead(kind) !== 'administrator' : filter.matchesKind)
+  for (const kind of selected) {
+    const problem = await checkTag(client, {purpose: `read the ${kind.plural} of ${client.url}`, tag: tagToRead(kind)})
+    if (problem) throw new ToolError(`${problem}.`, 'noPermission')
+  }
+  const missingAccess = await describeMissingAccess(client, onlyVhost)
+  if (missingAccess) throw new ToolError(missingAccess, 'noPermission')
+  return selected
+}
