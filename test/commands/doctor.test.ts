@@ -117,6 +117,16 @@ describe('doctor', () => {
     )
   })
 
+  it.each([
+    ['every encoded slash', /%2F/, 'path failed'],
+    ['only the probe, as the broker does', /whoami%2F/, 'path ok'],
+  ])('checks the path if a 400 without headers is the response to %s', async (_, pattern, status) => {
+    const port = await servers.decodingProxy((request, response) =>
+      pattern.test(`${request.url}`) ? response.writeHead(400).end() : api()(request, response),
+    )
+    expect((await doctor('--url', `http://127.0.0.1:${port}`)).statuses).toContain(status)
+  })
+
   it('suspects a frozen peer if only the requests that involve all nodes time out', async () => {
     const port = await servers.http((request, response) => {
       if (!request.url?.startsWith('/api/overview')) api()(request, response)

@@ -55,7 +55,7 @@ export function mockNetwork(): void {
     omittedQueues.length = 0
     for (const host of hosts) {
       const api = nock(`http://${host}:15672/api`).persist()
-      api.get('/whoami%2F').optionally().reply(400)
+      api.get('/whoami%2F').optionally().reply(400, '', {vary: 'origin'})
       api.get('/whoami%252F').optionally().reply(404)
       for (const isPaged of [false, true])
         api

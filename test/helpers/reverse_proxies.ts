@@ -1,10 +1,13 @@
 import {type ChildProcess, spawn} from 'node:child_process'
 import {once} from 'node:events'
-import {mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {connect} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
+import {installOnce} from './broker/cache.js'
+import {createCondaEnvironment} from './broker/conda.js'
+import {assertPrograms, detectMachine} from './broker/machine.js'
 import {findFreePorts} from './broker/ports.js'
 import {requireProgram} from './programs.js'
 
@@ -49,6 +52,42 @@ const commandArgs: Record<Software, (file: string) => string[]> = {
   haproxy: (file) => ['-db', '-f', file],
 }
 
+export interface TraefikOptions {
+  /** Makes the entry point respond to `%2F` in a path with 400. */
+  rejectsEncodedSlashes?: boolean
+  /** Makes the router forward only requests with this header. Others get 404. */
+  requiredHeader?: {name: string; value: string}
+  /** The path below which the API is served, such as `/rabbitmq`. */
+  prefix?: string
+}
+
+/** Installs conda-forge's Traefik in the cache, unless it is there, and returns its path. */
+function locateTraefik(): string {
+  const machine = detectMachine()
+  const entry = join(machine.cacheDirectory, 'conda-forge-traefik-3.7')
+  installOnce(entry, (directory) => {
+    assertPrograms(machine, 'micromamba')
+    createCondaEnvironment(machine, directory, 'traefik=3.7')
+  })
+  return join(entry, 'env/bin/traefik')
+}
+
+/** Returns Traefik's dynamic configuration. The router `ping` tells when it has been loaded. */
+function toTraefikRoutes(target: string, {requiredHeader: header, prefix}: TraefikOptions) {
+  const rules = [`PathPrefix("${prefix ?? ''}/")`]
+  if (header) rules.push(`Header(${JSON.stringify(header.name)}, ${JSON.stringify(header.value)})`)
+  return {
+    http: {
+      routers: {
+        broker: {rule: rules.join(' && '), service: 'broker', ...(prefix && {middlewares: ['strip']})},
+        ping: {rule: 'Path("/ping")', service: 'ping@internal', priority: 1000},
+      },
+      ...(prefix && {middlewares: {strip: {stripPrefix: {prefixes: [prefix]}}}}),
+      services: {broker: {loadBalancer: {servers: [{url: target}]}}},
+    },
+  }
+}
+
 /** Runs real reverse proxies on loopback. */
 export class ReverseProxies {
   readonly #directory = mkdtempSync(join(tmpdir(), 'rmqctl-gateways-'))
@@ -62,16 +101,47 @@ export class ReverseProxies {
    */
   async start(software: Software, lines: string, httpLines = ''): Promise<string> {
     const program = requireProgram(software)
-    const directory = join(this.#directory, String(this.#processes.length))
-    mkdirSync(directory)
+    return this.#spawn(acceptsConnections, (port, directory) => {
+      const file = join(directory, 'gateway.conf')
+      writeFileSync(file, `${configTemplates[software](lines, port, directory, httpLines)}\n`)
+      return [program, ...commandArgs[software](file)]
+    })
+  }
+
+  /**
+   * Starts Traefik, and resolves to the URL of the management API behind it, including any prefix.
+   *
+   * @param target the URL of the broker
+   */
+  async startTraefik(target: string, options: TraefikOptions = {}): Promise<string> {
+    const program = locateTraefik()
+    const url = await this.#spawn(respondsToPing, (port, directory) => {
+      const file = join(directory, 'routes.yaml')
+      writeFileSync(file, JSON.stringify(toTraefikRoutes(target, options)))
+      return [
+        program,
+        '--global.checkNewVersion=false',
+        '--global.sendAnonymousUsage=false',
+        '--ping.manualRouting=true',
+        `--providers.file.filename=${file}`,
+        `--entryPoints.web.address=127.0.0.1:${port}`,
+        '--entryPoints.web.transport.lifeCycle.graceTimeOut=1ms',
+        ...(options.rejectsEncodedSlashes ? ['--entryPoints.web.http.encodedCharacters.allowEncodedSlash=false'] : []),
+      ]
+    })
+    return `${url}${options.prefix ?? ''}`
+  }
+
+  /** @param configure writes the configuration, and returns the command line */
+  async #spawn(isReady: (port: number) => Promise<boolean>, configure: (port: number, directory: string) => string[]) {
+    const directory = mkdtempSync(join(this.#directory, 'proxy-'))
     const [{amqp: port} = {amqp: 0}] = await findFreePorts(1)
-    const file = join(directory, 'gateway.conf')
-    writeFileSync(file, `${configTemplates[software](lines, port, directory, httpLines)}\n`)
+    const argv = configure(port, directory)
     const logFile = join(directory, 'output.log')
-    const child = spawn('/bin/sh', ['-c', 'exec "$@" >"$0" 2>&1', logFile, program, ...commandArgs[software](file)])
+    const child = spawn('/bin/sh', ['-c', 'exec "$@" >"$0" 2>&1', logFile, ...argv])
     this.#processes.push(child)
-    while (!(await acceptsConnections(port))) {
-      if (child.exitCode !== null) throw new Error(`${software} did not start: ${readFileSync(logFile, 'utf8')}`)
+    while (!(await isReady(port))) {
+      if (child.exitCode !== null) throw new Error(`${argv[0]} did not start: ${readFileSync(logFile, 'utf8')}`)
       await sleep(20)
     }
     return `http://127.0.0.1:${port}`
@@ -93,3 +163,9 @@ const acceptsConnections = (port: number) =>
     socket.once('connect', () => resolve(true)).once('error', () => resolve(false))
     socket.once('connect', () => socket.destroy())
   })
+
+const respondsToPing = (port: number) =>
+  fetch(`http://127.0.0.1:${port}/ping`, {method: 'HEAD'}).then(
+    ({ok}) => ok,
+    () => false,
+  )

@@ -46,7 +46,7 @@ export class Servers {
 const withPathProbeResponses =
   (listener: RequestListener): RequestListener =>
   (request, response) => {
-    if (request.url?.endsWith('/whoami%2F')) response.writeHead(400).end()
+    if (request.url?.endsWith('/whoami%2F')) response.writeHead(400, {vary: 'origin'}).end()
     else if (request.url?.endsWith('/whoami%252F')) response.writeHead(404).end()
     else listener(request, response)
   }

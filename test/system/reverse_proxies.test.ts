@@ -4,7 +4,7 @@ import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {pages, parseCodeBlocks} from '../helpers/pages.js'
-import {ReverseProxies} from '../helpers/reverse_proxies.js'
+import {ReverseProxies, type TraefikOptions} from '../helpers/reverse_proxies.js'
 
 const proxies = new ReverseProxies()
 
@@ -20,17 +20,34 @@ const [haproxy = ''] = documented('haproxy')
 
 const behind = `http://127.0.0.1:${broker.managementPort}`
 
-/** The last value is the path below which the reverse proxy serves the management API. */
+/** @param prefix the path below which the reverse proxy serves the management API */
+const starting =
+  (software: Parameters<typeof proxies.start>[0], lines: string, prefix = '') =>
+  async () =>
+    `${await proxies.start(software, lines)}${prefix}`
+
+const traefik = (options?: TraefikOptions) => () => proxies.startTraefik(behind, options)
+
 const pathPreservingProxies = [
-  ['nginx', 'nginx', nginxPlain, ''],
-  ['nginx below a path', 'nginx', nginxBelow, '/rabbitmq'],
-  ['Apache', 'apache2', apache, '/rabbitmq'],
-  ['HAProxy', 'haproxy', haproxy, '/rabbitmq'],
+  ['nginx', starting('nginx', nginxPlain)],
+  ['nginx below a path', starting('nginx', nginxBelow, '/rabbitmq')],
+  ['Apache', starting('apache2', apache, '/rabbitmq')],
+  ['HAProxy', starting('haproxy', haproxy, '/rabbitmq')],
+  ['Traefik', traefik()],
+  ['Traefik below a path', traefik({prefix: '/rabbitmq'})],
 ] as const
 
+const alters = /the reverse proxy at http:\/\/127\.0\.0\.1:\d+\S* alters encoded slashes in paths.*nginx: .*Apache: /
+const rejects = /the reverse proxy at http:\S+ rejects encoded slashes in paths.*Traefik: .*allowEncodedSlash=true/
+
 const altering = [
-  ['nginx that decodes paths', 'nginx', `location /rabbitmq/ { proxy_pass ${behind}/; }`, '/rabbitmq'],
-  ['Apache that refuses encoded slashes', 'apache2', `ProxyPass "/" "${behind}/"`, ''],
+  [
+    'nginx that decodes paths',
+    starting('nginx', `location /rabbitmq/ { proxy_pass ${behind}/; }`, '/rabbitmq'),
+    alters,
+  ],
+  ['Apache that refuses encoded slashes', starting('apache2', `ProxyPass "/" "${behind}/"`), alters],
+  ['Traefik that rejects encoded slashes', traefik({rejectsEncodedSlashes: true}), rejects],
 ] as const
 
 // This queue exists, so a request that a reverse proxy misdirects would delete it.
@@ -54,10 +71,10 @@ afterAll(async () => {
 const through = (url: string, ...args: string[]) =>
   runRmqctl(broker, args, {link: createToolLink('rmqctl'), env: {RMQCTL_URL: url}})
 
-describe.each(pathPreservingProxies)('behind %s, as documented', (_, software, lines, prefix) => {
+describe.each(pathPreservingProxies)('behind %s', (_, start) => {
   let url = ''
   beforeAll(async () => {
-    url = `${await proxies.start(software, lines)}${prefix}`
+    url = await start()
     for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
   })
 
@@ -92,10 +109,10 @@ describe.each(pathPreservingProxies)('behind %s, as documented', (_, software, l
   })
 })
 
-describe.each(altering)('behind %s', (_, software, lines, prefix) => {
+describe.each(altering)('behind %s', (_, start, message) => {
   let url = ''
   beforeAll(async () => {
-    url = `${await proxies.start(software, lines)}${prefix}`
+    url = await start()
     for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
   })
 
@@ -116,9 +133,7 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
       const {exitCode, stdout, stderr} = await through(url, ...args)
       expect({exitCode, stderr}).toEqual({
         exitCode: 78,
-        stderr: expect.stringMatching(
-          /the reverse proxy at http:\/\/127\.0\.0\.1:\d+\S* alters encoded slashes in paths.*nginx: .*Apache: /,
-        ),
+        stderr: expect.stringMatching(message),
       })
       expect(stdout).not.toContain(`${vhost}\tb`)
       expect((await callApi(broker, 'GET', '/definitions')).body).toEqual(before)
@@ -148,9 +163,26 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
   it('fails a check of doctor', async () => {
     expect(await through(url, 'doctor', '--formatter', 'table')).toMatchObject({
       exitCode: 69,
-      stdout: expect.stringContaining('path\tfailed'),
+      stdout: expect.stringMatching(/path\tfailed\t.* encoded slashes/),
     })
   })
+})
+
+it('does not take the response to the probe for a rejection if nginx hides the headers of the broker', async () => {
+  const url = await proxies.start(
+    'nginx',
+    `proxy_hide_header Vary; proxy_hide_header Content-Security-Policy; ${nginxPlain}`,
+  )
+  await callApi(broker, 'PUT', path('/', 'gwa/b'), {})
+  expect(await through(url, 'delete_queue', 'gwa/b')).toMatchObject({exitCode: 0})
+  expect(await exists('/', 'gwa/b')).toBe(false)
+})
+
+it('does not take a Traefik router that requires a header for an empty broker', async () => {
+  const url = await proxies.startTraefik(behind, {requiredHeader: {name: 'X-Gateway-Key', value: 's3cret'}})
+  expect(await through(url, '-q', 'list_vhosts')).toMatchObject({exitCode: 69, stdout: ''})
+  const headers = {'x-gateway-key': 's3cret', authorization: `Basic ${btoa('guest:guest')}`}
+  expect((await fetch(`${url}/api/whoami`, {headers})).status).toBe(200)
 })
 
 describe('behind a reverse proxy that allows only some paths', () => {
@@ -191,6 +223,7 @@ it('refuses a name that contains %2F if Apache decodes it', async () => {
   const url = await proxies.start('apache2', lines)
   for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
   expect(await through(url, 'delete_queue', 'gwa%2Fb')).toMatchObject({exitCode: 78})
+  expect(await through(url, 'delete_queue', 'gwa%2fb')).toMatchObject({exitCode: 78})
   expect(await exists('/', 'gwa/b')).toBe(true)
   expect(await exists('/', 'gwa%2Fb')).toBe(true)
   expect(await through(url, 'delete_queue', 'gwa/b')).toMatchObject({exitCode: 0})

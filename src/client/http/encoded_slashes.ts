@@ -1,5 +1,5 @@
 import {ConfigError} from '../../lib/errors.js'
-import {type HttpResponse, isHtml, type RequestLine} from './response.js'
+import {type HttpResponse, hasBrokerHeaders, isHtml, type RequestLine} from './response.js'
 
 /** A side-effect-free request whose response has the given status only if its path reached the broker unaltered. */
 export interface Probe extends RequestLine {
@@ -14,7 +14,7 @@ export interface Probe extends RequestLine {
 const probes: ReadonlyArray<readonly [part: RegExp, probe: Probe]> = [
   [/%2F/, {method: 'GET', path: '/api/whoami%2F', status: 400}],
   // With AllowEncodedSlashes but without nocanon, Apache keeps `%2F` and turns `%252F` into `%2F`.
-  [/%252F/, {method: 'GET', path: '/api/whoami%252F', status: 404}],
+  [/%252F/i, {method: 'GET', path: '/api/whoami%252F', status: 404}],
 ]
 
 /**
@@ -39,7 +39,14 @@ export function classifyProbeResponse({status}: Probe, response: HttpResponse): 
 }
 
 /** Requests an exchange that every broker predeclares in the virtual host `/`. */
-const amqDirectRequest = {method: 'GET', path: '/api/exchanges/%2F/amq.direct'} as const
+export const amqDirectRequest = {method: 'GET', path: '/api/exchanges/%2F/amq.direct'} as const
+
+/**
+ * Whether a 400 may come from a reverse proxy that rejects encoded slashes, such as Traefik. It may also be the broker's
+ * response to the probe, without its headers. The broker never responds like this to `amqDirectRequest`.
+ */
+export const mayBeRejection = (response: HttpResponse): boolean =>
+  response.status === 400 && !hasBrokerHeaders(response)
 
 /**
  * Determines why the response to a probe did not come from RabbitMQ, using `GET /api/whoami` and
@@ -65,6 +72,15 @@ export const blockedPathError = (label: string, {path}: Probe, {status}: HttpRes
     summary: `${label} returned ${status} for GET ${path}, so paths with an encoded slash do not reach the broker, and nothing in the virtual host "/" can be read`,
     detail:
       'configure the reverse proxy to forward all paths under /api, or use a URL that reaches the broker directly.',
+  })
+
+/** Creates the error for a reverse proxy that responds to every encoded slash with 400. */
+export const rejectedPathError = (label: string): ConfigError =>
+  new ConfigError({
+    summary: `the reverse proxy at ${label} rejects encoded slashes in paths (400), so nothing in the virtual host "/" and no name with a slash can be reached`,
+    detail:
+      'configure it to allow %2F (Traefik: entryPoints.NAME.http.encodedCharacters.allowEncodedSlash=true), ' +
+      'or use a URL that reaches the broker directly.',
   })
 
 /** Creates the error for a reverse proxy that decodes or merges encoded slashes. */

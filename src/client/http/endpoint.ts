@@ -10,10 +10,13 @@ import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
 import type {RetryDelays} from './delays.js'
 import {
   alteredPathError,
+  amqDirectRequest,
   blockedPathError,
   classifyProbeResponse,
   diagnoseProbeFailure,
   findProbes,
+  mayBeRejection,
+  rejectedPathError,
 } from './encoded_slashes.js'
 import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
 import {RateLimitQueue} from './rate_limit.js'
@@ -119,7 +122,7 @@ export class Endpoint {
    */
   async send(request: HttpRequest, budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt> {
     // Reverse proxies alter only encoded slashes and percent signs.
-    if (!/%2(F|52F)/.test(request.path)) return this.#sendOnce(request, budget, credentials)
+    if (!/%2(F|52F)/i.test(request.path)) return this.#sendOnce(request, budget, credentials)
     const startMs = clock.now()
     if (request.method !== 'GET') {
       return (
@@ -158,6 +161,11 @@ export class Endpoint {
           return {error: blockedPathError(this.#label, probe, attempt.response), wasSent: false}
         this.#unalteredPaths.add(probe.path)
         continue
+      }
+      if (probe.status === 400 && mayBeRejection(attempt.response)) {
+        const {response, error} = await sendProbe(amqDirectRequest)
+        if (!response) return {error, wasSent: false}
+        if (mayBeRejection(response)) return {error: rejectedPathError(this.#label), wasSent: false}
       }
       const probeResult = classifyProbeResponse(probe, attempt.response)
       if (probeResult === 'refused') return attempt

@@ -25,7 +25,7 @@ const reason = 'Error: the management API can set the retention of a stream only
 function missing(status: number) {
   // The default mock of the listing would take precedence.
   nock.cleanAll()
-  management().get('/api/whoami%2F').optionally().reply(400)
+  management().get('/api/whoami%2F').optionally().reply(400, '', {vary: 'origin'})
   management().get('/api/whoami%252F').optionally().reply(404)
   mockMissingQueue('%2F', 's', status)
 }

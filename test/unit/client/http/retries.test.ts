@@ -168,7 +168,7 @@ describe('a rate limiter', () => {
     const port = await servers.decodingProxy((request, response) => {
       if (Date.now() - acceptedAt < intervalMs) return void response.writeHead(429, headers).end()
       acceptedAt = Date.now()
-      if (request.url?.endsWith('whoami%2F')) return void response.writeHead(400).end()
+      if (request.url?.endsWith('whoami%2F')) return void response.writeHead(400, brokerHeaders).end()
       accepted.push(`${request.url}`)
       response.writeHead(200, brokerHeaders).end('{}')
     })

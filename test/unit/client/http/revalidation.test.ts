@@ -31,7 +31,7 @@ async function connect(findFault: (line: string) => Fault | undefined): Promise<
       return void response.socket?.resetAndDestroy()
     }
     if (fault) return void response.writeHead(429, {'retry-after': fault.retryAfter}).end()
-    if (line.endsWith('whoami%2F')) return void response.writeHead(400).end()
+    if (line.endsWith('whoami%2F')) return void response.writeHead(400, brokerHeaders).end()
     accepted.push({line, at: clock.now()})
     response.writeHead(200, brokerHeaders).end('{}')
   })
