@@ -138,7 +138,7 @@ async function runBuiltInCommand(context: Context, unparsed: CommandInvocation):
   const {options, tool, command} = invocation
   if (options.get('help') === true) return (await import('./cli/help/index.js')).printHelp(io, invocation)
   for (const name of findIgnoredVariables(env)) io.warn(`Warning: ${name} is ignored: use the option instead.`)
-  if (isDryRunByVariable(command.Class, env)) io.warn(dryRunNote)
+  if (isDryRunByVariable(command.Class, options, env)) io.warn(dryRunNote)
   if (!tool.isCompatibilityMode && selectsSeveralProfiles(getRequestedProfiles(invocation, env)))
     return (await import('./cli/runners/fleet/run.js')).runFleet({invocation, context})
   await runCommand({invocation, context})

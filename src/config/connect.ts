@@ -14,7 +14,7 @@ export function connect(io: Io, settings: Settings, limits?: Partial<ConnectionL
 
 /** Sees every request that can change a user, whichever command sends it. */
 const preventLockout: ChangeCheck = async (client, request) =>
-  /^\/(users\/[^/]+|definitions)$/.test(request.path)
+  /^\/(users\/[^/]+|definitions|all-configuration)$/.test(request.path)
     ? (await import('../client/api/users/lockout.js')).checkRequest(client, request)
     : undefined
 

@@ -544,6 +544,14 @@ const definitions: Record<string, Case | Case[]> = {
       shows: /queue +busy.*consumers, which are unknown because statistics are disabled.*would fail/s,
     },
   ],
+  api: [
+    {args: 'vhosts/{vhost}?columns=name', shows: /^\{"name":"case\d+"\}$/},
+    {
+      args: 'policies/{vhost}/raw --method PUT --input {file}',
+      file: policy,
+      leaves: ['/policies/{vhost}/raw', policy],
+    },
+  ],
   apply: [
     {
       label: 'new vhost',

@@ -629,6 +629,11 @@ const definitions: Record<string, Test> = {
 }
 
 const cluster: Record<string, Test> = {
+  async api(run) {
+    const path = `/policies/${v}/raw`
+    await creates(path, policy, path, '--method', 'PUT', '--input', writeDefinitionsFile(JSON.stringify(policy)))(run)
+    expect(JSON.parse(await run(`/api${path}`))).toEqual(await get(path))
+  },
   list_nodes: (run) =>
     expectRow(run, [], {
       name: node,

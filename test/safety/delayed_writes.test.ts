@@ -14,6 +14,7 @@ const commands = (await listApiCommands()).filter(
 /** The commands and cases that need not read again before a delayed write, by reason. All others must. */
 const unchecked = Object.values({
   'The command line asks for this write whatever the state is.': [
+    'api',
     'clear_global_parameter',
     'clear_operator_policy',
     'clear_parameter',

@@ -10,14 +10,13 @@ import {describeSyntaxError} from './json_syntax.js'
 const textCache = new WeakMap<Io, Map<string, Promise<string>>>()
 
 /**
- * Reads the JSON of `@FILE` or `@-`, once for all profiles and all lines of a batch, and registers its secrets with the
- * redactor.
+ * Reads a JSON file, once for all profiles and all lines of a batch, and registers its secrets with the redactor.
  *
  * @param path a file, or `-` for standard input
- * @returns valid JSON on one line
+ * @returns valid JSON, as it was written
  * @throws ToolError (65) if the input is unreadable, empty or not JSON; UsageError for an empty path
  */
-export async function readJsonFile(io: Io, path: string): Promise<string> {
+export async function readJsonText(io: Io, path: string): Promise<string> {
   if (path === '') throw new UsageError('@ requires a file name, or - for standard input')
   const texts = getOrCompute(textCache, io.root, () => new Map())
   const text = await getOrCompute(texts, path, () => readValidJson(io.root, path))
@@ -27,6 +26,10 @@ export async function readJsonFile(io: Io, path: string): Promise<string> {
   })
   return text
 }
+
+/** Like `readJsonText`, on one line, for `@FILE`. --via passes it as an argument, in which cmd allows no newline. */
+export const readJsonFile = async (io: Io, path: string): Promise<string> =>
+  (await readJsonText(io, path)).trim().replaceAll(/[\r\n]\s*/g, ' ')
 
 async function readValidJson(io: Io, path: string): Promise<string> {
   const createError = (problem: string) =>
@@ -38,6 +41,5 @@ async function readValidJson(io: Io, path: string): Promise<string> {
   await parseUserJson(text).catch(async () => {
     throw createError(`is not valid JSON: ${await describeSyntaxError(text)}`)
   })
-  // --via passes it as an argument, in which cmd allows no newline.
-  return text.trim().replaceAll(/[\r\n]\s*/g, ' ')
+  return text
 }

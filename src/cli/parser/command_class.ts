@@ -1,6 +1,7 @@
 import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
 import type {FormatterName} from '../../output/formatters/index.js'
+import type {Options} from './tokenize.js'
 
 /** A command that is ready to run. */
 export interface Runnable extends Command {
@@ -20,6 +21,8 @@ export interface CommandClass extends Omit<Command.Class, 'prototype'> {
   columns?: object
   viaReason?: string
   effect: Effect
+  /** For a command whose effect is `write`: whether it only reads with these options. */
+  readsOnly?: (options: Options) => boolean
   singleClusterReason?: string | undefined
   writesFile?: boolean
   wrapsCommand?: boolean

@@ -48,7 +48,7 @@ export async function parseCommandFlags(
     if (!isCompatibilityMode) assertNodeIsNotCount(options, definitions)
     assertSingleMatch(tokens, options)
     assertArgCount(Class, commandArgs, options)
-    if (isDryRunByVariable(Class, env)) options.set('dry-run', true)
+    if (isDryRunByVariable(Class, options, env)) options.set('dry-run', true)
   }
   // Some commands of rabbitmqctl ignore surplus arguments.
   return {

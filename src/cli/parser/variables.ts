@@ -2,6 +2,7 @@ import {parseBoolean} from '../../config/layers.js'
 import type {Io} from '../../output/io.js'
 import type {CommandClass} from './command_class.js'
 import type {CommandInvocation} from './invocation.js'
+import type {Options} from './tokenize.js'
 
 /** The global flags that have no `RMQCTL_…` variable. docs/reference/configuration.md lists them. */
 export const flagsWithoutVariable = [
@@ -27,8 +28,8 @@ export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
  *
  * @throws ConfigError as `isDryRunSet` does
  */
-export const isDryRunByVariable = ({effect, writesFile = false}: CommandClass, env: NodeJS.ProcessEnv): boolean =>
-  isDryRunSet(env) && (effect === 'write' || writesFile)
+export const isDryRunByVariable = (Class: CommandClass, options: Options, env: NodeJS.ProcessEnv): boolean =>
+  isDryRunSet(env) && (Class.effect === 'write' || Class.writesFile === true) && !Class.readsOnly?.(options)
 
 export const dryRunNote = 'Note: this is a dry run, because RMQCTL_DRY_RUN is set.'
 

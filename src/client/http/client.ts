@@ -318,6 +318,26 @@ export class HttpClient {
     }
   }
 
+  /**
+   * Sends a request that the user has written. A write is not repeated if its response is lost, because even a PUT or a
+   * DELETE may be unsafe to repeat, such as a purge.
+   *
+   * @param path encoded as by the `path` tag, with any query
+   * @param json must be valid, so that the `ChangeCheck` sees what the broker will see
+   * @param onRawBody receives the response body, also before an error status is thrown
+   */
+  async sendRaw(
+    method: HttpRequest['method'],
+    path: string,
+    json: string | undefined,
+    onRawBody: (bytes: Buffer) => void,
+  ): Promise<void> {
+    const request = {method, path: `/api${path}`, body: json, onRawBody}
+    if (method === 'GET') return void (await this.#sendUncached(request))
+    const change = {method, path: path.replace(/\?.*/, ''), body: json && (await parse(json))}
+    await this.#sendChecked(request, change, 'unknown')
+  }
+
   async #sendAndParse(request: HttpRequest): Promise<{value: unknown; source: string}> {
     const response = await this.#send(request)
     const source = describeSource(request, response)
@@ -412,13 +432,18 @@ export class HttpClient {
     {headers, outcomeIfLost}: ChangeOptions = {},
   ): Promise<number> {
     const json = body === undefined ? undefined : await stringify(body)
+    const request = {method, path: `/api${path}`, ...(headers && {headers}), body: json}
+    return this.#sendChecked(request, {method, path, body}, outcomeIfLost)
+  }
+
+  async #sendChecked(original: HttpRequest, change: ChangeRequest, outcomeIfLost: ChangeOptions['outcomeIfLost']) {
     let warning: string | undefined
     const guard = await runCheck(this, async () => {
-      warning = await this.#overrides.checkChange?.(this, {method, path, body})
+      warning = await this.#overrides.checkChange?.(this, change)
     })
     // A change without a warning is harmless whatever other clients do.
     const sender = warning ? this.withGuard(guard) : this
-    const request = sender.#toChange({method, path: `/api${path}`, ...(headers && {headers}), body: json})
+    const request = sender.#toChange(original)
     const send = async () => (await this.#send(request)).status
     const status = await this.changes.track(request, async () => {
       try {
@@ -426,7 +451,7 @@ export class HttpClient {
       } catch (error) {
         if (!(error instanceof UnknownOutcome) || this.#failover.retries === 0) throw error
         const backOff = (ms: number) => this.#failover.backOff(ms)
-        return recoverChange(error, {method, outcomeIfLost, resend: send, backOff})
+        return recoverChange(error, {method: change.method, outcomeIfLost, resend: send, backOff})
       }
     })
     if (warning) this.warn(warning)
@@ -445,8 +470,10 @@ export class HttpClient {
   }
 
   async #sendUncached(request: HttpRequest): Promise<HttpResponse> {
-    const send = () => this.#failover.send(avoidFixedRoutes(request), this.#overrides.credentials)
+    const {onRawBody} = request
+    const send = () => this.#failover.send(onRawBody ? request : avoidFixedRoutes(request), this.#overrides.credentials)
     const response = await sendWithCurrentChecks(this.delays, this.url, send)
+    if (response.bytes) onRawBody?.(response.bytes)
     // 3.6 labels an empty response as HTML.
     if (response.status < 300 && (!isHtml(response) || (response.status === 204 && hasBrokerHeaders(response)))) {
       this.#failover.recordSuccess(request)

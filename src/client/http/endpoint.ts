@@ -53,6 +53,8 @@ export interface HttpRequest {
   headers?: Record<string, string>
   /** The serialized JSON body. */
   body?: string | undefined
+  /** Set by `HttpClient.sendRaw`. The response then has `bytes`. */
+  onRawBody?: (bytes: Buffer) => void
   /** See `HttpClient.withResponseTimeout`. */
   responseTimeoutMs?: number | Promise<number> | undefined
   /** The number of retries after a 429. By default there are none. */
@@ -272,7 +274,7 @@ export class Endpoint {
   }
 
   async #dispatch(
-    {method, path, headers, body}: HttpRequest,
+    {method, path, headers, body, onRawBody}: HttpRequest,
     credentials: Credentials,
     deadline: Deadline,
     progress: RequestCallbacks,
@@ -306,6 +308,7 @@ export class Endpoint {
       status,
       contentType,
       text,
+      ...(onRawBody && {bytes: decompressed}),
       header,
       isDirect,
     }

@@ -17,6 +17,8 @@ export interface HttpResponse {
   /** Returns a header by its lowercase name, or '' if it is absent. */
   header: (name: string) => string
   text: string
+  /** The body before decoding, only for a request with `onRawBody`. */
+  bytes?: Buffer
   /** Whether the response came directly from the broker, so that no reverse proxy can have altered the request. */
   isDirect: boolean
 }

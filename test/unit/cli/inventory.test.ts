@@ -124,8 +124,8 @@ describe('every command', () => {
   testRule('declares whether it reads or writes', ({Class}) => ['read', 'write'].includes(Class.effect))
 
   testRule('sets verifyWith if and only if it writes through the API', ({id, Class}) => {
-    // In a batch, each line has its own.
-    const isWrite = Class.prototype instanceof ApiCommand && Class.effect === 'write' && id !== 'batch'
+    // In a batch, each line has its own. For `api`, it depends on the path.
+    const isWrite = Class.prototype instanceof ApiCommand && Class.effect === 'write' && !['api', 'batch'].includes(id)
     return (Class.verifyWith !== undefined) === isWrite
   })
 

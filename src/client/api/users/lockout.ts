@@ -40,10 +40,12 @@ export async function checkLockout(client: HttpClient, changes: UserChanges): Pr
   )
 }
 
-/** Like `checkLockout`, for `PUT` or `DELETE /api/users/{name}`, or `POST /api/definitions`. */
+/** Like `checkLockout`, for a write to `/api/users/{name}`, `/api/users/bulk-delete`, or `/api/definitions` and its alias. */
 export async function checkRequest(client: HttpClient, {method, path, body}: ChangeRequest) {
   const fields = isObject(body) ? body : {}
-  if (path === '/definitions') {
+  if (path === '/users/bulk-delete')
+    return checkLockout(client, new Map([fields.users].flat().map((name) => [String(name), undefined])))
+  if (!path.startsWith('/users/')) {
     const items = [fields.users].flat().filter(isObject)
     return checkLockout(client, new Map(items.map((item) => [String(item.name), withDefaults(item)])))
   }

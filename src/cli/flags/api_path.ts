@@ -1,0 +1,34 @@
+import {UsageError} from '../../lib/errors.js'
+
+/** Also matches in a name such as `a/../b` or `%2e%2e`, because a reverse proxy may decode it once more. */
+const dotSegmentPattern = /(^|[/\\])(\.|%2e){1,2}($|[/\\])/i
+
+/**
+ * Converts `overview`, `/overview` or `/api/overview` to a path relative to `/api`. Each segment is encoded as by the
+ * `path` tag, so that the client's checks recognize every spelling. Errors do not quote the text, which may have secrets.
+ *
+ * @throws UsageError if the path could lead to another host, out of `/api`, or to an object that it does not name
+ */
+export function parseApiPath(text: string): string {
+  if (/^([a-z][a-z\d+.-]*:|\/\/)/i.test(text))
+    throw new UsageError('the path cannot be a URL: select the broker with --url or --profile')
+  if (/[\\#\p{Cc}]/u.test(text))
+    throw new UsageError('the path contains a backslash, # or a control character: percent-encode it')
+  const [pathname = ''] = text.split('?', 1)
+  const names = pathname
+    .replace(/^\/?(api(\/|$))?|\/$/g, '')
+    .split('/')
+    .map(decodeSegment)
+  if (names.includes('')) throw new UsageError('the path has an empty segment: write the virtual host / as %2F')
+  if (names.some((name) => dotSegmentPattern.test(name))) throw new UsageError('the path cannot have a segment . or ..')
+  const query = text.slice(pathname.length).replace(/[^!-~]+/g, encodeURIComponent)
+  return `/${names.map(encodeURIComponent).join('/')}${query}`
+}
+
+function decodeSegment(segment: string): string {
+  try {
+    return decodeURIComponent(segment)
+  } catch {
+    throw new UsageError('the path has invalid percent-encoding: write % as %25')
+  }
+}
