@@ -20,7 +20,7 @@ export default class Api extends ApiCommand<typeof Api> {
   ]
   static override section = 'Operations'
   static override guides = ['http-api-reference']
-  static override access = 'the tag and permissions that the endpoint requires'
+  static override access = 'the tag and permissions of the endpoint'
   static override singleClusterReason = 'it prints one response body unchanged'
   static override args = {
     path: Args.string({required: true, description: 'Path below /api, with percent-encoded names and any query'}),

@@ -1,6 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../cli/base/config.js'
-import {toDoctorStatus} from '../cli/views/doctor_status.js'
+import {parseIgnoredRules} from '../cli/flags/ignored_rules.js'
+import {repeatable} from '../cli/parser/flags.js'
+import {describeIgnored, toDoctorStatus} from '../cli/views/doctor_status.js'
 import type {HttpClient} from '../client/http/client.js'
 import {checkFilePermissions} from '../config/check.js'
 import {connect} from '../config/connect.js'
@@ -12,7 +14,15 @@ import {addHistories} from '../operations/diagnostics/activity.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
 import {type CheckResult, warningResult} from '../operations/diagnostics/connectivity/check_results.js'
 import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
-import {type Finding, isError, mergeFindings, prependCommandFlags, runRules} from '../operations/diagnostics/finding.js'
+import {
+  type Finding,
+  type IgnoreTest,
+  isError,
+  isIgnoredFinding,
+  mergeFindings,
+  prependCommandFlags,
+  runRules,
+} from '../operations/diagnostics/finding.js'
 import {healthRules} from '../operations/diagnostics/health/index.js'
 import {
   createFindingStyle,
@@ -43,6 +53,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --profile prod --vhost orders',
+    "<%= config.bin %> <%= command.id %> --ignore 'no-consumer:^parked$' --ignore tls",
   ]
   static override singleClusterReason = undefined
   static override supportsNagios = true
@@ -56,9 +67,19 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   }
   static override flags = {
     verbose: Flags.boolean({summary: 'Also show passed checks, and do not collapse similar findings'}),
+    ignore: repeatable({
+      helpValue: '<rule>[:<regexp>]',
+      summary: 'Ignore the findings of a rule, or only for the objects whose names match; repeat it for other rules',
+    }),
   }
   static override defaultFormatter = 'string' as const
   static override effect = 'read' as const
+
+  #ignores: IgnoreTest = () => false
+
+  protected override validate() {
+    this.#ignores = parseIgnoredRules(this.flags.ignore ?? [])
+  }
 
   protected override banner() {
     return 'Running diagnostics ...'
@@ -67,20 +88,27 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   protected override async work() {
     const settings =
       this.scope.parent?.share(this.invocation.options).settings ?? (await resolveSettings(this.flags, this.context))
-    const checks = await this.#checkConnectivity(settings)
+    const allChecks = await this.#checkConnectivity(settings)
+    const checks = allChecks.filter(({check, status}) => status !== 'warning' || !this.#ignores(check))
     const failures = checks.filter(({status}) => status === 'failed')
     // An unreachable URL may belong to a node that is down, which the other nodes can tell.
     const targets = settings.targets.filter((target) => !failures.some(({endpoint}) => endpoint === toEndpoint(target)))
     const report = targets.length > 0 ? await this.#checkCluster({...settings, targets}) : undefined
-    if (this.printer.isNagios) return this.printer.printCheck(toDoctorStatus(checks, report))
-    const {findings = [], hidden = []} = report ?? {}
+    const {findings: allFindings = [], hidden = []} = report ?? {}
+    const findings = allFindings.filter((finding) => !isIgnoredFinding(finding, this.#ignores))
+    const ignored = allChecks.length - checks.length + allFindings.length - findings.length
+    if (this.printer.isNagios)
+      return this.printer.printCheck(toDoctorStatus(checks, report && {findings, hidden}, this.flags.ignore && ignored))
     const results = checks.map(({isAccessDenied: _, ...result}) => result)
     await this.printer.printResult({
       text:
-        describeChecks(this.io.stdout, checks, this.flags.verbose) + this.#describe(findings, failures.length === 0),
-      object: fromJson({checks: results, findings: findings.map(findingToJson), hidden}),
+        describeChecks(this.io.stdout, checks, this.flags.verbose) +
+        this.#describe(findings, failures.length === 0) +
+        (ignored > 0 ? `${describeIgnored(ignored)}\n` : ''),
+      object: fromJson({checks: results, findings: findings.map(findingToJson), hidden, ignored}),
       rows: [...results.map(toCheckRow), ...findings.map(toFindingRow)].map((row) => Object.entries(row)),
     })
+    if (ignored > 0 && this.printer.formatterName !== 'string') this.io.warn(describeIgnored(ignored))
     if (hidden.length > 0) this.io.warn(`Not checked (insufficient permissions): ${hidden.join(', ')}.`)
     const errorCount = findings.filter(isError).length
     if (failures.length > 0) {
@@ -123,7 +151,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
             'noPermission',
           )
         const withHistories = await addHistories(client, withLinks(snapshot, await links, scope))
-        return checkSnapshot(client, await addLimits(withHistories, scope), scope)
+        return checkSnapshot(client, await addLimits(withHistories, scope), scope, this.#ignores)
       })
       const note = parts[0]?.note
       if (note) this.io.warn(`Note: ${note}.`)
@@ -149,15 +177,18 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   #describe(findings: readonly Finding[], hasPassedChecks: boolean): string {
     if (findings.length === 0) return hasPassedChecks ? 'No problems found.\n' : ''
-    return formatFindingsBySeverity(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
+    return formatFindingsBySeverity(findings, {
+      ...createFindingStyle(this.io.stdout, this.flags.verbose),
+      showsRule: true,
+    })
   }
 }
 
 /** Runs the rules on a snapshot. The result does not refer to it, so that its memory can be freed. */
-async function checkSnapshot(client: HttpClient, snapshot: Snapshot, vhost: string | undefined) {
+async function checkSnapshot(client: HttpClient, snapshot: Snapshot, vhost: string | undefined, ignores: IgnoreTest) {
   const cluster = new ClusterView(snapshot)
   // Another rmqctl may be moving messages at this moment.
-  const persistent = runRules(healthRules, cluster).filter(
+  const persistent = runRules(healthRules, cluster, ignores).filter(
     ({objects}) => objects.length === 0 || !objects.every(({name}) => mayBeInUse(name)),
   )
   const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, snapshot))

@@ -88,6 +88,59 @@ const passed = ['dns ok', 'tcp ok', 'tls ok', 'http ok', 'version ok', 'clock ok
 const serve = async (responses: Responses = {}) =>
   `http://127.0.0.1:${await (responses.decodes ? servers.decodingProxy(api(responses)) : servers.http(api(responses)))}`
 
+describe('doctor --ignore', () => {
+  const nodes = ['one', 'two'].map((name) => ({name, running: false}))
+  const runDoctor = (url: string, ...args: string[]) =>
+    persistent.run({program: 'rmqctl', args: ['doctor', '-q', '--url', url, ...args], env: {HOME: '/nonexistent'}})
+
+  it('keeps the findings that do not match, and names their rule', async () => {
+    expect(await runDoctor(await serve({nodes}), '--ignore', 'node-down:^o', '--ignore', 'alarm')).toMatchObject({
+      exitCode: 69,
+      stdout: expect.stringMatching(
+        /^Errors:\ndown +node two is down \[node-down\]\n.*cluster_status\n1 finding ignored/,
+      ),
+      stderr: 'Error: 1 error found.\n',
+    })
+  })
+
+  it('omits findings and warnings from the exit code and from every format', async () => {
+    const url = await serve({nodes, aheadMs: 600_000})
+    const ignore = ['node-down:one', 'node-down:(?:two)', 'clock'].flatMap((value) => ['--ignore', value])
+    const print = (formatter: string) => runDoctor(url, ...ignore, '--formatter', formatter)
+    expect(await print('string')).toMatchObject({
+      exitCode: 0,
+      stdout: 'No problems found.\n3 findings ignored.\n',
+    })
+    expect(JSON.parse((await print('json')).stdout)).toMatchObject({findings: [], ignored: 3})
+    expect(await print('csv')).toMatchObject({
+      stdout: expect.not.stringMatching(/clock|node-down/),
+      stderr: '3 findings ignored.\n',
+    })
+    expect(await print('nagios')).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('OK - 3 findings ignored. No problems found. | errors=0 warnings=0 ignored=3 '),
+    })
+  })
+
+  it('never ignores a check that fails', async () => {
+    const args = ['--url', `http://127.0.0.1:${await findUnusedPort()}`, '--ignore', 'tcp']
+    const url = await serve()
+    expect(await runDoctor(url, ...args)).toMatchObject({exitCode: 69, stdout: expect.stringMatching(/failed +tcp/)})
+    expect(await runDoctor(url, ...args, '--formatter', 'nagios')).toMatchObject({exitCode: 2})
+  })
+
+  it.each([
+    ['no-consumers', "did you mean 'no-consumer'?"],
+    ['path', 'neither a rule nor a check that warns'],
+    ['tls:mq', 'takes no pattern'],
+    ['no-consumer:', 'matches every name'],
+    ['no-consumer:a|', 'matches every name'],
+    ['no-consumer:(', 'cannot be used'],
+  ])('rejects %s', async (value, message) => {
+    expect(await doctor('--ignore', value)).toMatchObject({exitCode: 64, stderr: expect.stringContaining(message)})
+  })
+})
+
 describe('doctor', () => {
   it('reports no problems', async () => {
     const {exitCode, stderr, rows, statuses} = await doctor('--url', await serve())

@@ -74,7 +74,7 @@ function createPatternCondition(column: string, pattern: string): Condition {
   }
 }
 
-function compilePattern(pattern: string): (text: string) => boolean {
+export function compilePattern(pattern: string): (text: string) => boolean {
   try {
     return compileBytePattern(pattern)
   } catch (error) {

@@ -8,10 +8,12 @@ import type {PluginResult} from '../../output/nagios.js'
  * Summarizes a run of `doctor` for `--formatter nagios`. The status is UNKNOWN if the cluster could not be examined.
  *
  * @param report the findings and what the user may not see; `undefined` if no endpoint was usable
+ * @param ignoredCount `undefined` without --ignore
  */
 export function toDoctorStatus(
   checks: readonly CheckResult[],
   report: {findings: readonly Finding[]; hidden: readonly string[]} | undefined,
+  ignoredCount?: number,
 ): PluginResult {
   const describeChecks = (status: CheckResult['status']) =>
     checks.filter((each) => each.status === status).map(({check, detail}) => `${check}: ${detail}`)
@@ -28,6 +30,8 @@ export function toDoctorStatus(
   const problems = [...errors, ...warnings]
   const counts = `${pluralize(errors.length, 'error')}, ${pluralize(warnings.length, 'warning')}:`
   const lines = problems.length > 0 ? [counts, ...problems] : ['No problems found.']
+  // The end of a long message is truncated.
+  if (ignoredCount) lines.unshift(describeIgnored(ignoredCount))
   if (hidden.length > 0) lines.push(`Not visible to this user: ${hidden.join(', ')}.`)
   return {
     status: errors.length > 0 ? 'CRITICAL' : warnings.length > 0 ? 'WARNING' : 'OK',
@@ -35,6 +39,9 @@ export function toDoctorStatus(
     metrics: [
       {label: 'errors', value: errors.length},
       {label: 'warnings', value: warnings.length},
+      ...(ignoredCount === undefined ? [] : [{label: 'ignored', value: ignoredCount}]),
     ],
   }
 }
+
+export const describeIgnored = (count: number): string => `${pluralize(count, 'finding')} ignored.`

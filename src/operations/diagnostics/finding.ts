@@ -85,13 +85,51 @@ export interface DiagnosticRule<Input> {
 
 /** What a rule reports. `runRules` adds the category, the name of the rule and, by default, the severity of the category. */
 export type RuleFinding = Pick<Finding, 'message' | 'objects' | 'command'> &
-  Partial<Pick<Finding, 'clients' | 'severity'>>
+  Partial<Pick<Finding, 'clients' | 'severity'>> & {
+    /** Describes the problem for only some of the objects. See `divisibleFinding`. */
+    restrictTo?: (isKept: (name: string) => boolean) => RuleFinding
+  }
 
-/** Runs rules and returns their findings in rule order. */
-export const runRules = <Input>(rules: readonly DiagnosticRule<Input>[], input: Input): Finding[] =>
-  rules.flatMap(({name, category, find}) =>
-    find(input).map((finding) => ({category, severity: severities[category], rule: name, clients: [], ...finding})),
+/** Returns a finding about several objects, which `runRules` can split if only some of them are ignored. */
+export const divisibleFinding = <T extends {name: string}>(
+  items: T[],
+  describe: (items: T[]) => RuleFinding,
+): RuleFinding => ({...describe(items), restrictTo: (isKept) => describe(items.filter(({name}) => isKept(name)))})
+
+/** Whether the user ignores a rule for the object with this name or, without a name, altogether. */
+export type IgnoreTest = (rule: string, name?: string) => boolean
+
+/** Whether the user ignores the rule of a finding, or all of its objects. */
+export const isIgnoredFinding = ({rule, objects}: Finding, ignores: IgnoreTest): boolean =>
+  objects.length === 0 ? ignores(rule) : objects.every(({name}) => ignores(rule, name))
+
+/**
+ * Runs rules and returns their findings in rule order.
+ *
+ * @param ignores gives the ignored objects of a finding a finding of their own, which the caller can omit
+ */
+export const runRules = <Input>(
+  rules: readonly DiagnosticRule<Input>[],
+  input: Input,
+  ignores?: IgnoreTest,
+): Finding[] =>
+  rules.flatMap(({name: rule, category, find}) =>
+    find(input)
+      .flatMap((finding) => (ignores ? splitFinding(finding, (name) => ignores(rule, name)) : finding))
+      .map(({restrictTo: _, ...finding}) => ({
+        category,
+        severity: severities[category],
+        rule,
+        clients: [],
+        ...finding,
+      })),
   )
+
+function splitFinding(finding: RuleFinding, isIgnored: (name: string) => boolean): RuleFinding[] {
+  const {objects, restrictTo} = finding
+  const isMixed = new Set(objects.map(({name}) => isIgnored(name))).size > 1
+  return isMixed && restrictTo ? [restrictTo((name) => !isIgnored(name)), restrictTo(isIgnored)] : [finding]
+}
 
 /**
  * Combines the findings of the snapshots of `mapSnapshots`, in the order of the rules. A finding about a node or the
@@ -124,7 +162,9 @@ export const findingsByVhost = <T extends {vhost?: string; name: string}>(
   objects: readonly T[],
   describe: (group: [T, ...T[]]) => Omit<RuleFinding, 'objects'>,
 ): RuleFinding[] =>
-  groupValues(objects, ({vhost}) => vhost).map((group) => ({
-    objects: group.map(({vhost, name}) => ({kind, ...(vhost !== undefined && {vhost}), name})),
-    ...describe(group),
-  }))
+  groupValues(objects, ({vhost}) => vhost).map((all) =>
+    divisibleFinding(all, (group) => ({
+      objects: group.map(({vhost, name}) => ({kind, ...(vhost !== undefined && {vhost}), name})),
+      ...describe(group as [T, ...T[]]),
+    })),
+  )

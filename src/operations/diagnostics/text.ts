@@ -18,6 +18,8 @@ export interface FindingStyle {
   /** Colors the category of a finding. */
   colorize: (category: string, severity: Severity) => string
   isVerbose: boolean
+  /** Whether each finding ends with the name of its rule, which `doctor --ignore` takes. */
+  showsRule?: boolean
 }
 
 /** Returns the style for an output stream, based on its width and color support. */
@@ -32,7 +34,8 @@ export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingS
  * Formats findings as human-readable text: the category, the objects and the problem, followed by the affected
  * applications and the suggested command.
  */
-export function formatFindings(findings: readonly Finding[], {width, colorize, isVerbose}: FindingStyle): string {
+export function formatFindings(findings: readonly Finding[], style: FindingStyle): string {
+  const {width, colorize, isVerbose, showsRule} = style
   const categoryWidth = Math.max(0, ...findings.map(({category}) => category.length)) + 2
   const indent = ' '.repeat(categoryWidth)
   const lines: string[] = []
@@ -41,7 +44,7 @@ export function formatFindings(findings: readonly Finding[], {width, colorize, i
     for (const finding of visibleFindings) {
       const {category, severity, clients, command} = finding
       const [firstLine = '', ...otherLines] = wrapText(
-        formatFindingSentence(finding),
+        formatFindingSentence(finding) + (showsRule ? ` [${finding.rule}]` : ''),
         Math.max(20, width - categoryWidth),
       )
       lines.push(colorize(category, severity) + ' '.repeat(categoryWidth - category.length) + firstLine)

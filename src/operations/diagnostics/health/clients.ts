@@ -7,7 +7,7 @@ import {keyOf} from '../../../model/topology.js'
 import {type ChannelSnapshot, lacksCounts} from '../../snapshot/history.js'
 import {groupByApplication} from '../../state/clients.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
-import {type RuleFinding, subjectsOrVhost, vhostSubject} from '../finding.js'
+import {divisibleFinding, type RuleFinding, subjectsOrVhost, vhostSubject} from '../finding.js'
 
 interface Inactivity {
   ms: number
@@ -67,26 +67,32 @@ function findStuckConsumer(cluster: ClusterView, channel: ChannelSnapshot): Rule
   const limits = [channel.global_prefetch_count, ...[channel, ...consumers].map(({prefetch_count: count}) => count)]
   const prefetchLimit = Math.max(...limits.map((limit) => limit ?? 0))
   if (unackedCount < prefetchLimit) return undefined
-  const queues = [...new Set(consumers.map(({queue}) => queue.name))]
   const isCelery = mayBeCelery(client)
   const hasOmittedAck = !isCelery && prefetchLimit > 1 && channel.message_stats?.ack_details?.samples?.[0]?.sample === 0
   if (!hasOmittedAck && inactiveMs < thresholdsMs.other) return undefined
   const duration = `${isLowerBound ? 'at least ' : ''}${formatApproximateDuration(inactiveMs)}`
-  const finding = {
-    objects: subjectsOrVhost('queue', vhost, queues),
-    message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${formatQuantity(unackedCount, 'message')} for ${duration} and acknowledged none`,
-    clients: cluster.findApplications([connection]),
-  }
-  const hasBacklog = queues.some((name) => cluster.findQueue({vhost, name})?.messages_ready)
-  if (hasOmittedAck && hasBacklog && connection !== undefined)
-    return {...finding, command: ['close_connection', connection, 'stuck consumer']}
-  const pattern = isCelery ? 'Celery tasks with a countdown or an ETA' : 'long jobs'
-  return {
-    ...finding,
-    severity: 'warning',
-    message: `${finding.message}, which is normal for ${pattern}`,
-    command: ['list_consumers', '-p', vhost],
-  }
+  const consumed = [...new Set(consumers.map(({queue}) => queue.name))].map((name) => ({vhost, name}))
+  return divisibleFinding(consumed, (queues) => {
+    const finding = {
+      objects: subjectsOrVhost(
+        'queue',
+        vhost,
+        queues.map(({name}) => name),
+      ),
+      message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${formatQuantity(unackedCount, 'message')} for ${duration} and acknowledged none`,
+      clients: cluster.findApplications([connection]),
+    }
+    const hasBacklog = queues.some((queue) => cluster.findQueue(queue)?.messages_ready)
+    if (hasOmittedAck && hasBacklog && connection !== undefined)
+      return {...finding, command: ['close_connection', connection, 'stuck consumer']}
+    const pattern = isCelery ? 'Celery tasks with a countdown or an ETA' : 'long jobs'
+    return {
+      ...finding,
+      severity: 'warning',
+      message: `${finding.message}, which is normal for ${pattern}`,
+      command: ['list_consumers', '-p', vhost],
+    }
+  })
 }
 
 /** Channels get their counts a few seconds after they were opened. See `awaitChannelCounts`. */

@@ -4,7 +4,7 @@ import {formatPerSecond} from '../../../lib/numbers.js'
 import type {ChannelSnapshot} from '../../snapshot/history.js'
 import type {ExchangeSnapshot} from '../../snapshot/snapshot.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
-import {subjectsOrVhost} from '../finding.js'
+import {divisibleFinding, subjectsOrVhost} from '../finding.js'
 import {mayBeCelery} from './clients.js'
 
 const toRate = (details: MetricDetails | undefined) => Number(details?.avg_rate ?? details?.rate ?? 0)
@@ -34,20 +34,23 @@ export const unroutableRule = healthRule('unroutable', 'data-loss', (cluster) =>
     if (channels.length === 0) return []
     const totalDropRate = sumDropRates(channels)
     // The broker reports which channels publish unroutable messages, but not to which exchange.
-    const suspects = exchanges.filter(
+    const allSuspects = exchanges.filter(
       (exchange) => !isCeleryBroadcast(exchange) && mayExplain(totalDropRate, publishRate(exchange)),
     )
-    return {
-      severity: suspects.some(({type}) => type === 'direct') ? 'error' : 'warning',
-      objects: subjectsOrVhost(
-        'exchange',
-        vhost,
-        suspects.map(({name}) => name),
-      ),
-      message: `${suspects.length > 1 ? 'get' : 'gets'} ${formatPerSecond(totalDropRate)} unroutable messages per second, which are dropped`,
-      clients: cluster.findApplications(channels.map(({connection_details: connection}) => connection?.name)),
-      command: suggestCommand(vhost, suspects),
-    }
+    return divisibleFinding(allSuspects, (suspects) => {
+      const rate = suspects.length < allSuspects.length ? sumPublishRates(suspects) : totalDropRate
+      return {
+        severity: suspects.some(({type}) => type === 'direct') ? 'error' : 'warning',
+        objects: subjectsOrVhost(
+          'exchange',
+          vhost,
+          suspects.map(({name}) => name),
+        ),
+        message: `${suspects.length > 1 ? 'get' : 'gets'} ${formatPerSecond(rate)} unroutable messages per second, which are dropped`,
+        clients: cluster.findApplications(channels.map(({connection_details: connection}) => connection?.name)),
+        command: suggestCommand(vhost, suspects),
+      }
+    })
   })
 })
 
@@ -55,6 +58,9 @@ const sumDropRates = (channels: readonly ChannelSnapshot[]) =>
   channels.reduce((sum, channel) => sum + dropRate(channel), 0)
 
 const publishRate = ({message_stats: stats}: ExchangeSnapshot) => Number(stats?.publish_in_details?.avg_rate ?? 0)
+
+const sumPublishRates = (exchanges: readonly ExchangeSnapshot[]) =>
+  exchanges.reduce((sum, exchange) => sum + publishRate(exchange), 0)
 
 const routesNothing = (exchange: ExchangeSnapshot) =>
   publishRate(exchange) > 0 && Number(exchange.message_stats?.publish_out_details?.avg_rate ?? 0) === 0
@@ -68,7 +74,7 @@ const isCeleryBroadcast = ({name}: ExchangeSnapshot) => name === 'celeryev' || n
 /** Omits the channels of Celery, unless they drop more than its broadcasts account for. */
 function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], exchanges: ExchangeSnapshot[]) {
   const isCelery = (channel: ChannelSnapshot) => mayBeCelery(cluster.findConnection(channel.connection_details?.name))
-  const broadcastRate = exchanges.filter(isCeleryBroadcast).reduce((sum, exchange) => sum + publishRate(exchange), 0)
+  const broadcastRate = sumPublishRates(exchanges.filter(isCeleryBroadcast))
   const isExplained = mayExplain(broadcastRate, sumDropRates(channels.filter(isCelery)))
   return isExplained ? channels.filter((channel) => !isCelery(channel)) : channels
 }

@@ -3,7 +3,7 @@ import type {Connection} from '../../../../src/client/api/connections/index.js'
 import type {NamedPolicy} from '../../../../src/model/policy.js'
 import type {Exchange} from '../../../../src/model/topology.js'
 import {ClusterView} from '../../../../src/operations/diagnostics/cluster_view.js'
-import {mergeFindings, runRules} from '../../../../src/operations/diagnostics/finding.js'
+import {isIgnoredFinding, mergeFindings, runRules} from '../../../../src/operations/diagnostics/finding.js'
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
 import {formatFindingSentence, formatFindings} from '../../../../src/operations/diagnostics/text.js'
 import type {ChannelSnapshot, QueueSnapshot} from '../../../../src/operations/snapshot/history.js'
@@ -352,6 +352,44 @@ describe('the rules of doctor', () => {
     ])
     const partly = {...losing, publish_details: {avg_rate: 7}}
     expect(describeFindings({channels: channels.map((each) => ({...each, message_stats: partly}))})).toEqual([])
+  })
+})
+
+describe('a finding about several objects, of which one is ignored', () => {
+  const ignores = (_: string, name?: string) => name === 'a'
+  function findRemaining(facts: Partial<Snapshot>) {
+    const findings = runRules(healthRules, new ClusterView({...emptySnapshot, ...facts}), ignores)
+    const remaining = findings.filter((finding) => !isIgnoredFinding(finding, ignores))
+    expect(findings).toHaveLength(remaining.length + 1)
+    return remaining.map((finding) => [finding.severity, formatFindingSentence(finding), finding.command?.[0]])
+  }
+
+  it('is reworded for the others', () => {
+    const queues = ['a', 'b'].map((name) => ({...queue(name), consumers: undefined}) as unknown as QueueSnapshot)
+    expect(findRemaining({queues})).toEqual([['warning', expect.stringMatching(/^queue "b" has no stat/), undefined]])
+  })
+
+  it('has the rate, severity and command of the other exchanges', () => {
+    const stats = {publish_details: {avg_rate: 5}, drop_unroutable_details: {avg_rate: 5}}
+    const channels = [{name: 'ch', vhost: '/', messages_unacknowledged: 0, message_stats: stats}] as ChannelSnapshot[]
+    const exchanges = [
+      {...exchange('a', 'direct'), message_stats: {publish_in_details: {avg_rate: 3}}},
+      {...exchange('b', 'topic'), message_stats: {publish_in_details: {avg_rate: 2}}},
+    ]
+    expect(findRemaining({channels, exchanges})).toEqual([
+      ['warning', 'exchange "b" gets 2.0 unroutable messages per second, which are dropped', 'trace_tail'],
+    ])
+  })
+
+  it('does not advise closing a connection for the backlog of the ignored queue', () => {
+    const stats = {ack_details: samples(0, 0, 0, 0, 0), deliver_get_details: samples(5, 5, 5, 5, 5)}
+    const counts = {messages_unacknowledged: 5, prefetch_count: 5, message_stats: stats}
+    const channels = [{name: 'ch', vhost: '/', connection_details: {name: 'c'}, ...counts}] as ChannelSnapshot[]
+    const queues = [queue('a', {consumers: 1, messages_ready: 9}), queue('b', {consumers: 1})]
+    const consumers = queues.map(({vhost, name}) => ({queue: {vhost, name}, channel_details: {name: 'ch'}}))
+    expect(findRemaining({channels, queues, consumers: consumers as Snapshot['consumers']})).toEqual([
+      ['warning', expect.stringMatching(/^queue "b" has a consumer/), 'list_consumers'],
+    ])
   })
 })
 

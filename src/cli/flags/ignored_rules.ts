@@ -1,0 +1,34 @@
+import {UsageError} from '../../lib/errors.js'
+import {findClosestMatch} from '../../lib/suggestion.js'
+import type {IgnoreTest} from '../../operations/diagnostics/finding.js'
+import {healthRules} from '../../operations/diagnostics/health/index.js'
+import {interruptionRules} from '../../operations/recreate/interrupted.js'
+import {compilePattern} from '../views/conditions.js'
+
+/** The connectivity checks that can end with a warning. */
+const checkNames = ['config', 'tcp', 'tls', 'chain', 'hostname', 'expiry', 'version', 'clock', 'vhost']
+const ruleNames = [...healthRules, ...Object.values(interruptionRules)].map(({name}) => name)
+
+/** Parses the values of `doctor --ignore RULE[:PATTERN]`. @throws UsageError */
+export function parseIgnoredRules(values: readonly string[]): IgnoreTest {
+  const entries = values.map(parseIgnoredRule)
+  return (rule, name) =>
+    entries.some((each) => each.rule === rule && (!each.isMatch || (name !== undefined && each.isMatch(name))))
+}
+
+function parseIgnoredRule(value: string): {rule: string; isMatch?: (name: string) => boolean} {
+  const [rule = '', pattern] = value.split(/:(.*)/s)
+  const names = [...ruleNames, ...checkNames]
+  if (!names.includes(rule)) {
+    const closest = findClosestMatch(rule, names)
+    const advice = closest ? `did you mean '${closest}'?` : 'doctor prints the rule of each finding in brackets'
+    throw new UsageError(`--ignore '${rule}' is neither a rule nor a check that warns: ${advice}`)
+  }
+  if (pattern === undefined) return {rule}
+  if (checkNames.includes(rule)) throw new UsageError(`--ignore ${rule} takes no pattern, because it has no objects`)
+  const isMatch = compilePattern(pattern)
+  // Such as "^$PREFIX" in a script where the variable is unset. `^$` is the default exchange.
+  if (isMatch('') && !['.*', '^$'].includes(pattern))
+    throw new UsageError(`--ignore '${value}' matches every name: to ignore the whole rule, use --ignore ${rule}`)
+  return {rule, isMatch}
+}
