@@ -396,6 +396,6 @@ describe('cluster_status', () => {
     management().get('/api/feature-flags').query(true).reply(401, {error: 'x', reason: 'Not administrator user'})
     const {exitCode, stdout, stderr} = await run('cluster_status')
     expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: banner})
-    expect(stderr).toContain('Not monitor user')
+    expect(stderr).toContain('requires the monitoring tag')
   })
 })

@@ -67,7 +67,7 @@ describe('environment', () => {
     get().reply(401, {error: 'not_authorised', reason: 'Not administrator user'})
     const {exitCode, stderr} = await run('environment')
     expect(exitCode).toBe(77)
-    expect(stderr).toContain('Not administrator user')
+    expect(stderr).toContain('requires the administrator tag')
   })
 
   it('refuses a response that is not an environment', async () => {

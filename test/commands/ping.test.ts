@@ -76,9 +76,7 @@ describe('ping', () => {
       get().reply(status, {error: 'internal', reason: 'no luck'})
       const {exitCode, stderr} = await run(...pingArgv('rabbit@one'))
       expect(exitCode).toBe(69)
-      expect(stderr).toBe(
-        `${failed('rabbit@one')}${origin} returned ${status} for GET /api/overview?columns=node%2Crabbitmq_version&disable_stats=true: no luck.\n`,
-      )
+      expect(stderr).toBe(`${failed('rabbit@one')}${origin} returned ${status} for GET /api/overview: no luck.\n`)
     })
   }
 

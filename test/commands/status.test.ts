@@ -403,6 +403,6 @@ describe('status', () => {
     for (const path of ['/api/vhosts', '/api/connections']) management().get(path).query(true).reply(200, [])
     const {exitCode, stderr} = await run('status')
     expect(exitCode).toBe(77)
-    expect(stderr).toContain('Not monitor user')
+    expect(stderr).toContain('requires the monitoring tag')
   })
 })

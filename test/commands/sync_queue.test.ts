@@ -131,6 +131,6 @@ describe('sync_queue', () => {
     post().reply(401, {error: 'not_authorised', reason: 'Not administrator user'})
     const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(77)
-    expect(stderr).toContain('Not administrator user')
+    expect(stderr).toContain('requires the administrator tag')
   })
 })

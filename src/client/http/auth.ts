@@ -1,10 +1,13 @@
 import {ConfigError} from '../../lib/errors.js'
+import {formatDateTime} from '../../lib/numbers.js'
 
 /**
  * A username and password, or an OAuth 2 token. `source` is the flag, environment variable or profile key that supplied
- * the secret, for error messages. It is absent for a password entered at a prompt and for the default password.
+ * the secret, for error messages. It is absent for a password entered at a prompt and for the default password. `renewal` is a
+ * clause that says how to get a new token.
  */
-export type Credentials = {username: string; password: string; source?: string} | {token: string; source: string}
+export type Credentials =
+  {username: string; password: string; source?: string} | {token: string; source: string; renewal?: string}
 
 /**
  * Returns the value of the `Authorization` header: `Bearer` for a token, otherwise `Basic`.
@@ -13,10 +16,24 @@ export type Credentials = {username: string; password: string; source?: string} 
  */
 export function authorizationHeader(credentials: Credentials): string {
   if ('token' in credentials) return `Bearer ${credentials.token}`
-  const {username, password} = credentials
-  if (username.includes(':'))
+  if (credentials.username.includes(':'))
     throw new ConfigError('HTTP authentication does not support user names that contain a colon.')
-  return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
+  return toBasicCredentials(credentials)
+}
+
+/** Encodes a username and password for basic authentication (RFC 7617). */
+export const toBasicCredentials = ({username, password}: {username: string; password: string}): string =>
+  `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
+
+/** Returns the `exp` claim of a JWT (RFC 7519) in milliseconds since the epoch, or Infinity for other credentials. */
+export function readExpiry(credentials: Credentials): number {
+  const [, payload = ''] = 'token' in credentials ? credentials.token.split('.') : []
+  try {
+    const {exp} = JSON.parse(Buffer.from(payload, 'base64url').toString())
+    return typeof exp === 'number' ? exp * 1000 : Number.POSITIVE_INFINITY
+  } catch {
+    return Number.POSITIVE_INFINITY
+  }
 }
 
 /** Describes the user of a request in error messages. Contains no secrets. */
@@ -26,16 +43,25 @@ export interface CredentialsDescription {
   secret: string
   /** What to check after a 401 response. */
   advice: string | undefined
+  /** Whether the tags come from the scopes of a token. */
+  isToken?: true
 }
 
 /** Describes credentials for error messages, with a hint about which setting to check. */
 export function describeCredentials(credentials: Credentials): CredentialsDescription {
   if ('token' in credentials) {
-    return {
-      name: 'the user of the token',
-      secret: 'the token',
-      advice: `check that it has not expired, that the broker accepts its issuer, and that ${credentials.source} has the right one.`,
-    }
+    const {source, renewal = `replace it in ${source}`} = credentials
+    const identity = {name: 'the user of the token', isToken: true} as const
+    const expiry = readExpiry(credentials)
+    if (expiry <= Date.now())
+      return {
+        ...identity,
+        secret: `the token, which expired at ${formatDateTime(new Date(expiry))}`,
+        advice: `${renewal}.`,
+      }
+    const expiryAdvice = Number.isFinite(expiry) ? '' : 'that it has not expired, '
+    const advice = `check ${expiryAdvice}that the broker accepts its issuer and audience, and that ${source} has the right one.`
+    return {...identity, secret: 'the token', advice}
   }
   const name = `the user ${JSON.stringify(credentials.username)}`
   return {name, secret: `${name} or its password`, advice: formatHint(credentials)}

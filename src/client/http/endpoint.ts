@@ -21,6 +21,7 @@ import {
 import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
 import {RateLimitQueue} from './rate_limit.js'
 import {
+  formatRequest,
   type HttpResponse,
   isFromStoppingNode,
   isGatewayError,
@@ -329,8 +330,6 @@ export class Endpoint {
     return proxy ? (await import('./proxied.js')).connectThroughProxy(server, proxy) : createPool(server)
   }
 }
-
-const formatRequest = ({method, path}: HttpRequest) => `${method} ${path.replace(/\?.*/, '')}`
 
 /** --timeout covers all requests together, so an endpoint that has responded to earlier ones may not be slow at all. */
 export function describeTimeout(label: string, limitMs: number, hasResponded: boolean): string {

@@ -1,6 +1,6 @@
 import {clock} from '../../lib/clock.js'
 import {type Explanation, isTransient, LoginRefused} from '../../lib/errors.js'
-import type {Credentials} from './auth.js'
+import {type Credentials, readExpiry} from './auth.js'
 import {describeFailedLogin, isFailedLogin, type RequestAttempt} from './response.js'
 
 /** How long a node gets to finish booting or stopping, before credentials that it has refused are tried once more. */
@@ -165,16 +165,5 @@ export class Login {
     // If a new token seems to have expired, the local clock may be wrong, so the broker decides.
     if (this.#isRenewable && remainingMs > 0) this.#renewAt = expiresAt - toMarginMs(remainingMs)
     return credentials
-  }
-}
-
-/** Returns the `exp` claim of a JWT (RFC 7519) in milliseconds since the epoch, or Infinity for other credentials. */
-function readExpiry(credentials: Credentials): number {
-  const [, payload = ''] = 'token' in credentials ? credentials.token.split('.') : []
-  try {
-    const {exp} = JSON.parse(Buffer.from(payload, 'base64url').toString())
-    return typeof exp === 'number' ? exp * 1000 : Number.POSITIVE_INFINITY
-  } catch {
-    return Number.POSITIVE_INFINITY
   }
 }

@@ -42,6 +42,9 @@ export interface RequestLine {
   path: string
 }
 
+/** Formats a request for a message. Its query would fill several lines. */
+export const formatRequest = ({method, path}: RequestLine): string => `${method} ${path.replace(/\?.*/, '')}`
+
 /**
  * Converts an unsuccessful or unexpected response to an error.
  *
@@ -137,12 +140,12 @@ function notManagementApiError(label: string, symptom: string): ToolError {
 }
 
 /** Redirects are not followed, because the credentials would be sent to another server. */
-function redirectError({method, path}: RequestLine, {url, label, status, header}: HttpResponse): ToolError {
+function redirectError(request: RequestLine, {url, label, status, header}: HttpResponse): ToolError {
   const location = header('location')
   const target = URL.canParse(location, url) ? new URL(location, url).origin : 'nowhere'
   return unavailableError(
-    `${label} redirected ${method} ${path} to ${target} (${status}), which is not followed`,
-    'use the URL of the management API itself.',
+    `${label} redirected ${formatRequest(request)} to ${target} (${status}), which is not followed`,
+    'use the URL of the management API itself, or --http-header if that is the login page of a gateway.',
   )
 }
 
@@ -166,30 +169,49 @@ function parseObject({text}: HttpResponse): Record<string, unknown> | undefined 
   }
 }
 
-function describeError(
-  {method, path}: RequestLine,
-  {label, identity, status}: HttpResponse,
-  reason: string,
-): Explanation {
+function describeError(request: RequestLine, response: HttpResponse, reason: string): Explanation {
+  const {label, identity, status} = response
+  const requestLine = formatRequest(request)
   const reasonLine = toOneLine(reason)
-  if (status === 401 && (reasonLine === '' || failedLoginPattern.test(reasonLine))) {
-    return describeFailedLogin({label, identity})
-  }
+  if (status === 401 && (reasonLine === '' || failedLoginPattern.test(reasonLine))) return describeFailedLogin(response)
   if (status === 401 && /^Not management user$/i.test(reasonLine)) {
     return {
       summary: `${label} refused ${identity.name}, which has no tag (401)`,
-      detail: 'add the tag management, monitoring or administrator with set_user_tags.',
+      detail: identity.isToken
+        ? 'the token lacks a scope such as rabbitmq.tag:management.'
+        : 'add the tag management, monitoring or administrator with set_user_tags.',
     }
   }
   const detail = reasonLine ? `${toClause(reasonLine)}.` : undefined
   if (status === 401 || status === 403) {
-    return {summary: `${label} does not let ${identity.name} ${method} ${path} (${status})`, detail}
+    const gatewayHint = hasBrokerHeaders(response) ? undefined : 'a gateway may require --http-header.'
+    return {
+      summary: `${label} does not let ${identity.name} ${requestLine} (${status})`,
+      detail: describeMissingTag(request, identity, reasonLine) ?? detail ?? gatewayHint,
+    }
   }
-  return {summary: `${label} returned ${status} for ${method} ${path}`, detail: detail ?? suggestCause(status)}
+  return {summary: `${label} returned ${status} for ${requestLine}`, detail: detail ?? suggestCause(request, response)}
+}
+
+/** Source: rabbit_web_dispatch_access_control.erl, whose reasons do not use the names of the tags. */
+function describeMissingTag(
+  {path}: RequestLine,
+  {isToken}: CredentialsDescription,
+  reason: string,
+): string | undefined {
+  const name = (tag: string) => (isToken ? `a token with the scope rabbitmq.tag:${tag}` : `the ${tag} tag`)
+  if (/^Not administrator user$/i.test(reason)) return `that requires ${name('administrator')}.`
+  if (/^Not monitor user$/i.test(reason)) return `that requires ${name('monitoring')}.`
+  const isPolicymakerPath = /^\/api\/(policies|parameters|global-parameters|federation-links)\b/.test(path)
+  if (!isPolicymakerPath || !/^User not authorised to access object$/i.test(reason)) return undefined
+  return `that requires ${name('policymaker')}${path.startsWith('/api/global') ? '' : ', and permissions in the virtual host'}.`
 }
 
 /** Returns a hint for a response that has no reason. */
-function suggestCause(status: number): string | undefined {
+function suggestCause(request: RequestLine, response: HttpResponse): string | undefined {
+  const {status} = response
+  if (status === 400 && !hasBrokerHeaders(response) && formatRequest(request).includes('%'))
+    return 'a reverse proxy may reject an encoded character in the path (Traefik: see encodedCharacters).'
   if (status === 405) return 'this RabbitMQ version may not support it.'
   if (status === 429) return 'the rate limit is exceeded. To wait longer, raise --retries or --timeout.'
   return status >= 500 ? 'see its log.' : undefined

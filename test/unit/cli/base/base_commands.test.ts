@@ -67,24 +67,16 @@ describe('a timeout', () => {
 
 describe('an error response that the command does not map', () => {
   for (const [status, exitCode, stderr] of [
-    [400, 65, 'Error: http://localhost:15672 returned 400 for GET /api/users?columns=name%2Ctags: No.\n'],
-    [
-      401,
-      77,
-      'Error: http://localhost:15672 does not let the user "guest" GET /api/users?columns=name%2Ctags (401): No.\n',
-    ],
-    [
-      403,
-      77,
-      'Error: http://localhost:15672 does not let the user "guest" GET /api/users?columns=name%2Ctags (403): No.\n',
-    ],
-    [408, 75, 'Error: http://localhost:15672 returned 408 for GET /api/users?columns=name%2Ctags: No.\n'],
-    [409, 65, 'Error: http://localhost:15672 returned 409 for GET /api/users?columns=name%2Ctags: No.\n'],
-    [412, 65, 'Error: http://localhost:15672 returned 412 for GET /api/users?columns=name%2Ctags: No.\n'],
-    [429, 75, 'Error: http://localhost:15672 returned 429 for GET /api/users?columns=name%2Ctags: No.\n'],
-    [500, 69, 'Error: http://localhost:15672 returned 500 for GET /api/users?columns=name%2Ctags: No.\n'],
-    [503, 69, 'Error: http://localhost:15672 returned 503 for GET /api/users?columns=name%2Ctags: No.\n'],
-    [504, 75, 'Error: http://localhost:15672 returned 504 for GET /api/users?columns=name%2Ctags: No.\n'],
+    [400, 65, 'Error: http://localhost:15672 returned 400 for GET /api/users: No.\n'],
+    [401, 77, 'Error: http://localhost:15672 does not let the user "guest" GET /api/users (401): No.\n'],
+    [403, 77, 'Error: http://localhost:15672 does not let the user "guest" GET /api/users (403): No.\n'],
+    [408, 75, 'Error: http://localhost:15672 returned 408 for GET /api/users: No.\n'],
+    [409, 65, 'Error: http://localhost:15672 returned 409 for GET /api/users: No.\n'],
+    [412, 65, 'Error: http://localhost:15672 returned 412 for GET /api/users: No.\n'],
+    [429, 75, 'Error: http://localhost:15672 returned 429 for GET /api/users: No.\n'],
+    [500, 69, 'Error: http://localhost:15672 returned 500 for GET /api/users: No.\n'],
+    [503, 69, 'Error: http://localhost:15672 returned 503 for GET /api/users: No.\n'],
+    [504, 75, 'Error: http://localhost:15672 returned 504 for GET /api/users: No.\n'],
   ] as const) {
     it(`of ${status} exits with ${exitCode}, with any formatter`, async () => {
       for (const [options, stdout] of [

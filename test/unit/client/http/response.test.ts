@@ -49,7 +49,7 @@ describe('a broker error', () => {
       {error: 'not_authorised', reason: 'Not administrator user'},
       'noPermission',
       'Not administrator user',
-      /does not let the user "guest" GET \/api\/x \(401\): Not administrator user\.$/,
+      /does not let the user "guest" GET \/api\/x \(401\): that requires the administrator tag\.$/,
     ],
     [403, {error: 'forbidden', reason: 'no'}, 'noPermission', 'no', /does not let the user/],
     [408, {error: 'timeout'}, 'temporary', 'timeout', /408/],
